@@ -2,7 +2,7 @@
 #
 #   docker build --file deploy/Dockerfile --tag configurator:0.1.0 .
 FROM docker.io/library/rust:1.95.0-slim-bookworm AS build
-# protoc generates the client of etcd; a C compiler is there for the allocator and for ring.
+# protoc generates the etcd client. The allocator and ring need a C compiler.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends gcc libc6-dev protobuf-compiler libprotobuf-dev \
     && rm -rf /var/lib/apt/lists/*

@@ -8,7 +8,7 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::host::Host;
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::sinks::{Scope, Sink};
@@ -24,7 +24,11 @@ struct Dns(Arc<Mutex<BTreeMap<String, Value>>>);
 
 #[async_trait]
 impl Sink for Dns {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         let unsupported = |message| Fault::new(FaultKind::UnsupportedResourceOperation, message);
         let Operation::Extension(request) = operation.operation() else {
             return Err(unsupported("dns accepts only extension requests"));
@@ -35,9 +39,9 @@ impl Sink for Dns {
         // The host has checked the verb and the target. Do not let the body select another name.
         let (name, records) = (request.target.clone(), body.to_value());
         let before = self.0.lock().await.insert(name, records.clone());
-        Ok(Answer {
+        Ok(SinkResponse {
             changed: before != Some(records),
-            ..Answer::default()
+            ..SinkResponse::default()
         })
     }
 

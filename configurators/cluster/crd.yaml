@@ -165,7 +165,7 @@ spec:
                   required: [method]
                   properties:
                     method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
-                    enabled: {type: boolean, description: Whether backups are taken.}
+                    enabled: {type: boolean, description: Enables backups.}
                     cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
                     retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
             status:
@@ -240,7 +240,7 @@ spec:
                     required: [name]
                     properties:
                       name: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
-                      default: {type: boolean, description: Whether Clusters without spec.topology use it.}
+                      default: {type: boolean, description: Makes it the topology of Clusters without spec.topology.}
                       components:
                         type: array
                         maxItems: 64
@@ -280,7 +280,7 @@ spec:
                           terminate: {type: array, maxItems: 64, items: {type: string}}
             status:
               type: object
-              description: Whether Clusters may use this definition. A definition without a status is available.
+              description: Shows if Clusters may use this definition. A definition without a status is available.
               required: [phase]
               properties:
                 phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
@@ -340,7 +340,7 @@ spec:
                 runtime: {type: object, description: The spec of its Pods., x-kubernetes-preserve-unknown-fields: true}
             status:
               type: object
-              description: Whether Clusters may use this definition. A definition without a status is available.
+              description: Shows if Clusters may use this definition. A definition without a status is available.
               required: [phase]
               properties:
                 phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
@@ -395,7 +395,7 @@ spec:
                       images: {type: object, description: "Images, by container.", additionalProperties: {type: string}}
             status:
               type: object
-              description: Whether Clusters may use this definition. A definition without a status is available.
+              description: Shows if Clusters may use this definition. A definition without a status is available.
               required: [phase]
               properties:
                 phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
@@ -450,7 +450,7 @@ spec:
                   items: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
             status:
               type: object
-              description: Whether Clusters may use this definition. A definition without a status is available.
+              description: Shows if Clusters may use this definition. A definition without a status is available.
               required: [phase]
               properties:
                 phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
@@ -513,7 +513,7 @@ spec:
                   description: Regular expressions for the names of the ComponentDefinitions that this applies to.
                   maxItems: 64
                   items: {type: string, minLength: 1, maxLength: 253}
-                default: {type: boolean, description: Whether this template provides the schedules if several match.}
+                default: {type: boolean, description: Makes this template provide the schedules if several match.}
                 methods:
                   type: array
                   description: The backup methods.
@@ -531,7 +531,7 @@ spec:
                     required: [method, enabled, cronExpression]
                     properties:
                       method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
-                      enabled: {type: boolean, description: Whether backups are taken.}
+                      enabled: {type: boolean, description: Enables backups.}
                       cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
                       retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
 ---
@@ -610,6 +610,6 @@ spec:
                     required: [method, enabled, cronExpression]
                     properties:
                       method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
-                      enabled: {type: boolean, description: Whether backups are taken.}
+                      enabled: {type: boolean, description: Enables backups.}
                       cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
                       retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}

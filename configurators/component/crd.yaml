@@ -45,5 +45,5 @@ spec:
               type: object
               properties:
                 phase: {type: string, enum: [Creating, Running, Updating, Starting, Stopping, Stopped, Failed, Deleting]}
-                hasRun: {type: boolean, description: "Whether the Component has ever been Running. If so, it ignores a restore target."}
+                hasRun: {type: boolean, description: "True if the Component has ever been Running. It then ignores a restore target."}
                 observedGeneration: {type: integer, description: The generation that the phase describes.}

@@ -16,7 +16,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The objects of some manifests, kept as one set.
+          description: Manages the objects of manifests as one set.
           required: [spec]
           properties:
             spec:
@@ -25,21 +25,21 @@ spec:
               properties:
                 revision:
                   type: string
-                  description: The manifests are those of the ConfigMaps with the labels manifests.configurator.dev/application and manifests.configurator.dev/revision.
+                  description: Selects the manifests in the ConfigMaps with the labels manifests.configurator.dev/application and manifests.configurator.dev/revision.
                   pattern: "^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$"
                 configMaps:
                   type: integer
-                  description: How many ConfigMaps there are. Nothing is done until that many exist.
+                  description: The number of ConfigMaps. The handler waits until all of them exist.
                   minimum: 1
                   maximum: 1000
                 terminationPolicy:
                   type: string
-                  description: What becomes of the objects when the Application is deleted.
+                  description: The policy for the objects when the Application is deleted.
                   default: Delete
                   enum: [DoNotTerminate, KeepVolumes, Delete, WipeOut]
                 addresses:
                   type: object
-                  description: Environment variables with addresses of Services. A workload comes after the Services that it has addresses of, and after the workloads behind them.
+                  description: Environment variables that contain addresses of Services. A workload waits for these Services and for the workloads behind them.
                   required: [variables]
                   properties:
                     variables:
@@ -50,12 +50,12 @@ spec:
                       items: {type: string, minLength: 1, maxLength: 253}
                     external:
                       type: array
-                      description: Hosts that the manifests do not have. Any other host that the manifests lack is an error.
+                      description: Hosts outside the manifests. Any other unknown host is an error.
                       maxItems: 200
                       items: {type: string, minLength: 1, maxLength: 253}
                 rules:
                   type: array
-                  description: How some of the objects are treated. Of two rules for one field, the later wins.
+                  description: Rules for selected objects. If two rules set the same field, the later one wins.
                   maxItems: 200
                   items:
                     type: object
@@ -63,7 +63,7 @@ spec:
                     properties:
                       match:
                         type: object
-                        description: The objects that the rule is for. It must be at least one.
+                        description: Selects the objects for the rule. At least one object must match.
                         required: [kind]
                         properties:
                           group: {type: string, maxLength: 253, description: "The API group; empty for the core group. Default: any."}
@@ -77,13 +77,13 @@ spec:
                         maxLength: 4096
                       failedWhen: {type: string, minLength: 1, maxLength: 4096, description: A CEL expression over `object`. The object has failed while it is true.}
                       timeoutSeconds: {type: integer, minimum: 1, maximum: 86400, description: "How long an object may take to be ready. Default: no limit."}
-                      onExisting: {type: string, enum: [Refuse, Adopt, CreateOnly], description: "What happens with an object that exists already. Default: Refuse."}
-                      onConflict: {type: string, enum: [Fail, Force], description: "What happens with a field that another field manager has. Default: Fail."}
-                      onImmutable: {type: string, enum: [Fail, Recreate], description: "What happens if a field that changes is immutable. Default: Fail."}
-                      onDelete: {type: string, enum: [WithOwner, Retain, OnlyUnderWipeOut], description: "What becomes of an object when it is no longer wanted. Default: WithOwner."}
+                      onExisting: {type: string, enum: [Refuse, Adopt, CreateOnly], description: "The policy for an object that already exists. Default: Refuse."}
+                      onConflict: {type: string, enum: [Fail, Force], description: "The policy for a field that another field manager owns. Default: Fail."}
+                      onImmutable: {type: string, enum: [Fail, Recreate], description: "The policy for a change to an immutable field. Default: Fail."}
+                      onDelete: {type: string, enum: [WithOwner, Retain, OnlyUnderWipeOut], description: "The deletion policy of the object. Default: WithOwner."}
                       ignoredPaths:
                         type: array
-                        description: "Fields that are left alone once the object exists: `.spec.replicas`."
+                        description: "Fields that the host sets only at creation, such as `.spec.replicas`."
                         maxItems: 100
                         items: {type: string, minLength: 1, maxLength: 1024}
                       dependsOn:

@@ -64,15 +64,15 @@ spec:
     errorCodes:
       AuthFailure:
         guidance: |
-          The cloud does not accept the access key. Put the valid key into the secret that `spec.secretKey` names, then resume, or make
-          the object anew if the move had not begun.
+          The cloud does not accept the access key. Put the valid key into the secret that `spec.secretKey` names, then resume. If the
+          move has not started, create the object again instead.
       AddressInUse:
         guidance: |
           A private address was taken in the target network after the check. Free it in the console, then resume.
       AddressBound:
         guidance: |
-          A public address leads elsewhere already. See in the console where, then resume: what leads to its new network interface is left
-          as it is.
+          A public address is already bound elsewhere. Check its binding in the console, then resume. An address that is already bound to
+          its new network interface stays unchanged.
       QuotaExceeded: {action: Remediate, handler: raiseQuota, attempts: 2}
   capabilities:
     secretstore:

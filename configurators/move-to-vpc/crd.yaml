@@ -19,59 +19,59 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A move of instances of a cloud from one private network to another.
+          description: Moves cloud instances from one private network to another.
           required: [spec]
           properties:
             spec:
               type: object
-              description: What is wanted. It cannot be changed, since what was begun would not fit it.
+              description: The requested move. It is immutable, because completed steps depend on it.
               required: [appId, secretId, secretKey, region, srcVpcId, dstVpcId, keepIps]
               x-kubernetes-validations:
                 - {rule: self == oldSelf, message: a move cannot be changed; make another}
                 - {rule: self.srcVpcId != self.dstVpcId, message: the networks must not be the same}
               properties:
                 appId: {type: string, minLength: 1, maxLength: 64, description: The account.}
-                secretId: {type: string, minLength: 1, maxLength: 128, description: Its access key.}
+                secretId: {type: string, minLength: 1, maxLength: 128, description: The ID of the account's access key.}
                 secretKey:
                   type: string
-                  description: The name of the secret, in the secret store, that has the other half of the access key.
+                  description: The name of the secret in the secret store that holds the secret part of the access key.
                   pattern: ^cloud-[a-z0-9.-]{1,100}$
-                region: {type: string, minLength: 1, maxLength: 64, description: Where both networks are.}
-                srcVpcId: {type: string, pattern: "^vpc-[a-z0-9]{1,32}$", description: The network that the instances are in.}
-                dstVpcId: {type: string, pattern: "^vpc-[a-z0-9]{1,32}$", description: The network that they go to.}
+                region: {type: string, minLength: 1, maxLength: 64, description: The region of both networks.}
+                srcVpcId: {type: string, pattern: "^vpc-[a-z0-9]{1,32}$", description: The source network.}
+                dstVpcId: {type: string, pattern: "^vpc-[a-z0-9]{1,32}$", description: The target network.}
                 instances:
                   type: array
-                  description: The instances to be moved; without any, all of the source network.
+                  description: The instances to move. Defaults to all instances of the source network.
                   maxItems: 100
                   items: {type: string, pattern: "^ins-[a-z0-9]{1,32}$"}
-                keepIps: {type: boolean, description: Whether private addresses stay the same.}
-                manuallyConfirm: {type: boolean, default: false, description: Whether a person is to confirm before anything is changed.}
-                operator: {type: string, maxLength: 128, description: Who asks for it.}
-                teamName: {type: string, maxLength: 128, description: For which team.}
+                keepIps: {type: boolean, description: Keeps the private addresses.}
+                manuallyConfirm: {type: boolean, default: false, description: Requires an approval before the first change.}
+                operator: {type: string, maxLength: 128, description: The person who requests the move.}
+                teamName: {type: string, maxLength: 128, description: The team that requests the move.}
             status:
               type: object
-              description: What has become of it.
+              description: The progress of the move.
               properties:
-                uin: {type: string, description: Whose access key it is.}
-                phase: {type: string, description: Where the move is.}
+                uin: {type: string, description: The owner of the access key.}
+                phase: {type: string, description: The current phase.}
                 reasons:
                   type: object
-                  description: By phase, what it has failed with.
+                  description: The errors of each phase.
                   additionalProperties: {type: string}
                 instances:
                   type: object
-                  description: By id, what is to be moved and how far it has come.
+                  description: The instances to move and their progress, by ID.
                   additionalProperties:
                     type: object
                     properties:
                       state:
                         type: string
                         enum: [Pending, Cloned, Detached, Migrated, Attached, Unbound, Moved]
-                      vpcId: {type: string, description: The network that it was in.}
+                      vpcId: {type: string, description: The instance's original network.}
                       ip: {type: string, description: Its private address before the move.}
                       interfaces:
                         type: object
-                        description: By the id of each old network interface, what takes its place.
+                        description: The replacement of each old network interface, by the old ID.
                         additionalProperties:
                           type: object
                           properties:
@@ -80,16 +80,16 @@ spec:
                             publicAddress: {type: string}
                 subnets:
                   type: object
-                  description: By id, the subnets of the source network.
+                  description: The subnets of the source network, by ID.
                   additionalProperties:
                     type: object
                     properties:
                       cidr: {type: string}
                       zone: {type: string}
-                      dstSubnetId: {type: string, description: The subnet of the target network that takes its place.}
-                confirmed: {type: boolean, description: Whether a person has confirmed.}
+                      dstSubnetId: {type: string, description: The subnet of the target network that replaces it.}
+                confirmed: {type: boolean, description: True once the move is approved.}
                 state:
                   type: object
-                  description: By phase, what its steps have come to.
+                  description: The state of the steps of each phase.
                   x-kubernetes-preserve-unknown-fields: true
-                memento: {type: string, description: "The host's own; sealed."}
+                memento: {type: string, description: The sealed internal state of the host.}

@@ -24,28 +24,28 @@ spec:
           properties:
             spec:
               type: object
-              description: What is wanted.
+              description: The desired state.
               required: [classInfo, version, roReplicas, storage]
               properties:
                 classInfo:
                   type: object
-                  description: How large its Pods are.
+                  description: The size of the Pods.
                   required: [className]
                   properties:
-                    className: {type: string, minLength: 1, maxLength: 63, description: A class that the Configurator knows.}
-                version: {type: string, minLength: 1, maxLength: 63, description: "The version of the database, as 2.1.0."}
-                roReplicas: {type: integer, minimum: 0, maximum: 15, description: How many Pods read.}
+                    className: {type: string, minLength: 1, maxLength: 63, description: A class from the Configurator's parameters.}
+                version: {type: string, minLength: 1, maxLength: 63, description: "The version of the database, such as 2.1.0."}
+                roReplicas: {type: integer, minimum: 0, maximum: 15, description: The number of read-only Pods.}
                 storage:
                   type: object
-                  description: How much it stores. It can only grow.
+                  description: The storage capacity. It can only grow.
                   required: [size]
                   properties:
                     size: {type: string, pattern: "^[1-9][0-9]{0,9}(Mi|Gi|Ti)$"}
             status:
               type: object
-              description: What it is.
+              description: The observed state.
               properties:
-                clusterStatus: {type: string, description: "Init, Running, Interrupt, or what is being done."}
+                clusterStatus: {type: string, description: "Init, Running, Interrupt, or the operation in progress."}
                 classInfo:
                   type: object
                   properties:
@@ -58,12 +58,12 @@ spec:
                     size: {type: string}
                 endpoints:
                   type: object
-                  description: How it is reached.
+                  description: The endpoints of the cluster.
                   properties:
                     rw: {type: string}
                     ro: {type: string}
                 state:
                   type: object
-                  description: By phase, what its steps have come to.
+                  description: The state of the steps of each phase.
                   x-kubernetes-preserve-unknown-fields: true
-                memento: {type: string, description: "The host's own; sealed."}
+                memento: {type: string, description: The sealed internal state of the host.}

@@ -34,21 +34,21 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// The maximum time that the demo waits for any condition.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::main]
 async fn main() -> Result<()> {
     let mut args = std::env::args_os().skip(1).map(PathBuf::from);
-    let (Some(workspace), Some(modules), Some(place)) = (args.next(), args.next(), args.next())
+    let (Some(workspace), Some(modules), Some(location)) = (args.next(), args.next(), args.next())
     else {
         anyhow::bail!(
             "usage: demo WORKSPACE MODULES PLACE, where PLACE is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
         );
     };
-    let servers = if place.is_file() {
-        real(&place).await?
+    let servers = if location.is_file() {
+        connect_to_servers(&location).await?
     } else {
-        embedded(&place).await?
+        open_embedded(&location).await?
     };
     let demo = Demo::start(&modules, servers, Terminal::default()).await?;
 
@@ -64,7 +64,7 @@ async fn main() -> Result<()> {
         )
         .await?;
     }
-    let gone = demo.pods().await?;
+    let victim = demo.pods().await?;
     demo.settled().await?;
     demo.show().await?;
 
@@ -84,17 +84,17 @@ async fn main() -> Result<()> {
 
     title("A Pod is deleted: its configuration, its secret and its ConfigMap go with it");
     // No kubelet runs to complete a graceful termination.
-    pods.delete(&gone, &DeleteParams::default().grace_period(0))
+    pods.delete(&victim, &DeleteParams::default().grace_period(0))
         .await?;
-    demo.until(&format!("nothing of {gone} is left"), || async {
+    demo.until(&format!("nothing of {victim} is left"), || async {
         let keys = demo.config.scan("").await?;
         let is_left = keys
             .iter()
-            .any(|(key, _)| !key.starts_with("ledger/") && key.contains(&gone));
+            .any(|(key, _)| !key.starts_with("ledger/") && key.contains(&victim));
         let config_map = demo
             .api("v1", "ConfigMap")
             .await?
-            .get_opt(&format!("{gone}-config"))
+            .get_opt(&format!("{victim}-config"))
             .await?;
         Ok(!is_left && config_map.is_none())
     })
@@ -116,7 +116,7 @@ struct Servers {
 }
 
 /// Opens the embedded API and stores in a folder.
-async fn embedded(folder: &Path) -> Result<Servers> {
+async fn open_embedded(folder: &Path) -> Result<Servers> {
     std::fs::create_dir_all(folder)?;
     let store = Store::open(&folder.join("cluster.redb"), StoreOptions::default())?;
     let server = ApiServer::open(store, ApiServerOptions::new(jiff::Timestamp::now)).await?;
@@ -130,17 +130,18 @@ async fn embedded(folder: &Path) -> Result<Servers> {
 }
 
 /// Connects to the cluster, etcd and Vault that `cargo xtask controlplane` describes.
-async fn real(description: &Path) -> Result<Servers> {
+async fn connect_to_servers(description: &Path) -> Result<Servers> {
     let text = std::fs::read_to_string(description)?;
-    let about: Value = serde_json::from_str(&text).context("the description of the servers is not valid JSON")?;
-    let path = |pointer: &str| PathBuf::from(objects::text(&about, pointer));
+    let servers: Value =
+        serde_json::from_str(&text).context("the description of the servers is not valid JSON")?;
+    let path = |pointer: &str| PathBuf::from(objects::text(&servers, pointer));
     let ca = path("/ca");
     let kubeconfig = Kubeconfig::read_from(path("/kubernetes/kubeconfig"))?;
     let options = KubeConfigOptions::default();
     let config = kube::Config::from_custom_kubeconfig(kubeconfig, &options).await?;
-    let endpoints = about.pointer("/store/endpoints").cloned();
-    let token = VaultAuth::token(objects::text(&about, "/vault/token"));
-    let address = objects::text(&about, "/vault/url").to_owned();
+    let endpoints = servers.pointer("/store/endpoints").cloned();
+    let token = VaultAuth::token(objects::text(&servers, "/vault/token"));
+    let address = objects::text(&servers, "/vault/url").to_owned();
     Ok(Servers {
         client: cluster::connect(&config)?.client,
         has_controllers: true,
@@ -235,16 +236,16 @@ impl Demo {
             return Ok("web-7d4b9-2".to_owned());
         }
         let pods = self.api("v1", "Pod").await?;
-        let named = async || {
+        let list_names = async || {
             let found = pods.list(&ListParams::default()).await?;
             let names: Vec<String> = found.iter().map(ResourceExt::name_any).collect();
             anyhow::Ok(names)
         };
         self.until("the cluster has created the Pods", || async {
-            Ok(named().await?.len() == 3)
+            Ok(list_names().await?.len() == 3)
         })
         .await?;
-        let names = named().await?;
+        let names = list_names().await?;
         for (name, node) in names.iter().zip(["node-a", "node-a", "node-b"]) {
             self.schedule(name, node).await?;
         }
@@ -252,10 +253,13 @@ impl Demo {
         pods.patch("orders-0", &PatchParams::default(), &Patch::Merge(&patch))
             .await?;
         for name in &names {
-            self.until(&format!("{name} has the disk setting of its Node"), || async {
-                let key = format!("appconf/shop/{name}/disk");
-                Ok(self.value(&key).await?.is_some())
-            })
+            self.until(
+                &format!("{name} has the disk setting of its Node"),
+                || async {
+                    let key = format!("appconf/shop/{name}/disk");
+                    Ok(self.value(&key).await?.is_some())
+                },
+            )
             .await?;
         }
         self.until("orders-0 has a log level of its own", || async {
@@ -339,10 +343,10 @@ impl Demo {
 
     async fn settled(&self) -> Result<()> {
         let mut report = self.report.clone();
-        let both = |report: &HostReport| {
+        let is_settled = |report: &HostReport| {
             report.is_ready() && report.is_settled() && report.reconcilers.len() == 2
         };
-        tokio::time::timeout(PATIENCE, report.wait_for(both))
+        tokio::time::timeout(TIMEOUT, report.wait_for(is_settled))
             .await
             .context("timed out waiting for the host to settle")??;
         Ok(())
@@ -350,7 +354,7 @@ impl Demo {
 
     async fn until<F: Future<Output = Result<bool>>>(
         &self,
-        what: &str,
+        description: &str,
         mut holds: impl FnMut() -> F,
     ) -> Result<()> {
         let waiting = async {
@@ -359,10 +363,10 @@ impl Demo {
             }
             Ok::<(), anyhow::Error>(())
         };
-        tokio::time::timeout(PATIENCE, waiting)
+        tokio::time::timeout(TIMEOUT, waiting)
             .await
-            .with_context(|| format!("timed out waiting until {what}"))??;
-        anstream::println!("{GOOD}✓ {what}{GOOD:#}");
+            .with_context(|| format!("timed out waiting until {description}"))??;
+        anstream::println!("{GOOD}✓ {description}{GOOD:#}");
         Ok(())
     }
 
@@ -402,9 +406,10 @@ impl Demo {
         databases
             .patch_status("books", &PatchParams::default(), &Patch::Merge(&running))
             .await?;
-        self.until("the page exists, now that the database is running", || async {
-            Ok(self.title_of("books-page").await?.as_deref() == Some("Books"))
-        })
+        self.until(
+            "the page exists, now that the database is running",
+            || async { Ok(self.title_of("books-page").await?.as_deref() == Some("Books")) },
+        )
         .await?;
 
         title("A user changes an object of the set: the host corrects it");
@@ -506,16 +511,16 @@ impl Demo {
             }
         }
         // Skip the ConfigMaps that the cluster itself created.
-        let is_made = |object: &DynamicObject| {
+        let is_managed_by_host = |object: &DynamicObject| {
             let mut managers = object
                 .managed_fields()
                 .iter()
-                .filter_map(|of| of.manager.as_deref());
+                .filter_map(|entry| entry.manager.as_deref());
             managers.any(|manager| manager.starts_with("ccfgr/"))
         };
         let config_maps = self.api("v1", "ConfigMap").await?;
         let config_maps = config_maps.list(&ListParams::default()).await?;
-        for object in config_maps.items.into_iter().filter(is_made) {
+        for object in config_maps.items.into_iter().filter(is_managed_by_host) {
             let data = object.data.get("data").cloned().unwrap_or_default();
             let name = object.name_any();
             anstream::println!("{NAME}ConfigMap {name}{NAME:#} {FAINT}{data}{FAINT:#}");

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Builds the tests of a module with the compiler of this machine, and runs them: `test.sh FOLDER`. They are the C sources in its folder
-# `tests`, one of which has a `main`. Without a folder: the tests of the SDK. CC is another compiler, such as "python-zig cc".
+# Builds a module's tests with the native compiler, and runs them: `test.sh FOLDER`. The tests are the C sources in FOLDER/tests, and one
+# of them defines `main`. Without a folder, runs the SDK's tests. CC selects another compiler, such as "python-zig cc".
 set -eu
 sdk=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)

@@ -43,7 +43,7 @@
 // next entry, it reads the results with [Input.Answer] and its own notes with [Input.Notes]. With [Wait], it waits without occupying memory
 // in the host.
 //
-// # What a host refuses
+// # Restrictions of the host
 //
 // If an output uses an unsupported feature, the host executes none of it, and the run fails with UnsupportedResourceOperation. In a chain,
 // the host refuses [Again], [Wait] and Output.NextPhase. In a machine, it refuses Output.Desired from a node with once, and from all but

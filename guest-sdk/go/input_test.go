@@ -122,6 +122,6 @@ func TestATimeIsRead(t *testing.T) {
 		t.Errorf("got %v, %v", at, err)
 	}
 	if _, err := configurator.Timestamp("soon").Time(); err == nil {
-		t.Error("that is no time")
+		t.Error("an invalid time was accepted")
 	}
 }

@@ -61,7 +61,7 @@ func TestScalarsAreRead(t *testing.T) {
 	}
 	other := document.At("nested")
 	if other.Text() != "" || other.Int() != 0 || other.Float() != 0 || other.Bool() {
-		t.Error("an object is no scalar")
+		t.Error("an object was accepted as a scalar")
 	}
 }
 

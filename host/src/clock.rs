@@ -22,12 +22,15 @@ pub struct SystemClock;
 
 #[async_trait]
 impl Clock for SystemClock {
-    #[expect(clippy::disallowed_methods, reason = "the host reads the system time only here")]
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the host reads the system time only here"
+    )]
     fn now(&self) -> Timestamp {
-        let since = std::time::SystemTime::now()
+        let since_epoch = std::time::SystemTime::now()
             .duration_since(std::time::UNIX_EPOCH)
             .unwrap_or_default();
-        Timestamp::from_millis(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
+        Timestamp::from_millis(i64::try_from(since_epoch.as_millis()).unwrap_or(i64::MAX))
     }
 
     async fn sleep(&self, span: Duration) {
@@ -39,7 +42,7 @@ impl Clock for SystemClock {
 #[derive(Debug, Clone, Copy)]
 pub struct VirtualClock {
     start: Timestamp,
-    since: tokio::time::Instant,
+    started_at: tokio::time::Instant,
 }
 
 impl VirtualClock {
@@ -48,7 +51,7 @@ impl VirtualClock {
     pub fn starting_at(start: Timestamp) -> Self {
         Self {
             start,
-            since: tokio::time::Instant::now(),
+            started_at: tokio::time::Instant::now(),
         }
     }
 }
@@ -56,7 +59,7 @@ impl VirtualClock {
 #[async_trait]
 impl Clock for VirtualClock {
     fn now(&self) -> Timestamp {
-        self.start.after(self.since.elapsed())
+        self.start.after(self.started_at.elapsed())
     }
 
     async fn sleep(&self, span: Duration) {
@@ -68,7 +71,7 @@ impl Clock for VirtualClock {
 pub type SharedClock = Arc<dyn Clock>;
 
 /// Sleeps until `at`. Never returns if `at` is `None`.
-pub async fn until(clock: SharedClock, at: Option<Timestamp>) {
+pub async fn sleep_until(clock: SharedClock, at: Option<Timestamp>) {
     match at {
         Some(at) => clock.sleep(at.since(clock.now())).await,
         None => std::future::pending().await,

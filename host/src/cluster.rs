@@ -37,22 +37,22 @@ use tower::util::BoxCloneSyncService;
 use tower::{BoxError, Service, ServiceBuilder, ServiceExt as _};
 use tracing::Instrument as _;
 
-use self::batching::{Connector, Reads};
+use self::batching::{Connector, ReadMode};
 
 /// The interval between pings on an idle connection.
-const PING: Duration = Duration::from_secs(4);
+const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// The time to wait for a ping response before closing the connection and all its streams.
 const PING_TIMEOUT: Duration = Duration::from_secs(4);
 /// The maximum number of watches per connection. The remaining streams are left for short requests.
-const WATCHES: usize = 60;
+const MAX_WATCHES: usize = 60;
 /// The initial backoff for the host's own requests, if the server specifies no delay.
-const FIRST_WAIT: Duration = Duration::from_millis(500);
+const INITIAL_BACKOFF: Duration = Duration::from_millis(500);
 /// The maximum backoff for the host's own requests.
-const MAX_WAIT: Duration = Duration::from_secs(30);
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// The initial backoff after a watch fails.
-const FIRST_WATCH_WAIT: Duration = Duration::from_millis(800);
+const INITIAL_WATCH_BACKOFF: Duration = Duration::from_millis(800);
 /// The maximum backoff after a watch fails.
-const MAX_WATCH_WAIT: Duration = Duration::from_secs(8);
+const MAX_WATCH_BACKOFF: Duration = Duration::from_secs(8);
 /// The maximum number of retries for the host's own requests.
 const MAX_RETRIES: u32 = 5;
 
@@ -77,8 +77,8 @@ impl Iterator for WatchBackoff {
         self.failures = self.failures.saturating_add(1);
         let policy = backoff::RetryPolicy {
             max_attempts: u32::MAX,
-            initial_delay: FIRST_WATCH_WAIT,
-            max_delay: MAX_WATCH_WAIT,
+            initial_delay: INITIAL_WATCH_BACKOFF,
+            max_delay: MAX_WATCH_BACKOFF,
             ..backoff::RetryPolicy::default()
         };
         Some(policy.delay(self.failures, self.seed))
@@ -96,15 +96,17 @@ impl Backoff for WatchBackoff {
 pub struct Cluster {
     /// The client for watches and for typed access to objects of a kind.
     pub client: Client,
-    pub(crate) requests: Requests,
+    pub(crate) requests: RequestSender,
 }
 
 /// Sends requests and returns the raw responses. Where possible, it bypasses the queue that each [`Client`] has.
 #[derive(Clone)]
-pub(crate) struct Requests(BoxCloneSyncService<Request<Body>, Response<Received>, BoxError>);
+pub(crate) struct RequestSender(
+    BoxCloneSyncService<Request<Body>, Response<ResponseBody>, BoxError>,
+);
 
 /// The body of a response.
-pub(crate) type Received = UnsyncBoxBody<Bytes, kube::Error>;
+pub(crate) type ResponseBody = UnsyncBoxBody<Bytes, kube::Error>;
 
 /// Creates a cluster client as described in the module documentation. `config` holds the address and credentials, as kube reads them from a
 /// kubeconfig or a Pod's service account. Its `default_retry` is ignored.
@@ -120,9 +122,9 @@ pub fn connect(config: &Config) -> Result<Cluster, kube::Error> {
         .service(Connections::new(config)?);
     Ok(Cluster {
         client: Client::new(service.clone(), config.default_namespace.clone()),
-        requests: Requests(BoxCloneSyncService::new(service.map_response(
-            |answer: Response<Answer>| {
-                answer.map(|body| body.map_err(kube::Error::HyperError).boxed_unsync())
+        requests: RequestSender(BoxCloneSyncService::new(service.map_response(
+            |response: Response<CountedBody>| {
+                response.map(|body| body.map_err(kube::Error::HyperError).boxed_unsync())
             },
         ))),
     })
@@ -130,33 +132,33 @@ pub fn connect(config: &Config) -> Result<Cluster, kube::Error> {
 
 impl From<Client> for Cluster {
     fn from(client: Client) -> Self {
-        let sending = client.clone();
+        let sender = client.clone();
         let send = tower::service_fn(move |request: Request<Body>| {
-            let client = sending.clone();
+            let client = sender.clone();
             async move {
-                let answer = async move { client.send(request).await };
+                let response = async move { client.send(request).await };
                 // An embedded API works inside this future. A task lets the requests of one run use all threads.
-                let answer = match Handle::current().runtime_flavor() {
-                    RuntimeFlavor::CurrentThread => answer.await?,
-                    _ => AbortOnDropHandle::new(tokio::spawn(answer.in_current_span())).await??,
+                let response = match Handle::current().runtime_flavor() {
+                    RuntimeFlavor::CurrentThread => response.await?,
+                    _ => AbortOnDropHandle::new(tokio::spawn(response.in_current_span())).await??,
                 };
-                Ok::<_, BoxError>(answer.map(Body::boxed_unsync))
+                Ok::<_, BoxError>(response.map(Body::boxed_unsync))
             }
         });
         Self {
             client,
-            requests: Requests(BoxCloneSyncService::new(send)),
+            requests: RequestSender(BoxCloneSyncService::new(send)),
         }
     }
 }
 
-impl Requests {
+impl RequestSender {
     /// # Errors
     /// Fails if no response arrives, with the error that a [`Client`] would return.
     pub(crate) async fn send(
         &self,
         request: Request<Body>,
-    ) -> Result<Response<Received>, kube::Error> {
+    ) -> Result<Response<ResponseBody>, kube::Error> {
         self.0.clone().oneshot(request).await.map_err(|error| {
             error
                 .downcast::<kube::Error>()
@@ -175,7 +177,7 @@ impl Requests {
 #[must_use]
 pub fn with_retries(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
-    match RetryPolicy::new(FIRST_WAIT, MAX_WAIT, MAX_RETRIES, true) {
+    match RetryPolicy::new(INITIAL_BACKOFF, MAX_BACKOFF, MAX_RETRIES, true) {
         Ok(policy) => {
             let client = client.clone();
             let send = tower::service_fn(move |request: Request<Body>| {
@@ -204,11 +206,11 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryAfterPolicy {
         request: &mut Request<Body>,
         result: &mut Result<Response<B>, BoxError>,
     ) -> Option<Self::Future> {
-        let asked = result.as_ref().ok().and_then(|response| {
+        let retry_after = result.as_ref().ok().and_then(|response| {
             let seconds = response.headers().get(http::header::RETRY_AFTER)?;
             seconds.to_str().ok()?.trim().parse::<u64>().ok()
         });
-        if asked.is_some_and(|seconds| seconds > MAX_WAIT.as_secs()) {
+        if retry_after.is_some_and(|seconds| seconds > MAX_BACKOFF.as_secs()) {
             return None;
         }
         self.0.retry(request, result)
@@ -243,13 +245,16 @@ struct Pool {
 struct CountedConnection {
     connection: Connection,
     /// The number of open response streams.
-    answers: Arc<AtomicUsize>,
+    open_streams: Arc<AtomicUsize>,
 }
 
 impl CountedConnection {
-    fn take(&self) -> (Connection, Counted) {
-        self.answers.fetch_add(1, Ordering::Relaxed);
-        (self.connection.clone(), Counted(self.answers.clone()))
+    fn take(&self) -> (Connection, StreamGuard) {
+        self.open_streams.fetch_add(1, Ordering::Relaxed);
+        (
+            self.connection.clone(),
+            StreamGuard(self.open_streams.clone()),
+        )
     }
 }
 
@@ -276,24 +281,24 @@ impl Connections {
         };
         let applies = Arc::<AtomicUsize>::default();
         Ok(Self {
-            short: connection(connector(Reads::Immediate)?),
+            short: connection(connector(ReadMode::Immediate)?),
             member_applies: CountedConnection {
-                connection: connection(connector(Reads::BatchedWhileBusy(applies.clone()))?),
-                answers: applies,
+                connection: connection(connector(ReadMode::BatchedWhileBusy(applies.clone()))?),
+                open_streams: applies,
             },
-            watches: Pool::new(connector(Reads::Immediate)?),
-            member_watches: Pool::new(connector(Reads::Batched)?),
+            watches: Pool::new(connector(ReadMode::Immediate)?),
+            member_watches: Pool::new(connector(ReadMode::Batched)?),
         })
     }
 
     /// Returns the connection for a watch or for the apply of a member. Returns `None` for other requests.
-    fn take_for(&self, uri: &http::Uri) -> Option<(Connection, Counted)> {
+    fn take_for(&self, uri: &http::Uri) -> Option<(Connection, StreamGuard)> {
         let query = form_urlencoded::parse(uri.query()?.as_bytes());
         let value = |name: &str| {
             let mut pairs = query;
             pairs.find_map(|(key, value)| (key == name).then_some(value))
         };
-        if value("fieldManager").is_some_and(|manager| field_manager::is_of_sets(&manager)) {
+        if value("fieldManager").is_some_and(|manager| field_manager::is_set_manager(&manager)) {
             return Some(self.member_applies.take());
         }
         value("watch").filter(|watch| watch == "true" || watch == "1")?;
@@ -315,20 +320,20 @@ impl Pool {
     }
 
     /// Returns a connection that has capacity for another watch.
-    fn take(&self) -> (Connection, Counted) {
+    fn take(&self) -> (Connection, StreamGuard) {
         let mut connections = self
             .connections
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         let free = connections
             .iter()
-            .find(|connection| connection.answers.load(Ordering::Relaxed) < WATCHES);
+            .find(|connection| connection.open_streams.load(Ordering::Relaxed) < MAX_WATCHES);
         if let Some(free) = free {
             return free.take();
         }
         let new = CountedConnection {
             connection: connection(self.connector.clone()),
-            answers: Arc::default(),
+            open_streams: Arc::default(),
         };
         connections.push_mut(new).take()
     }
@@ -338,23 +343,23 @@ fn connection(connector: HttpsConnector<Connector>) -> Connection {
     HttpClient::builder(TokioExecutor::new())
         .timer(TokioTimer::new())
         .pool_timer(TokioTimer::new())
-        .http2_keep_alive_interval(PING)
+        .http2_keep_alive_interval(PING_INTERVAL)
         .http2_keep_alive_timeout(PING_TIMEOUT)
         .http2_adaptive_window(true)
         .build(connector)
 }
 
 /// A guard that counts a response until it is dropped.
-struct Counted(Arc<AtomicUsize>);
+struct StreamGuard(Arc<AtomicUsize>);
 
-impl Drop for Counted {
+impl Drop for StreamGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
 impl Service<Request<Body>> for Connections {
-    type Response = Response<Answer>;
+    type Response = Response<CountedBody>;
     type Error = hyper_util::client::legacy::Error;
     type Future = BoxFuture<'static, Result<Self::Response, Self::Error>>;
 
@@ -363,25 +368,25 @@ impl Service<Request<Body>> for Connections {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let (connection, counted) = self.take_for(request.uri()).unzip();
+        let (connection, guard) = self.take_for(request.uri()).unzip();
         let connection = connection.unwrap_or_else(|| self.short.clone());
         Box::pin(async move {
             let response = connection.request(request).await?;
-            Ok(response.map(|body| Answer {
+            Ok(response.map(|body| CountedBody {
                 body,
-                _counted: counted,
+                _guard: guard,
             }))
         })
     }
 }
 
 /// A response body that is counted until it is dropped.
-struct Answer {
+struct CountedBody {
     body: hyper::body::Incoming,
-    _counted: Option<Counted>,
+    _guard: Option<StreamGuard>,
 }
 
-impl HttpBody for Answer {
+impl HttpBody for CountedBody {
     type Data = Bytes;
     type Error = hyper::Error;
 

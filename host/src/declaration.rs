@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use configurator_core::backoff::RetryPolicy;
 use configurator_core::configurator::{
-    Configurator, Deletion, DeletionBy, SetOptions, SetTeardown,
+    Configurator, Deletion, DeletionDetection, SetOptions, SetTeardown,
 };
 use configurator_core::desired::history::UndoOptions;
 use configurator_core::document::Document;
@@ -115,25 +115,25 @@ pub fn check(
             ));
         }
     };
-    let ending = ending(resource);
+    let teardown = teardown(resource);
     if spec.sets.is_none() && spec.deletion.sets != SetsDeletionSpec::Block {
         return Err(invalid_field("spec.deletion.sets", "needs spec.sets"));
     }
-    let sets = spec.sets.as_ref().map(|sets| set_options(sets, ending));
+    let sets = spec.sets.as_ref().map(|sets| set_options(sets, teardown));
     let sets = sets.transpose()?;
     let deletion = Deletion {
-        by: match spec.deletion.by {
+        detection: match spec.deletion.by {
             // Without a finalizer, an owner could be deleted before its members.
-            _ if sets.is_some() => DeletionBy::Finalizer,
-            DeletionBySpec::Ledger => DeletionBy::Ledger,
-            DeletionBySpec::Finalizer => DeletionBy::Finalizer,
+            _ if sets.is_some() => DeletionDetection::Finalizer,
+            DeletionBySpec::Ledger => DeletionDetection::Ledger,
+            DeletionBySpec::Finalizer => DeletionDetection::Finalizer,
         },
-        phases: match ending {
+        phases: match teardown {
             // The sets are ending, but their owners are not being deleted, so no deletion phases run.
             Some(_) => Vec::new(),
             None => chain::phases("spec.deletion.phases", &spec.deletion.phases)?,
         },
-        timeout: span("spec.deletion.timeout", spec.deletion.timeout)?,
+        timeout: check_duration("spec.deletion.timeout", spec.deletion.timeout)?,
     };
     let mut watch = watch::watch(&spec.watch)?;
     let mut rules = capabilities(&spec.capabilities)?;
@@ -187,7 +187,7 @@ pub fn check(
             "Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them",
         ));
     }
-    if deletion.by == DeletionBy::Finalizer && is_shared {
+    if deletion.detection == DeletionDetection::Finalizer && is_shared {
         return Err(invalid_field(
             "spec.deletion.by",
             "a finalizer is never placed on Pods, Nodes or Namespaces: use Ledger",
@@ -220,12 +220,12 @@ pub fn check(
         sets: sets.map(Box::new),
         capabilities: rules,
         limits,
-        max_requests: count("spec.limits.requests", spec.limits.requests)?,
-        concurrency: count("spec.concurrency", spec.concurrency)?,
+        max_requests: check_count("spec.limits.requests", spec.limits.requests)?,
+        concurrency: check_count("spec.concurrency", spec.concurrency)?,
         retry: RetryPolicy {
             max_attempts: spec.retry.max_attempts.max(1),
-            initial_delay: span("spec.retry.initialDelay", spec.retry.initial_delay)?,
-            max_delay: span("spec.retry.maxDelay", spec.retry.max_delay)?,
+            initial_delay: check_duration("spec.retry.initialDelay", spec.retry.initial_delay)?,
+            max_delay: check_duration("spec.retry.maxDelay", spec.retry.max_delay)?,
             ..RetryPolicy::default()
         },
     };
@@ -285,7 +285,7 @@ const MAX_ADOPTED_MANAGERS: usize = 64;
 const MIN_SET_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
-fn ending(resource: &resource::Configurator) -> Option<SetTeardown> {
+fn teardown(resource: &resource::Configurator) -> Option<SetTeardown> {
     let since = resource.metadata.deletion_timestamp.as_ref()?;
     let keeps_members = match resource.spec.deletion.sets {
         SetsDeletionSpec::Block => return None,
@@ -293,22 +293,22 @@ fn ending(resource: &resource::Configurator) -> Option<SetTeardown> {
         SetsDeletionSpec::Orphan => true,
     };
     Some(SetTeardown {
-        since: Timestamp::from_millis(since.0.as_millisecond()),
+        started_at: Timestamp::from_millis(since.0.as_millisecond()),
         keeps_members,
     })
 }
 
 fn set_options(
     spec: &SetsSpec,
-    ending: Option<SetTeardown>,
+    teardown: Option<SetTeardown>,
 ) -> Result<SetOptions, DeclarationError> {
     let percent = u8::try_from(spec.max_prune_percent).ok();
     let percent = percent.filter(|percent| *percent <= 100);
     let max_entries = usize::try_from(spec.max_entries).ok();
     let max_entries = max_entries.filter(|entries| (1..=MAX_ENTRIES).contains(entries));
-    let interval = |path: &str, text| match span(path, text)? {
-        span if span < MIN_SET_INTERVAL => Err(invalid_field(path, "must be at least 1s")),
-        span => Ok(span),
+    let interval = |path: &str, text| match check_duration(path, text)? {
+        duration if duration < MIN_SET_INTERVAL => Err(invalid_field(path, "must be at least 1s")),
+        duration => Ok(duration),
     };
     if spec.adopted_managers.len() > MAX_ADOPTED_MANAGERS {
         return Err(invalid_field(
@@ -318,7 +318,7 @@ fn set_options(
     }
     Ok(SetOptions {
         poll_interval: interval("spec.sets.pollInterval", spec.poll_interval)?,
-        max_watches: count("spec.sets.maxWatches", spec.max_watches)?,
+        max_watches: check_count("spec.sets.maxWatches", spec.max_watches)?,
         idle_after: interval("spec.sets.idleAfter", spec.idle_after)?,
         adopted_managers: spec.adopted_managers.clone().into(),
         rerun_on_member_change: spec.rerun_on_member_change,
@@ -326,17 +326,17 @@ fn set_options(
             keep: undo.keep as usize,
             max_bytes: undo.max_bytes as usize,
         }),
-        ending,
+        teardown,
         max_prune_percent: percent
             .ok_or_else(|| invalid_field("spec.sets.maxPrunePercent", "must be at most 100"))?,
-        prune_from: count("spec.sets.pruneFrom", spec.prune_from)?,
+        prune_limit_threshold: check_count("spec.sets.pruneFrom", spec.prune_from)?,
         max_entries: max_entries
             .ok_or_else(|| invalid_field("spec.sets.maxEntries", "must be from 1 to 20000"))?,
     })
 }
 
 fn limits(spec: &LimitsSpec, instance: InstancePolicySpec) -> Result<CallLimits, DeclarationError> {
-    let deadline = span("spec.limits.deadline", spec.deadline)?;
+    let deadline = check_duration("spec.limits.deadline", spec.deadline)?;
     if deadline.is_zero() {
         return Err(invalid_field(
             "spec.limits.deadline",
@@ -345,9 +345,9 @@ fn limits(spec: &LimitsSpec, instance: InstancePolicySpec) -> Result<CallLimits,
     }
     Ok(CallLimits {
         deadline,
-        memory: bytes("spec.limits.memory", &spec.memory)?,
-        input_size: bytes("spec.limits.inputSize", &spec.input_size)?,
-        output_size: bytes("spec.limits.outputSize", &spec.output_size)?,
+        memory: check_bytes("spec.limits.memory", &spec.memory)?,
+        input_size: check_bytes("spec.limits.inputSize", &spec.input_size)?,
+        output_size: check_bytes("spec.limits.outputSize", &spec.output_size)?,
         instance_calls: match instance {
             InstancePolicySpec::Fresh => 1,
             InstancePolicySpec::Reuse => spec.instance_calls,
@@ -356,21 +356,24 @@ fn limits(spec: &LimitsSpec, instance: InstancePolicySpec) -> Result<CallLimits,
     })
 }
 
-fn span(path: &str, duration: kube::core::Duration) -> Result<Duration, DeclarationError> {
+fn check_duration(
+    path: &str,
+    duration: kube::core::Duration,
+) -> Result<Duration, DeclarationError> {
     if duration.is_negative() {
         return Err(invalid_field(path, "must not be negative"));
     }
     Ok(duration.into())
 }
 
-fn count(path: &str, number: u32) -> Result<usize, DeclarationError> {
+fn check_count(path: &str, number: u32) -> Result<usize, DeclarationError> {
     usize::try_from(number)
         .ok()
         .filter(|number| *number > 0)
         .ok_or_else(|| invalid_field(path, "must be at least 1"))
 }
 
-fn bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
+fn check_bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
     parse_bytes(text).map_err(|message| invalid_field(path, &message))
 }
 

@@ -13,16 +13,16 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers;
 use configurator_core::plan::Failure;
 use configurator_core::request::Operation;
-use configurator_core::result::Answer;
-use configurator_core::retry::{self, Decision, Tries};
+use configurator_core::result::SinkResponse;
+use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
 
 use self::targets::{Target, Targets};
-use crate::answers::AnswerBudget;
 use crate::clock::SharedClock;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
+use crate::response_budget::ResponseBudget;
 use crate::shards::Claim;
 use crate::sinks::{Scope, Sinks};
 use crate::tasks::{TaskKind, Tasks};
@@ -30,7 +30,7 @@ use crate::tasks::{TaskKind, Tasks};
 /// The maximum number of targets with a request in progress.
 pub const MAX_TARGETS: usize = 10_000;
 /// The maximum number of targets with a request in progress for the Configurators of one namespace.
-pub const MAX_TARGETS_OF_NAMESPACE: usize = 1_000;
+pub const MAX_TARGETS_PER_NAMESPACE: usize = 1_000;
 
 /// A request that the host sends without waiting for the result.
 #[derive(Clone)]
@@ -58,7 +58,7 @@ pub struct DeclarativeRequests {
 }
 
 struct Inner {
-    answers: AnswerBudget,
+    responses: ResponseBudget,
     sinks: Sinks,
     clock: SharedClock,
     tasks: Tasks,
@@ -76,12 +76,12 @@ impl DeclarativeRequests {
         tasks: Tasks,
         publisher: Publisher,
         metrics: Arc<Metrics>,
-        answers: AnswerBudget,
+        responses: ResponseBudget,
     ) -> Self {
         let targets = Mutex::default();
         Self {
             inner: Arc::new(Inner {
-                answers,
+                responses,
                 sinks,
                 clock,
                 tasks,
@@ -95,7 +95,7 @@ impl DeclarativeRequests {
     /// Sends the request as soon as any attempt in flight for its target has ended.
     ///
     /// # Errors
-    /// Fails if [`MAX_TARGETS`] targets already have a request in progress, or [`MAX_TARGETS_OF_NAMESPACE`] in the namespace.
+    /// Fails if [`MAX_TARGETS`] targets already have a request in progress, or [`MAX_TARGETS_PER_NAMESPACE`] in the namespace.
     pub fn submit(&self, job: DeclarativeJob) -> Result<(), Fault> {
         let name = target_of(&job);
         let mut targets = self.targets();
@@ -140,7 +140,7 @@ impl DeclarativeRequests {
 
     /// Returns the number of targets with a request in progress.
     #[must_use]
-    pub fn under_way(&self) -> usize {
+    pub fn in_flight(&self) -> usize {
         self.targets().len()
     }
 
@@ -159,10 +159,10 @@ impl DeclarativeRequests {
         else {
             return;
         };
-        let mut tries = Tries::default();
+        let mut attempts = Attempts::default();
         loop {
             let sink = job.operation.sink();
-            let Some(answer) = self.send(&job).await else {
+            let Some(response) = self.send(&job).await else {
                 // Another host now owns the object, and the handler will issue the same request there.
                 let mut targets = self.targets();
                 let Some(next) = targets.get_mut(&name).and_then(|target| target.next.take())
@@ -171,34 +171,34 @@ impl DeclarativeRequests {
                     return;
                 };
                 job = next;
-                tries = Tries::default();
+                attempts = Attempts::default();
                 continue;
             };
             self.inner
                 .metrics
-                .request(sink, answer.as_ref().err().map(|fault| fault.kind));
+                .request(sink, response.as_ref().err().map(|fault| fault.kind));
             if let Some(next) = self.take_next(&name) {
                 job = next;
-                tries = Tries::default();
+                attempts = Attempts::default();
                 continue;
             }
-            let wait = match answer {
+            let wait = match response {
                 Ok(_) => None,
                 Err(fault) => {
                     let jitter = name
                         .bytes()
-                        .fold(u64::from(tries.failures) + 1, |seed, byte| {
+                        .fold(u64::from(attempts.failures) + 1, |seed, byte| {
                             mix(seed ^ u64::from(byte))
                         });
                     let failure = Failure::of_request(&job.request_name, fault.clone());
-                    let verdict = retry::decide(failure, tries, &job.retry, jitter);
-                    tries = verdict.tries;
+                    let verdict = retry::decide(failure, attempts, &job.retry, jitter);
+                    attempts = verdict.attempts;
                     match verdict.decision {
                         Decision::Resend { after }
                         | Decision::Restart { after }
                         | Decision::Park { after } => Some(after),
                         Decision::Fail => {
-                            self.abandon(&job, &fault, tries.failures);
+                            self.report_failure(&job, &fault, attempts.failures);
                             None
                         }
                     }
@@ -220,7 +220,7 @@ impl DeclarativeRequests {
             match target.next.take() {
                 Some(next) => {
                     job = next;
-                    tries = Tries::default();
+                    attempts = Attempts::default();
                 }
                 None if wait.is_none() || target.is_cancelled || is_stopping => {
                     targets.remove(&name);
@@ -232,19 +232,19 @@ impl DeclarativeRequests {
     }
 
     /// Makes one attempt. Returns `None` if this host no longer owns the object.
-    async fn send(&self, job: &DeclarativeJob) -> Option<Result<Answer, Fault>> {
+    async fn send(&self, job: &DeclarativeJob) -> Option<Result<SinkResponse, Fault>> {
         let sink = self.inner.sinks.get(job.operation.sink());
-        let answers = self.inner.answers.run();
-        let room = match answers.begin().await {
-            Ok(room) => room,
+        let responses = self.inner.responses.run();
+        let reservation = match responses.start_response().await {
+            Ok(reservation) => reservation,
             Err(fault) => return Some(Err(fault)),
         };
         let mut scope = job.scope.clone();
-        scope.answer = room;
+        scope.reservation = reservation;
         let Some(claim) = &job.claim else {
             return Some(sink.execute(&job.operation, &scope).await);
         };
-        let permit = claim.begin()?;
+        let permit = claim.acquire()?;
         let sending = async {
             permit.admit(&mut scope).await;
             sink.execute(&job.operation, &scope).await
@@ -252,7 +252,7 @@ impl DeclarativeRequests {
         tokio::select! {
             biased;
             () = permit.lost() => None,
-            answer = sending => Some(answer),
+            response = sending => Some(response),
         }
     }
 
@@ -260,7 +260,7 @@ impl DeclarativeRequests {
         self.targets().get_mut(name)?.next.take()
     }
 
-    fn abandon(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
+    fn report_failure(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
         self.inner.metrics.declarative_failed();
         let attempts = if failures == 1 { "attempt" } else { "attempts" };
         let fault = job.redactor.redact(&fault.to_string());
@@ -284,8 +284,8 @@ impl DeclarativeRequests {
 /// team's.
 fn target_of(job: &DeclarativeJob) -> String {
     let operation = job.operation.operation();
-    let own = job.scope.partition.prefix();
-    let partition = format!("{own} {}", operation.partition().unwrap_or_default());
+    let prefix = job.scope.partition.prefix();
+    let partition = format!("{prefix} {}", operation.partition().unwrap_or_default());
     match operation {
         Operation::Kubernetes(request) => format!(
             "kubernetes {} {}/{} {}/{} {}",
@@ -393,10 +393,10 @@ mod tests {
             }),
         ];
         for operation in &operations {
-            let of = |namespace| target_of(&job(operation, namespace));
-            let targets = BTreeSet::from([None, Some("team-a"), Some("team-b")].map(of));
+            let target = |namespace| target_of(&job(operation, namespace));
+            let targets = BTreeSet::from([None, Some("team-a"), Some("team-b")].map(target));
             assert_eq!(targets.len(), 3, "{targets:?}");
-            assert_eq!(of(Some("team-a")), of(Some("team-a")));
+            assert_eq!(target(Some("team-a")), target(Some("team-a")));
         }
     }
 }

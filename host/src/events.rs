@@ -15,7 +15,7 @@ use crate::metrics::Metrics;
 use crate::resource::kind_of;
 
 /// The capacity of the Event queue. Further Events are dropped and counted.
-pub const QUEUE: usize = 1024;
+pub const QUEUE_CAPACITY: usize = 1024;
 /// The number of queued Events that ends a delay early, so that the delay cannot fill the queue.
 const MAX_DELAYED: usize = 64;
 /// The longest note that the API accepts, in bytes.
@@ -116,7 +116,7 @@ impl Publisher {
     /// Creates a publisher and the queue that [`publish`] drains.
     #[must_use]
     pub fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<HostEvent>) {
-        let (queue, events) = mpsc::channel(QUEUE);
+        let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
         (Self { queue, metrics }, events)
     }
 
@@ -176,8 +176,8 @@ async fn record(recorder: &Recorder, event: HostEvent) {
             EventType::Normal
         },
         reason,
-        note: Some(cut(message, MAX_NOTE)),
-        action: cut(action, MAX_ACTION),
+        note: Some(truncate(message, MAX_NOTE)),
+        action: truncate(action, MAX_ACTION),
         secondary: None,
     };
     if let Err(error) = recorder.publish(&published, &subject.reference()).await {
@@ -185,11 +185,11 @@ async fn record(recorder: &Recorder, event: HostEvent) {
     }
 }
 
-fn cut(mut message: String, most: usize) -> String {
-    if message.len() > most {
-        let end = (0..=most - 3)
+fn truncate(mut message: String, max_bytes: usize) -> String {
+    if message.len() > max_bytes {
+        let end = (0..=max_bytes - 3)
             .rev()
-            .find(|at| message.is_char_boundary(*at))
+            .find(|index| message.is_char_boundary(*index))
             .unwrap_or_default();
         message.truncate(end);
         message.push('…');
@@ -203,7 +203,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_full_batch_does_not_wait_for_the_delay() {
-        let (queue, mut events) = mpsc::channel(QUEUE);
+        let (queue, mut events) = mpsc::channel(QUEUE_CAPACITY);
         (0..MAX_DELAYED + 2).for_each(|event| queue.try_send(event).unwrap());
         let (start, delay) = (tokio::time::Instant::now(), Duration::from_secs(1));
         for expected in [(MAX_DELAYED, Duration::ZERO), (2, delay)] {
@@ -214,8 +214,8 @@ mod tests {
 
     #[test]
     fn a_long_note_is_cut_between_characters() {
-        let cut = cut("日".repeat(1000), MAX_NOTE);
-        assert!(cut.len() <= MAX_NOTE);
-        assert!(cut.ends_with("日…"));
+        let note = truncate("日".repeat(1000), MAX_NOTE);
+        assert!(note.len() <= MAX_NOTE);
+        assert!(note.ends_with("日…"));
     }
 }

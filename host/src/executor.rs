@@ -6,19 +6,19 @@ use std::sync::Arc;
 use configurator_core::fault::Fault;
 use configurator_core::plan::{self, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, OnError, Operation};
-use configurator_core::result::{Answer, RequestResult};
+use configurator_core::result::{RequestResult, SinkResponse};
 use configurator_core::run::{Member, Run, UnreadyPlan};
 use configurator_guest::owner::owner_of;
 use futures::StreamExt;
 use serde::Deserialize;
 use tracing::Instrument as _;
 
-use crate::answers::{AnswerReservation, RunAnswers};
 use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
 use crate::events::Subject;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
+use crate::response_budget::{ResponseReservation, RunResponses};
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 use crate::sinks::{Scope, Sinks};
@@ -34,13 +34,13 @@ pub(crate) type IdempotencyKeys = BTreeMap<String, String>;
 
 /// The context that the requests of a plan are sent in.
 #[derive(Clone, Copy)]
-pub(crate) struct Sending<'a> {
+pub(crate) struct SendContext<'a> {
     /// The run that sends them.
     pub(crate) run: &'a Run,
     /// The keys of its HTTP requests.
     pub(crate) keys: &'a IdempotencyKeys,
     /// Accounts for the memory of their responses.
-    pub(crate) answers: &'a RunAnswers,
+    pub(crate) responses: &'a RunResponses,
     /// Redacts the secrets of the run.
     pub(crate) redactor: &'a Arc<Redactor>,
     /// The permit that admits mutating requests, if sharding is enabled.
@@ -52,11 +52,12 @@ pub(crate) struct Sending<'a> {
     pub(crate) yields: bool,
 }
 
-impl Sending<'_> {
+impl SendContext<'_> {
     /// Returns the maximum number of requests in flight: the Configurator's concurrency, or fewer for a suspect.
-    fn width(&self) -> usize {
+    fn max_in_flight(&self) -> usize {
         let concurrency = self.run.configurator().concurrency.max(1);
-        self.suspects.map_or(concurrency, SuspectRequests::width)
+        self.suspects
+            .map_or(concurrency, SuspectRequests::max_in_flight)
     }
 }
 
@@ -71,7 +72,7 @@ pub struct Executor {
 
 /// The outcome of executing a plan.
 #[derive(Debug, Default)]
-pub struct Executed {
+pub struct PlanOutcome {
     /// One result per step, in order. If requests remain, one result per entry of [`sent`](Self::sent) instead.
     pub results: Vec<RequestResult>,
     /// The indexes of the steps that were sent. Set only if requests remain.
@@ -129,7 +130,7 @@ impl Executor {
     /// The requests of each wave run concurrently, up to the Configurator's concurrency, or one at a time if the plan is serial. After an
     /// uncaught failure, the rest of a serial plan and all later waves are not sent. Each request waits until memory is available for its
     /// response.
-    pub(crate) async fn execute(&self, plan: &Plan, sending: Sending<'_>) -> Executed {
+    pub(crate) async fn execute(&self, plan: &Plan, sending: SendContext<'_>) -> PlanOutcome {
         let mut settled: Vec<(usize, StepResult)> = Vec::with_capacity(plan.steps.len());
         let mut culprit: Option<String> = None;
         for wave in plan.waves() {
@@ -148,13 +149,13 @@ impl Executor {
                 }
                 continue;
             }
-            let mut under_way = Vec::with_capacity(steps.len());
+            let mut in_flight = Vec::with_capacity(steps.len());
             for (index, step) in &steps {
-                under_way.push(self.indexed(*index, step, sending));
+                in_flight.push(self.indexed_step(*index, step, sending));
             }
-            let mut side_by_side =
-                futures::stream::iter(under_way).buffer_unordered(sending.width());
-            while let Some((index, result)) = side_by_side.next().await {
+            let mut concurrent =
+                futures::stream::iter(in_flight).buffer_unordered(sending.max_in_flight());
+            while let Some((index, result)) = concurrent.next().await {
                 if let Some(step) = plan.steps.get(index) {
                     note_culprit(&mut culprit, step, &result);
                 }
@@ -162,7 +163,7 @@ impl Executor {
             }
         }
         settled.sort_unstable_by_key(|(index, _)| *index);
-        let mut executed = Executed::default();
+        let mut executed = PlanOutcome::default();
         for (_, step) in settled {
             executed.has_written |= step.changed;
             executed.own_writes.extend(step.own_write);
@@ -171,20 +172,20 @@ impl Executor {
         executed
     }
 
-    async fn indexed(
+    async fn indexed_step(
         &self,
         index: usize,
         step: &PlannedStep,
-        sending: Sending<'_>,
+        sending: SendContext<'_>,
     ) -> (usize, StepResult) {
         (index, self.step(index, step, sending).await)
     }
 
-    async fn step(&self, index: usize, step: &PlannedStep, sending: Sending<'_>) -> StepResult {
-        let Sending {
+    async fn step(&self, index: usize, step: &PlannedStep, sending: SendContext<'_>) -> StepResult {
+        let SendContext {
             run,
             keys,
-            answers,
+            responses: answers,
             redactor,
             permit,
             suspects,
@@ -192,14 +193,14 @@ impl Executor {
         } = sending;
         let request = &step.request;
         let created = self.clock.now();
-        let settled = |answer: Result<Answer, Fault>| {
-            let changed = answer.as_ref().is_ok_and(|answer| answer.changed);
-            let (answer, error) = match answer {
-                Ok(answer) => (answer, None),
-                Err(fault) => (Answer::default(), Some(fault)),
+        let settled = |response: Result<SinkResponse, Fault>| {
+            let changed = response.as_ref().is_ok_and(|response| response.changed);
+            let (response, error) = match response {
+                Ok(response) => (response, None),
+                Err(fault) => (SinkResponse::default(), Some(fault)),
             };
             let own_write = if changed {
-                own_write(&request.operation, &answer, run)
+                own_write(&request.operation, &response, run)
             } else {
                 None
             };
@@ -207,11 +208,11 @@ impl Executor {
                 request_name: request.name.clone(),
                 sink: request.operation.sink(),
                 is_declarative: request.is_declarative,
-                query_objects: answer.query_objects,
+                query_objects: response.query_objects,
                 created,
                 finished: Some(self.clock.now()),
                 error,
-                http_response: answer.http_response,
+                http_response: response.http_response,
             };
             StepResult {
                 result,
@@ -239,7 +240,11 @@ impl Executor {
                     redactor: redactor.clone(),
                     claim: permit.map(|permit| permit.claim().clone()),
                 };
-                let mut settled = settled(self.declarative.submit(job).map(|()| Answer::default()));
+                let mut settled = settled(
+                    self.declarative
+                        .submit(job)
+                        .map(|()| SinkResponse::default()),
+                );
                 if settled.result.error.is_none() {
                     settled.result.finished = None;
                 }
@@ -255,38 +260,38 @@ impl Executor {
                     fault = tracing::field::Empty,
                 );
                 let mut scope = scope(step, run, keys);
-                let counts = match suspects {
-                    Some(suspects) => suspects.begin(index, sink, answers).await,
+                let suspect_permit = match suspects {
+                    Some(suspects) => suspects.acquire(index, sink, answers).await,
                     None => None,
                 };
-                let began = self.clock.now();
-                let answered = async {
-                    scope.answer = answers.begin().await?;
+                let started_at = self.clock.now();
+                let request_future = async {
+                    scope.reservation = answers.start_response().await?;
                     if let Some(permit) = permit
                         && request.operation.is_mutating()
                     {
                         permit.admit(&mut scope).await;
                     }
-                    let answer = self.sinks.get(sink).execute(operation, &scope).await?;
-                    let answer = operation.visible(answer);
-                    scope.answer.keep(&answer).await?;
-                    Ok::<Answer, Fault>(answer)
+                    let response = self.sinks.get(sink).execute(operation, &scope).await?;
+                    let response = operation.redact(response);
+                    scope.reservation.keep(&response).await?;
+                    Ok::<SinkResponse, Fault>(response)
                 };
-                let answer = answered.instrument(span.clone()).await;
-                if let Err(fault) = &answer {
+                let response = request_future.instrument(span.clone()).await;
+                if let Err(fault) = &response {
                     span.record("fault", fault.kind.name());
                 }
                 self.metrics
-                    .request(sink, answer.as_ref().err().map(|fault| fault.kind));
+                    .request(sink, response.as_ref().err().map(|fault| fault.kind));
                 if yields {
                     tokio::task::yield_now().await;
                 }
-                let settled = settled(answer);
-                if counts.is_some() {
+                let settled = settled(response);
+                if suspect_permit.is_some() {
                     // Release the memory of an unreadable response before pausing.
                     drop(scope);
-                    let took = self.clock.now().since(began);
-                    suspect_requests::rest(&*self.clock, took).await;
+                    let elapsed = self.clock.now().since(started_at);
+                    suspect_requests::pause(&*self.clock, elapsed).await;
                 }
                 settled
             }
@@ -308,7 +313,7 @@ impl Executor {
 fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a Member> {
     let members = run.members();
     match &step.request.of {
-        Some(of) => members.iter().find(|member| member.key == *of),
+        Some(key) => members.iter().find(|member| member.key == *key),
         None => members.first(),
     }
 }
@@ -337,7 +342,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&Member>, request_name: &str) 
         timeout: None,
         fences: Vec::new(),
         companion: Companion::default(),
-        answer: AnswerReservation::default(),
+        reservation: ResponseReservation::default(),
     }
 }
 
@@ -348,7 +353,11 @@ fn note_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &Step
 }
 
 /// Returns the new version of a written object of the watched kind, so that the host does not enter the object again from a stale copy.
-fn own_write(operation: &Operation, answer: &Answer, run: &Run) -> Option<(ObjectRef, u64)> {
+fn own_write(
+    operation: &Operation,
+    response: &SinkResponse,
+    run: &Run,
+) -> Option<(ObjectRef, u64)> {
     #[derive(Deserialize)]
     struct Written<'a> {
         kind: Option<&'a str>,
@@ -367,7 +376,8 @@ fn own_write(operation: &Operation, answer: &Answer, run: &Run) -> Option<(Objec
     if request.group != watch.group {
         return None;
     }
-    let written: Written<'_> = serde_json::from_str(answer.query_objects.first()?.as_str()).ok()?;
+    let written: Written<'_> =
+        serde_json::from_str(response.query_objects.first()?.as_str()).ok()?;
     if written.kind? != watch.kind {
         return None;
     }

@@ -15,7 +15,6 @@ use tokio::sync::{Semaphore, mpsc, watch};
 pub use self::builder::{
     BuildError, DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION, HostBuilder,
 };
-use crate::answers::AnswerBudget;
 use crate::clock::SharedClock;
 use crate::controller::call_mode::CallMode;
 use crate::controller::namespace_changes::NamespaceChanges;
@@ -41,6 +40,7 @@ use crate::module_source::ModuleSource;
 use crate::observer::SharedObserver;
 use crate::preview::Previewer;
 use crate::recording::Recorder;
+use crate::response_budget::ResponseBudget;
 use crate::scope::HostScope;
 use crate::seal::HostKey;
 use crate::sets::Stores;
@@ -57,7 +57,7 @@ pub(crate) struct Shared {
     pub(crate) secret_store: Arc<dyn SecretStore>,
     pub(crate) secret_generator: Arc<dyn SecretGenerator>,
     pub(crate) partitions: Arc<dyn Partitions>,
-    pub(crate) answers: AnswerBudget,
+    pub(crate) response_budget: ResponseBudget,
     pub(crate) guest: GuestRuntime,
     pub(crate) call_mode: CallMode,
     pub(crate) modules: Arc<dyn ModuleSource>,
@@ -218,11 +218,11 @@ impl Host {
         );
         shutdown.await;
         tasks.drain();
-        let is_over = tokio::select! {
+        let is_finished = tokio::select! {
             () = tasks.wait() => true,
             () = clock.sleep(grace) => false,
         };
-        if !is_over {
+        if !is_finished {
             tracing::warn!(?grace, "runs are still in progress; the host cancels them");
             tasks.abort();
             tasks.wait().await;

@@ -43,7 +43,7 @@ const HEADER: &str = "idempotency-key";
 /// The largest request that is stored, in bytes before sealing. For a larger request, the host calls the handler again.
 const MAX_STORED: usize = 512 << 10;
 /// The number of objects in a batch whose causes are read concurrently.
-const READS: usize = 16;
+const CONCURRENT_READS: usize = 16;
 
 /// The effects of one Configurator's HTTP requests.
 pub(crate) struct Effects {
@@ -51,10 +51,10 @@ pub(crate) struct Effects {
     key: Arc<HostKey>,
     prefix: String,
     /// True if the Configurator may send HTTP requests.
-    is_used: bool,
+    is_enabled: bool,
     clock: SharedClock,
     /// The store keys of requests that got a response but could not be removed yet.
-    answered: Mutex<HashSet<String>>,
+    completed: Mutex<HashSet<String>>,
 }
 
 /// The effects of one run that were read so far.
@@ -69,7 +69,7 @@ struct ObjectEffects {
     prefix: String,
     cause: String,
     /// The sealed requests that have no response yet, by their keys in the config store.
-    unanswered: BTreeMap<String, String>,
+    pending: BTreeMap<String, String>,
 }
 
 /// The keys of a plan's HTTP requests.
@@ -80,11 +80,11 @@ pub(crate) struct KeyedPlan {
     /// The `Idempotency-Key` of each request that has one, by name.
     pub(crate) keys: IdempotencyKeys,
     /// The requests that are stored, by name.
-    stored: BTreeMap<String, Stored>,
+    stored: BTreeMap<String, StoredRequest>,
 }
 
 #[derive(Debug)]
-struct Stored {
+struct StoredRequest {
     uid: String,
     key: String,
     /// True if an earlier attempt may have sent the request.
@@ -111,9 +111,9 @@ impl Effects {
             store,
             key,
             prefix: format!("{EFFECTS}{}/", configurator.uid),
-            is_used: configurator.capabilities.allows_http(),
+            is_enabled: configurator.capabilities.allows_http(),
             clock,
-            answered: Mutex::default(),
+            completed: Mutex::default(),
         }
     }
 
@@ -135,13 +135,15 @@ impl Effects {
         if requests.is_empty() {
             return Ok(keyed);
         }
-        let seals = self.key.get().await?;
-        let cipher = Cipher::new(&seals.derive(b"http requests").into());
+        let state_key = self.key.get().await?;
+        let cipher = Cipher::new(&state_key.derive(b"http requests").into());
         let members = requests
             .iter()
             .flat_map(|(_, step, _)| members_of(step, run));
         let module = rollout.chosen(run.module()).digest().hex();
-        let mut writes = self.learn(run, members, module.as_bytes(), known).await?;
+        let mut writes = self
+            .load_missing(run, members, module.as_bytes(), known)
+            .await?;
         for (index, step, request) in requests {
             let members = members_of(step, run);
             let cause = known.cause_of(members);
@@ -153,35 +155,35 @@ impl Effects {
             };
             let name = &step.request.name;
             let key = format!("{}{}", object.prefix, entry_of(run, name));
-            let bound = format!("{key} {cause}");
-            let unanswered = object.unanswered.get(&key);
-            let earlier = unanswered.and_then(|sealed| open(&cipher, &bound, sealed));
+            let purpose = format!("{key} {cause}");
+            let pending = object.pending.get(&key);
+            let earlier = pending.and_then(|sealed| open(&cipher, &purpose, sealed));
             let is_resent = earlier.is_some();
             let sent = match earlier {
                 Some(earlier) => {
-                    let again = resent(request, earlier);
+                    let stored_request = with_current_headers(request, earlier);
                     let plan = keyed.plan.get_or_insert_with(|| plan.clone());
                     if let Some(step) = plan.steps.get_mut(index) {
-                        *step = run.with_operation(step, Operation::Http(again.clone()));
+                        *step = run.with_operation(step, Operation::Http(stored_request.clone()));
                     }
-                    again
+                    stored_request
                 }
                 None => {
                     let request = without_headers(request);
                     if !step.request.is_declarative
-                        && let Some(sealed) = seal(&cipher, &bound, &request)?
+                        && let Some(sealed) = seal(&cipher, &purpose, &request)?
                     {
                         writes.push(Write::Put(key.clone(), sealed.clone()));
-                        object.unanswered.insert(key.clone(), sealed);
+                        object.pending.insert(key.clone(), sealed);
                     }
                     request
                 }
             };
             let body = sent.body.as_deref().unwrap_or_default();
-            let parts = ["idempotency-key", &bound, &sent.method, &sent.url];
+            let parts = ["idempotency-key", &purpose, &sent.method, &sent.url];
             let parts: Vec<&[u8]> = parts.map(str::as_bytes).into_iter().chain([body]).collect();
-            keyed.keys.insert(name.clone(), seals.seal(&parts));
-            let stored = Stored {
+            keyed.keys.insert(name.clone(), state_key.seal(&parts));
+            let stored = StoredRequest {
                 uid: uid.to_owned(),
                 key,
                 is_resent,
@@ -201,25 +203,26 @@ impl Effects {
         known: &mut RunEffects,
         fences: &[Fence],
     ) {
-        let mut answered = Vec::new();
+        let mut completed = Vec::new();
         for result in results {
             let Some(stored) = keyed.stored.get(&result.request_name) else {
                 continue;
             };
-            let is_open = match result.error.as_ref().map(|fault| fault.kind) {
+            let is_pending = match result.error.as_ref().map(|fault| fault.kind) {
                 Some(FaultKind::HttpUnavailable) => true,
                 Some(FaultKind::NotSent) => stored.is_resent,
                 _ => false,
             };
-            let unanswered = known.unanswered(&stored.uid);
-            if !is_open && unanswered.is_some_and(|all| all.remove(&stored.key).is_some()) {
-                answered.push(stored.key.clone());
+            let pending = known.pending(&stored.uid);
+            if !is_pending && pending.is_some_and(|requests| requests.remove(&stored.key).is_some())
+            {
+                completed.push(stored.key.clone());
             }
         }
-        if answered.is_empty() {
+        if completed.is_empty() {
             return;
         }
-        self.answered().extend(answered);
+        self.completed().extend(completed);
         if let Err(fault) = self.write(Vec::new(), fences).await {
             tracing::warn!(%fault, "HTTP requests that were answered could not be removed from the config store; the host retries with the next ones");
         }
@@ -230,19 +233,19 @@ impl Effects {
     /// # Errors
     /// Fails if the config store cannot be written.
     pub(crate) async fn forget(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
-        if !self.is_used {
+        if !self.is_enabled {
             return Ok(());
         }
         let prefix = format!("{}{uid}/", self.prefix);
-        self.answered().retain(|key| !key.starts_with(&prefix));
+        self.completed().retain(|key| !key.starts_with(&prefix));
         self.store
             .write(vec![Write::DeletePrefix(prefix)], fences)
             .await
     }
 
     /// Returns whether the Configurator may send HTTP requests.
-    pub(crate) fn is_used(&self) -> bool {
-        self.is_used
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.is_enabled
     }
 
     /// Returns the objects that have a stored cause, with their uids.
@@ -250,7 +253,7 @@ impl Effects {
     /// # Errors
     /// Fails if the config store cannot be read.
     pub(crate) async fn objects(&self) -> Result<BTreeSet<(ObjectRef, String)>, Fault> {
-        if !self.is_used {
+        if !self.is_enabled {
             return Ok(BTreeSet::new());
         }
         let records = self.store.scan(&self.prefix).await?;
@@ -284,7 +287,7 @@ impl Effects {
     }
 
     /// Reads the effects of members that were not read yet. Returns the writes that must come before their requests are sent.
-    async fn learn<'m>(
+    async fn load_missing<'m>(
         &self,
         run: &Run,
         members: impl Iterator<Item = &'m Member>,
@@ -299,13 +302,13 @@ impl Effects {
         for member in unknown.into_values() {
             reads.push(self.read(member, Trigger::of(run, member, module)));
         }
-        let mut read = stream::iter(reads).buffer_unordered(READS);
-        let mut all = Vec::new();
+        let mut read = stream::iter(reads).buffer_unordered(CONCURRENT_READS);
+        let mut all_writes = Vec::new();
         while let Some((uid, effects, writes)) = read.try_next().await? {
             known.objects.insert(uid, effects);
-            all.extend(writes);
+            all_writes.extend(writes);
         }
-        Ok(all)
+        Ok(all_writes)
     }
 
     async fn read(
@@ -315,11 +318,11 @@ impl Effects {
     ) -> Result<(String, ObjectEffects, Vec<Write>), Fault> {
         let uid = member.uid.clone();
         let prefix = format!("{}{uid}/{}/", self.prefix, trigger.scope);
-        let mut unanswered: BTreeMap<String, String> =
+        let mut pending: BTreeMap<String, String> =
             self.store.scan(&prefix).await?.into_iter().collect();
-        unanswered.retain(|key, _| !self.answered().contains(key));
+        pending.retain(|key, _| !self.completed().contains(key));
         let cause_key = format!("{prefix}{CAUSE}");
-        let record = unanswered.remove(&cause_key);
+        let record = pending.remove(&cause_key);
         let record: Option<CauseRecord> =
             record.and_then(|record| serde_json::from_str(&record).ok());
         if let Some(record) = &record
@@ -328,7 +331,7 @@ impl Effects {
             let effects = ObjectEffects {
                 prefix,
                 cause: record.cause.clone(),
-                unanswered,
+                pending,
             };
             return Ok((uid, effects, Vec::new()));
         }
@@ -342,7 +345,7 @@ impl Effects {
             occasion: trigger.occasion,
             cause: cause.clone(),
         };
-        let text = serde_json::to_string(&record).map_err(|error| broken(&error))?;
+        let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
         let writes = vec![
             Write::DeletePrefix(prefix.clone()),
             Write::Put(cause_key, text),
@@ -350,37 +353,39 @@ impl Effects {
         let effects = ObjectEffects {
             prefix,
             cause,
-            unanswered: BTreeMap::new(),
+            pending: BTreeMap::new(),
         };
         Ok((uid, effects, writes))
     }
 
     /// Applies the writes, and removes completed requests in the same call.
     async fn write(&self, mut writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
-        let answered: Vec<String> = self.answered().iter().cloned().collect();
+        let completed: Vec<String> = self.completed().iter().cloned().collect();
         let puts: HashSet<&String> = writes.iter().filter_map(put_key).collect();
-        let deletes = answered.iter().filter(|key| !puts.contains(key));
+        let deletes = completed.iter().filter(|key| !puts.contains(key));
         let deletes: Vec<Write> = deletes.cloned().map(Write::Delete).collect();
         writes.splice(0..0, deletes);
         if writes.is_empty() {
             return Ok(());
         }
         self.store.write(writes, fences).await?;
-        let mut left = self.answered();
-        answered.iter().for_each(|key| {
-            left.remove(key);
+        let mut remaining = self.completed();
+        completed.iter().for_each(|key| {
+            remaining.remove(key);
         });
         Ok(())
     }
 
-    fn answered(&self) -> MutexGuard<'_, HashSet<String>> {
-        self.answered.lock().unwrap_or_else(PoisonError::into_inner)
+    fn completed(&self) -> MutexGuard<'_, HashSet<String>> {
+        self.completed
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl RunEffects {
-    fn unanswered(&mut self, uid: &str) -> Option<&mut BTreeMap<String, String>> {
-        Some(&mut self.objects.get_mut(uid)?.unanswered)
+    fn pending(&mut self, uid: &str) -> Option<&mut BTreeMap<String, String>> {
+        Some(&mut self.objects.get_mut(uid)?.pending)
     }
 
     /// Returns the combined cause of a request for these objects. It changes when the cause of any object changes.
@@ -425,9 +430,9 @@ fn entry_of(run: &Run, request: &str) -> String {
 fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [Member] {
     let members = run.members();
     match &step.request.of {
-        Some(of) => members
+        Some(object) => members
             .iter()
-            .find(|member| member.key == *of)
+            .find(|member| member.key == *object)
             .map_or(&[], std::slice::from_ref),
         None => members,
     }
@@ -442,25 +447,27 @@ fn without_headers(request: &HttpRequest) -> HttpRequest {
 }
 
 /// Returns the stored request with the headers of the request that the handler just returned.
-fn resent(request: &HttpRequest, earlier: HttpRequest) -> HttpRequest {
+fn with_current_headers(request: &HttpRequest, earlier: HttpRequest) -> HttpRequest {
     let mut headers = request.headers.clone();
     headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
     HttpRequest { headers, ..earlier }
 }
 
 /// Seals a request. Returns `None` if it is too large to store.
-fn seal(cipher: &Cipher, bound: &str, request: &HttpRequest) -> Result<Option<String>, Fault> {
-    let text = serde_json::to_vec(request).map_err(|error| broken(&error))?;
+fn seal(cipher: &Cipher, purpose: &str, request: &HttpRequest) -> Result<Option<String>, Fault> {
+    let text = serde_json::to_vec(request).map_err(|error| store_fault(&error))?;
     if text.len() > MAX_STORED {
         return Ok(None);
     }
-    let sealed = cipher.seal(bound, &text).map_err(|error| broken(&error))?;
+    let sealed = cipher
+        .seal(purpose, &text)
+        .map_err(|error| store_fault(&error))?;
     Ok(Some(sealed))
 }
 
 /// Opens a sealed request. Returns `None` if it was sealed for another cause or with another key.
-fn open(cipher: &Cipher, bound: &str, sealed: &str) -> Option<HttpRequest> {
-    serde_json::from_slice(&cipher.open(bound, sealed)?).ok()
+fn open(cipher: &Cipher, purpose: &str, sealed: &str) -> Option<HttpRequest> {
+    serde_json::from_slice(&cipher.open(purpose, sealed)?).ok()
 }
 
 fn put_key(write: &Write) -> Option<&String> {
@@ -470,7 +477,7 @@ fn put_key(write: &Write) -> Option<&String> {
     }
 }
 
-fn broken(error: &dyn std::fmt::Display) -> Fault {
+fn store_fault(error: &dyn std::fmt::Display) -> Fault {
     let message = format!("an HTTP request could not be stored before it is sent: {error}");
     Fault::new(FaultKind::ResourceGeneric, message)
 }

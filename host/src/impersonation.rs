@@ -56,8 +56,8 @@ pub(crate) async fn check(
         .create(&PostParams::default(), &SelfSubjectReview::default())
         .await
         .map_err(|error| ImpersonationError {
-            is_answer: matches!(&error, kube::Error::Api(status) if status.code == 403),
-            why: objects::explained(&error),
+            has_response: matches!(&error, kube::Error::Api(status) if status.code == 403),
+            reason: objects::describe_error(&error),
         })?;
     let UserInfo {
         username, groups, ..
@@ -72,8 +72,8 @@ pub(crate) async fn check(
         return Ok(());
     }
     Err(ImpersonationError {
-        is_answer: true,
-        why: format!(
+        has_response: true,
+        reason: format!(
             "the API server authenticates its requests as {username:?} in the groups {groups:?}"
         ),
     })
@@ -82,7 +82,7 @@ pub(crate) async fn check(
 /// The reason why the impersonation of a ServiceAccount failed.
 pub(crate) struct ImpersonationError {
     /// True if the API server responded. If false, the impersonation may still work.
-    pub(crate) is_answer: bool,
+    pub(crate) has_response: bool,
     /// The server's response, or the connection error.
-    pub(crate) why: String,
+    pub(crate) reason: String,
 }

@@ -69,7 +69,7 @@ impl StatusBody {
 
     /// Returns whether the server refused the request before it read the object, because a permission is missing or the namespace is being
     /// deleted. The message then reveals nothing about the object's content.
-    pub(crate) fn is_before_reading(&self) -> bool {
+    pub(crate) fn was_refused_before_reading(&self) -> bool {
         self.message.contains(" is forbidden: User \"") || self.is_terminating()
     }
 
@@ -113,34 +113,36 @@ pub(crate) fn is_mismatch(
         .map(|cause| cause.field.as_str())
         .filter(|field| !field.is_empty())
         .peekable();
-    let is_tested = (request.verb, request.patch_type) == (KubernetesVerb::Patch, PatchType::Json);
+    let is_json_patch =
+        (request.verb, request.patch_type) == (KubernetesVerb::Patch, PatchType::Json);
     status == StatusCode::UNPROCESSABLE_ENTITY
         && match fields.peek() {
-            None => is_tested,
+            None => is_json_patch,
             Some(_) => precondition.uid.is_some() && fields.any(|field| field == "metadata.uid"),
         }
 }
 
 /// The message prefixes of etcd errors and etcd connection errors. A Kubernetes API passes them on in a 500 without a reason, which is also
 /// its response to an apply with wrongly typed fields.
-const OF_STORAGE: [&str; 3] = ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
+const STORAGE_ERROR_PREFIXES: [&str; 3] =
+    ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 
 /// Returns whether a 500 means a temporary server problem, as opposed to a problem with the request.
 fn is_overload(body: &StatusBody) -> bool {
-    let is_patience = body.details.as_ref().is_some_and(|details| {
+    let has_retry_after = body.details.as_ref().is_some_and(|details| {
         details
             .retry_after_seconds
             .is_some_and(|seconds| seconds > 0)
     });
-    is_patience
+    has_retry_after
         || matches!(
             &*body.reason,
             "ServerTimeout" | "Timeout" | "TooManyRequests"
         )
         || (body.reason.is_empty()
-            && OF_STORAGE
+            && STORAGE_ERROR_PREFIXES
                 .iter()
-                .any(|beginning| body.message.starts_with(beginning)))
+                .any(|prefix| body.message.starts_with(prefix)))
 }
 
 /// The end of the message with which Kubernetes refuses a new object whose CRD is being deleted.
@@ -173,7 +175,7 @@ fn kind_of(status: StatusCode, body: &StatusBody, mutating: bool) -> FaultKind {
 }
 
 pub(crate) fn classify(
-    what: &str,
+    subject: &str,
     mutating: bool,
     status: StatusCode,
     headers: &HeaderMap,
@@ -189,13 +191,13 @@ pub(crate) fn classify(
                 .and_then(|details| details.retry_after_seconds)
         })
         .map(Duration::from_secs);
-    Fault::new(kind, format!("{what}: {}", body.describe(status)))
+    Fault::new(kind, format!("{subject}: {}", body.describe(status)))
         .with_status(status.as_u16())
         .with_retry_after(retry_after)
 }
 
 /// Returns the fault for a request that got no response.
-pub(crate) fn classify_error(what: &str, error: &kube::Error) -> Fault {
+pub(crate) fn classify_error(subject: &str, error: &kube::Error) -> Fault {
     let kind = match error {
         kube::Error::Api(_)
         | kube::Error::HyperError(_)
@@ -204,17 +206,20 @@ pub(crate) fn classify_error(what: &str, error: &kube::Error) -> Fault {
         kube::Error::Auth(_) => FaultKind::ResourcePermission,
         _ => FaultKind::ResourceGeneric,
     };
-    Fault::new(kind, format!("{what}: {}", objects::explained(error)))
+    Fault::new(
+        kind,
+        format!("{subject}: {}", objects::describe_error(error)),
+    )
 }
 
 /// Converts a client error from one of the host's own requests to a fault, with the same classification as for handler requests.
-pub(crate) fn fault_of(what: &str, mutating: bool, error: &kube::Error) -> Fault {
+pub(crate) fn fault_of(subject: &str, mutating: bool, error: &kube::Error) -> Fault {
     let kube::Error::Api(status) = error else {
-        return classify_error(what, error);
+        return classify_error(subject, error);
     };
     let code = StatusCode::from_u16(status.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     classify(
-        what,
+        subject,
         mutating,
         code,
         &HeaderMap::new(),
@@ -229,7 +234,7 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     match status.code {
         409 => ["UID in precondition", "uid mismatch"]
             .iter()
-            .any(|words| status.message.contains(words)),
+            .any(|phrase| status.message.contains(phrase)),
         422 => status
             .details
             .iter()
@@ -328,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_500_of_a_server_that_cannot_at_the_moment_is_none_of_the_request() {
+    fn a_500_from_an_overloaded_server_counts_as_unavailable() {
         let table: String = [
             r#"{"message": "failed to create typed patch object: .data.a: expected string, got &value.valueUnstructured{Value:1}"}"#,
             r#"{"message": "failed calling webhook", "reason": "InternalError"}"#,
@@ -355,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminating_crd_does_not_count_as_a_missing_right() {
+    fn a_terminating_crd_does_not_count_as_a_missing_permission() {
         let body = StatusBody {
             message: format!(r#"parts.example "a" is forbidden: {TERMINATING_CRD}"#),
             ..StatusBody::default()
@@ -365,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn the_wait_that_a_server_asks_for_is_kept() {
+    fn the_retry_after_of_a_server_is_kept() {
         let body: StatusBody =
             serde_json::from_str(r#"{"message":"slow down","reason":"TooManyRequests","details":{"retryAfterSeconds":7}}"#)
                 .unwrap();

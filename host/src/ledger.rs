@@ -39,7 +39,10 @@ struct Record {
     life: u64,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires this signature")]
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde requires this signature"
+)]
 const fn is_zero(life: &u64) -> bool {
     *life == 0
 }
@@ -166,9 +169,12 @@ impl Ledger {
     /// Fails if the store cannot be written. The host will then detect the deletion again.
     pub async fn remove(&self, ended: EndedRecord, fences: &[Fence]) -> Result<(), Fault> {
         let EndedRecord { key, text } = ended;
-        let is_it = [Condition::is(key.as_str(), text)];
+        let conditions = [Condition::equals(key.as_str(), text)];
         let removal = vec![Write::Delete(key)];
-        self.store.write_if(removal, &is_it, fences).await.map(drop)
+        self.store
+            .write_if(removal, &conditions, fences)
+            .await
+            .map(drop)
     }
 
     fn key(&self, uid: &str) -> String {
@@ -191,21 +197,21 @@ mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
 
     use super::*;
-    use crate::sinks::configstore::{ConfigTransaction, EmbeddedConfigStore, Transacted};
+    use crate::sinks::configstore::{ConfigTransaction, EmbeddedConfigStore, TransactionOutcome};
     use async_trait::async_trait;
     use configurator_core::fault::FaultKind;
 
     /// A store that records writes, unless it is set to be unavailable.
     #[derive(Default)]
-    struct Noting {
+    struct RecordingStore {
         is_unavailable: AtomicBool,
         written: Mutex<Vec<Write>>,
     }
 
     #[async_trait]
-    impl ConfigStore for Noting {
-        async fn transact(&self, _: ConfigTransaction) -> Result<Transacted, Fault> {
-            Ok(Transacted::default())
+    impl ConfigStore for RecordingStore {
+        async fn transact(&self, _: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
+            Ok(TransactionOutcome::default())
         }
 
         async fn scan(&self, _: &str) -> Result<Vec<(String, String)>, Fault> {
@@ -235,8 +241,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_written_is_not_written_again() {
-        let store = Arc::new(Noting::default());
+    async fn an_object_is_recorded_only_once() {
+        let store = Arc::new(RecordingStore::default());
         let ledger = Ledger::new(store.clone(), "c");
         let key = ObjectRef {
             namespace: "shop".into(),
@@ -261,7 +267,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_record_that_was_made_again_is_not_removed() {
+    async fn a_recreated_record_is_not_removed() {
         let store = Arc::new(EmbeddedConfigStore::memory());
         let ledger = Ledger::new(store.clone(), "c");
         let key = ObjectRef {

@@ -6,7 +6,6 @@ pub mod resource;
 pub mod rights;
 pub mod scope;
 
-pub mod answers;
 mod cipher;
 pub mod controller;
 pub mod declarative;
@@ -22,6 +21,7 @@ pub mod preview;
 mod readiness;
 pub mod recording;
 pub mod redaction;
+pub mod response_budget;
 pub mod seal;
 mod sets;
 pub mod shards;

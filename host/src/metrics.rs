@@ -20,8 +20,8 @@ use prometheus_client::registry::Registry;
 
 use self::budgets::Budgets;
 use self::sets::SetFamilies;
-pub(crate) use self::sets::{CountedIdle, MemberCounts, SetCounts, SetMetrics};
-use crate::answers::AnswerBudget;
+pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
+use crate::response_budget::ResponseBudget;
 
 /// The metrics of one host. Every name starts with `configurator_`.
 #[derive(Debug)]
@@ -113,7 +113,11 @@ struct SinkLabels {
 impl Metrics {
     /// Creates the metrics for a host with these budgets.
     #[must_use]
-    pub fn new(guest: GuestRuntime, answers: AnswerBudget, background: Background) -> Self {
+    pub fn new(
+        guest: GuestRuntime,
+        response_budget: ResponseBudget,
+        background: Background,
+    ) -> Self {
         let mut registry = Registry::with_prefix("configurator");
         let call_buckets: fn() -> Histogram =
             || Histogram::new(exponential_buckets(10e-6, 2.5, 14));
@@ -190,7 +194,7 @@ impl Metrics {
             metrics.recordings_dropped.clone(),
         );
         registry.register(
-            "declarative_given_up",
+            "declarative_failed",
             "Declarative requests that failed permanently",
             metrics.declarative_failed.clone(),
         );
@@ -222,7 +226,7 @@ impl Metrics {
         metrics.sets.register(&mut registry);
         registry.register_collector(Box::new(Budgets {
             guest,
-            answers,
+            response_budget,
             background,
         }));
         Self {

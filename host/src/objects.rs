@@ -16,9 +16,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// How long a new kind may take until it is served.
-const SERVED_WITHIN: Duration = Duration::from_secs(10);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval for polling whether a new kind is served.
-const ASK_AGAIN: Duration = Duration::from_millis(50);
+const DISCOVERY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The reason why an object could not be read or written.
 #[derive(Debug, thiserror::Error)]
@@ -114,7 +114,7 @@ pub(crate) fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParam
 
 /// Formats an error with its causes. For an API error, returns the server's message.
 #[must_use]
-pub fn explained(error: &(dyn std::error::Error + 'static)) -> String {
+pub fn describe_error(error: &(dyn std::error::Error + 'static)) -> String {
     let mut message = error.to_string();
     let mut next = Some(error);
     while let Some(cause) = next {
@@ -144,7 +144,7 @@ fn status_message(status: &Status) -> String {
 
 /// Returns the API for a resource in `namespace`. An empty namespace means cluster-scoped, or all namespaces.
 #[must_use]
-pub fn of(client: Client, resource: &ApiResource, namespace: &str) -> Api<DynamicObject> {
+pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<DynamicObject> {
     if namespace.is_empty() {
         Api::all_with(client, resource)
     } else {
@@ -160,7 +160,7 @@ pub(crate) async fn get_json<T: DeserializeOwned>(
     let request = Request::new(api.resource_url()).get(name, &GetParams::default());
     match send_json(api, request).await {
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
-        answer => answer.map(Some),
+        response => response.map(Some),
     }
 }
 
@@ -219,32 +219,34 @@ pub async fn apply(
     .await?;
     let name = text(object, "/metadata/name");
     let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(object));
-    Written::by(client, request).await?;
+    WrittenObject::send(client, request).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
-        served(client, object).await?;
+        wait_until_served(client, object).await?;
     }
     Ok(())
 }
 
 /// Waits until every version of the definition is served. A new kind appears in discovery shortly after the server accepts it.
-async fn served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
+async fn wait_until_served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
     let group = text(definition, "/spec/group");
     let kind = text(definition, "/spec/names/kind");
     let versions = definition.pointer("/spec/versions");
     let versions = versions.and_then(Value::as_array).into_iter().flatten();
     for version in versions.filter(|version| version["served"] == true) {
         let kind = GroupVersionKind::gvk(group, text(version, "/name"), kind);
-        let asking = async {
+        let polling = async {
             loop {
                 match discovery::pinned_kind(client, &kind).await {
                     Ok(_) => return Ok::<(), ObjectError>(()),
-                    Err(error) if is_missing(&error) => tokio::time::sleep(ASK_AGAIN).await,
+                    Err(error) if is_missing(&error) => {
+                        tokio::time::sleep(DISCOVERY_POLL_INTERVAL).await
+                    }
                     Err(error) => return Err(error.into()),
                 }
             }
         };
-        match tokio::time::timeout(SERVED_WITHIN, asking).await {
-            Ok(asked) => asked?,
+        match tokio::time::timeout(DISCOVERY_TIMEOUT, polling).await {
+            Ok(result) => result?,
             Err(_) => {
                 return Err(ObjectError::NoKind {
                     api_version: kind.api_version(),
@@ -281,18 +283,18 @@ pub(crate) fn hash(value: impl Hash) -> u64 {
 
 /// The identity and version of an object after a write. The rest of the response is ignored.
 #[derive(Debug, Default)]
-pub(crate) struct Written {
+pub(crate) struct WrittenObject {
     /// The UID, or empty if the server sent none.
     pub(crate) uid: String,
     pub(crate) resource_version: Option<String>,
 }
 
-impl Written {
+impl WrittenObject {
     /// Sends a request that writes one object.
     ///
     /// # Errors
     /// Fails like any other request of this client.
-    pub(crate) async fn by(client: &Client, request: WriteRequest) -> Result<Self, kube::Error> {
+    pub(crate) async fn send(client: &Client, request: WriteRequest) -> Result<Self, kube::Error> {
         #[derive(Deserialize)]
         struct Object {
             #[serde(default)]

@@ -22,23 +22,23 @@ pub trait RunObserver: Send + Sync + 'static {
     }
 
     /// Called just before the host calls a handler in this module.
-    fn calling(&self, _run: &Run, _call: &Call, _module: &Module) {}
+    fn before_call(&self, _run: &Run, _call: &Call, _module: &Module) {}
 
     /// May change the output of a handler before the host checks it. Mutation tests use this.
-    fn alter(&self, _run: &Run, _call: &Call, _output: &mut HandlerOutput) {}
+    fn alter_output(&self, _run: &Run, _call: &Call, _output: &mut HandlerOutput) {}
 
     /// Called after a handler call.
-    fn called(&self, _run: &Run, _call: &Call, _result: &Result<HandlerOutput, CallFault>) {}
+    fn after_call(&self, _run: &Run, _call: &Call, _result: &Result<HandlerOutput, CallFault>) {}
 
     /// Called after the requests of an output were executed or individually refused. If the whole output is refused, only the end of the run
     /// reports that.
-    fn executed(&self, _run: &Run, _phase: &str, _plan: &Plan, _results: &[RequestResult]) {}
+    fn after_requests(&self, _run: &Run, _phase: &str, _plan: &Plan, _results: &[RequestResult]) {}
 
     /// Called when a run ends or pauses.
-    fn ended(&self, _run: &Run, _end: &RunEnd) {}
+    fn on_run_end(&self, _run: &Run, _end: &RunEnd) {}
 
     /// Called with a notice about the machine of an object.
-    fn machine_noticed(
+    fn on_machine_notice(
         &self,
         _configurator: &ObjectRef,
         _object: &ObjectRef,
@@ -47,7 +47,7 @@ pub trait RunObserver: Send + Sync + 'static {
     }
 
     /// Called with a notice about a whole Configurator.
-    fn noticed(&self, _configurator: &ObjectRef, _notice: &Notice) {}
+    fn on_notice(&self, _configurator: &ObjectRef, _notice: &Notice) {}
 }
 
 impl<T: RunObserver> RunObserver for Arc<T> {
@@ -55,37 +55,37 @@ impl<T: RunObserver> RunObserver for Arc<T> {
         T::may_call(self, run)
     }
 
-    fn calling(&self, run: &Run, call: &Call, module: &Module) {
-        T::calling(self, run, call, module);
+    fn before_call(&self, run: &Run, call: &Call, module: &Module) {
+        T::before_call(self, run, call, module);
     }
 
-    fn alter(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
-        T::alter(self, run, call, output);
+    fn alter_output(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
+        T::alter_output(self, run, call, output);
     }
 
-    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
-        T::called(self, run, call, result);
+    fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        T::after_call(self, run, call, result);
     }
 
-    fn executed(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
-        T::executed(self, run, phase, plan, results);
+    fn after_requests(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
+        T::after_requests(self, run, phase, plan, results);
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
-        T::ended(self, run, end);
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        T::on_run_end(self, run, end);
     }
 
-    fn machine_noticed(
+    fn on_machine_notice(
         &self,
         configurator: &ObjectRef,
         object: &ObjectRef,
         notice: &MachineNotice,
     ) {
-        T::machine_noticed(self, configurator, object, notice);
+        T::on_machine_notice(self, configurator, object, notice);
     }
 
-    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
-        T::noticed(self, configurator, notice);
+    fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
+        T::on_notice(self, configurator, notice);
     }
 }
 

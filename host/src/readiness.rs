@@ -39,7 +39,7 @@ impl ReadyWhen {
             Self::Observed => observed(object),
             Self::Healthy => health(object, is_status_older),
             Self::Expression(source, condition) => match observed(object) {
-                Health::Ready => match condition.holds(object) {
+                Health::Ready => match condition.evaluate(object) {
                     Ok(true) => Health::Ready,
                     Ok(false) => Health::Waiting(format!("{source} is false")),
                     // The fields that the expression reads may not exist yet.

@@ -49,9 +49,9 @@ impl Redactor {
     }
 
     /// Learns the secrets in responses from the secret store.
-    pub fn learn<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
-        let answers = answers.into_iter().map(Document::to_value);
-        self.add(answers.filter_map(|mut answer| Some(answer.get_mut("value")?.take())));
+    pub fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
+        let responses = responses.into_iter().map(Document::to_value);
+        self.add(responses.filter_map(|mut response| Some(response.get_mut("value")?.take())));
     }
 
     /// Learns the values of secrets.
@@ -167,7 +167,7 @@ impl Redactor {
 
 fn collect(value: &Value, needles: &mut BTreeSet<String>) {
     match value {
-        Value::String(text) if text.len() >= MIN_LENGTH => needles.extend(forms(text)),
+        Value::String(text) if text.len() >= MIN_LENGTH => needles.extend(encodings(text)),
         Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
             needles.insert(number.to_string());
         }
@@ -179,50 +179,50 @@ fn collect(value: &Value, needles: &mut BTreeSet<String>) {
 
 /// Returns the encodings of a text of at least [`MIN_LENGTH`] bytes: verbatim, with the JSON escaping of different languages, and in base64.
 /// Every text yields the same number of encodings, in the same order.
-pub(crate) fn forms(text: &str) -> Vec<String> {
+pub(crate) fn encodings(text: &str) -> Vec<String> {
     let quoted = Value::from(text).to_string();
     let inside = quoted
         .strip_prefix('"')
         .and_then(|rest| rest.strip_suffix('"'));
     let plain = inside.unwrap_or(text);
     // Python escapes all non-ASCII characters. Go escapes characters that are special in HTML.
-    let ascii = escaped(plain, |one| !one.is_ascii());
-    let html = escaped(plain, |one| {
-        matches!(one, '<' | '>' | '&' | '\u{2028}' | '\u{2029}')
+    let ascii = escaped(plain, |character| !character.is_ascii());
+    let html = escaped(plain, |character| {
+        matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}')
     });
-    let mut forms = vec![text.to_owned(), plain.to_owned(), ascii, html];
-    forms.extend(forms_of_bytes(text.as_bytes()));
-    forms
+    let mut encodings = vec![text.to_owned(), plain.to_owned(), ascii, html];
+    encodings.extend(base64_encodings(text.as_bytes()));
+    encodings
 }
 
 /// Returns the base64 encodings of the bytes, both alone and as they appear inside a longer value.
-pub(crate) fn forms_of_bytes(bytes: &[u8]) -> Vec<String> {
+pub(crate) fn base64_encodings(bytes: &[u8]) -> Vec<String> {
     if bytes.len() < MIN_LENGTH {
         return Vec::new();
     }
-    let mut forms = Vec::new();
+    let mut encodings = Vec::new();
     for alphabet in [STANDARD_NO_PAD, URL_SAFE_NO_PAD] {
-        forms.push(alphabet.encode(bytes));
+        encodings.push(alphabet.encode(bytes));
         for before in 0..3 {
             let all = [&vec![0; before], bytes].concat();
             let encoded = alphabet.encode(&all);
             // Three bytes encode to four characters. Drop the edge characters, which also depend on neighboring bytes.
             let inside = encoded.get((before * 8).div_ceil(6)..all.len() * 8 / 6);
-            forms.push(inside.unwrap_or_default().to_owned());
+            encodings.push(inside.unwrap_or_default().to_owned());
         }
     }
-    forms
+    encodings
 }
 
 fn escaped(text: &str, is_escaped: impl Fn(char) -> bool) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for one in text.chars() {
-        if is_escaped(one) {
-            for unit in one.encode_utf16(&mut [0; 2]) {
+    for character in text.chars() {
+        if is_escaped(character) {
+            for unit in character.encode_utf16(&mut [0; 2]) {
                 let _ = write!(escaped, "\\u{unit:04x}");
             }
         } else {
-            escaped.push(one);
+            escaped.push(character);
         }
     }
     escaped
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_found_wherever_they_stand() {
+    fn secrets_are_redacted_in_every_encoding() {
         let mut redactor = Redactor::default();
         assert_eq!(redactor.redact("hunter22"), "hunter22");
         redactor.learn_results(&[secret(
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_handler_writes_is_secret_though_its_answer_shows_nothing() {
+    fn a_written_secret_is_redacted_even_if_the_response_omits_it() {
         let request = SecretRequest {
             name: "s".into(),
             verb: SecretVerb::Create,
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_without_secrets_is_still_a_value() {
+    fn a_redacted_value_keeps_its_structure() {
         let mut redactor = Redactor::default();
         let value = json!({"pin": 123456, "level": 3});
         assert_eq!(redactor.redact_value(value.clone()), value);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use configurator_core::capability::KubernetesRule;
-use configurator_core::configurator::{Configurator, DeletionBy, StatePlace};
+use configurator_core::configurator::{Configurator, DeletionDetection, StateLocation};
 use configurator_core::request::{KubernetesVerb, ObjectRef};
 use kube::CustomResourceExt as _;
 use kube::api::ApiResource;
@@ -21,7 +21,7 @@ use crate::resource::object_set::ObjectSet;
 use crate::resource::policy::ConfiguratorPolicy;
 
 /// The namespace for Events about cluster-scoped objects.
-const EVENTS_OF_CLUSTER: &str = "default";
+const CLUSTER_EVENTS_NAMESPACE: &str = "default";
 
 /// How a watched kind is served.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,7 +69,7 @@ pub struct WildcardError {
 ///
 /// # Errors
 /// Fails at the first such pattern.
-pub fn without_wildcards(path: &str, rule: &KubernetesRule) -> Result<(), WildcardError> {
+pub fn check_no_wildcards(path: &str, rule: &KubernetesRule) -> Result<(), WildcardError> {
     for (field, patterns) in [
         ("apiGroups", &rule.api_groups),
         ("resources", &rule.resources),
@@ -159,17 +159,17 @@ impl Rights {
         names: &[&str],
         verbs: &[&'static str],
     ) {
-        let on = RuleTarget {
+        let target = RuleTarget {
             group: group.to_owned(),
             resource: resource.to_owned(),
             names: names.iter().map(|name| (*name).to_owned()).collect(),
         };
         let granted = self.granted.entry(scope.clone()).or_default();
-        granted.entry(on).or_default().extend(verbs);
+        granted.entry(target).or_default().extend(verbs);
     }
 
     /// Grants the permissions that the host always needs, regardless of its Configurators.
-    pub fn own(&mut self, namespace: &str) {
+    pub fn grant_host(&mut self, namespace: &str) {
         let definitions = [
             resource::Configurator::crd_name(),
             resource::ClusterConfigurator::crd_name(),
@@ -210,15 +210,15 @@ impl Rights {
         // Used to check which cluster owns an etcd config store, and to find the partitions of deleted namespaces.
         let verbs = ["get", "list", "watch"];
         self.grant(everywhere, "", "namespaces", &[], &verbs);
-        let home = &Scope::Namespace(namespace.to_owned());
+        let host_namespace = &Scope::Namespace(namespace.to_owned());
         let leases = "coordination.k8s.io";
         // Each shard and each host has a Lease. Host names are not known in advance.
         let verbs = ["create", "delete", "get", "list", "patch", "watch"];
-        self.grant(home, leases, "leases", &[], &verbs);
-        self.events(&Scope::Namespace(EVENTS_OF_CLUSTER.to_owned()));
+        self.grant(host_namespace, leases, "leases", &[], &verbs);
+        self.grant_events(&Scope::Namespace(CLUSTER_EVENTS_NAMESPACE.to_owned()));
     }
 
-    fn events(&mut self, scope: &Scope) {
+    fn grant_events(&mut self, scope: &Scope) {
         self.grant(scope, "events.k8s.io", "events", &[], &["create", "patch"]);
     }
 
@@ -233,7 +233,7 @@ impl Rights {
         let ApiResource { group, plural, .. } = resource::kind_of(&configurator.key);
         let status = format!("{plural}/status");
         self.grant(&scope, &group, &status, &[name], &["patch"]);
-        if configurator.deletion.by == DeletionBy::Finalizer {
+        if configurator.deletion.detection == DeletionDetection::Finalizer {
             self.grant(&scope, &group, &plural, &[name], &["patch"]);
         }
         if configurator.sets.is_some() {
@@ -252,22 +252,22 @@ impl Rights {
         }
         for scope in watched_scopes(configurator, watched) {
             if configurator.machine.is_some() {
-                let beside = beside(&scope, watched);
+                let companion_scope = companion_scope(&scope, watched);
                 let verbs = ["delete", "list", "watch"];
-                self.grant(&beside, &group, "commands", &[], &verbs);
-                self.grant(&beside, &group, "commands/status", &[], &["patch"]);
+                self.grant(&companion_scope, &group, "commands", &[], &verbs);
+                self.grant(&companion_scope, &group, "commands/status", &[], &["patch"]);
             }
             if configurator.sets.is_some() {
-                let beside = beside(&scope, watched);
+                let companion_scope = companion_scope(&scope, watched);
                 let verbs = ["create", "delete", "get", "patch", "update"];
-                self.grant(&beside, &group, "objectsets", &[], &verbs);
+                self.grant(&companion_scope, &group, "objectsets", &[], &verbs);
             }
-            self.events(&scope);
+            self.grant_events(&scope);
         }
         if !watched.is_namespaced {
-            self.events(&Scope::Namespace(EVENTS_OF_CLUSTER.to_owned()));
+            self.grant_events(&Scope::Namespace(CLUSTER_EVENTS_NAMESPACE.to_owned()));
         }
-        let Some(mode) = &configurator.machine else {
+        let Some(machine) = &configurator.machine else {
             return;
         };
         // Used to find out whether the API server checks who creates Commands.
@@ -278,7 +278,7 @@ impl Rights {
         ] {
             self.grant(&Scope::Everywhere, admission, resource, &[], &["list"]);
         }
-        if let StatePlace::Status { .. } = mode.place {
+        if let StateLocation::Status { .. } = machine.location {
             let definition = format!("{}.{}", watched.plural, configurator.watch.group);
             self.grant(
                 &Scope::Everywhere,
@@ -291,7 +291,7 @@ impl Rights {
     }
 
     /// Grants read access to the sources of a Configurator's modules.
-    pub fn modules(&mut self, spec: &resource::ConfiguratorSpec) {
+    pub fn grant_modules(&mut self, spec: &resource::ConfiguratorSpec) {
         for (_, plural, ObjectRef { namespace, name }) in spec
             .all_modules()
             .flat_map(|module| module.spec.references())
@@ -302,7 +302,7 @@ impl Rights {
     }
 
     /// Grants read access to the sources of a Configurator's parameters.
-    pub fn parameters(&mut self, sources: &[resource::ParametersSourceSpec]) {
+    pub fn grant_parameters(&mut self, sources: &[resource::ParametersSourceSpec]) {
         let verbs = ["get", "list", "watch"];
         for source in sources {
             let kinds = [
@@ -319,7 +319,7 @@ impl Rights {
     }
 
     /// Grants the permissions for a Configurator's watch.
-    pub fn reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+    pub fn grant_reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
             self.grant(&scope, group, &watched.plural, &[], &["list", "watch"]);
@@ -337,31 +337,38 @@ impl Rights {
         watched: &WatchedResource,
         statuses: bool,
     ) {
-        self.reads(configurator, watched);
+        self.grant_reads(configurator, watched);
         let watch = &configurator.watch;
         let scopes = watched_scopes(configurator, watched);
         let status = format!("{}/status", watched.plural);
-        let is_held = configurator.deletion.by == DeletionBy::Finalizer;
+        let uses_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
         for scope in &scopes {
             if statuses && watched.has_status {
                 self.grant(scope, &watch.group, &status, &[], &["patch"]);
             }
-            if is_held {
+            if uses_finalizer {
                 self.grant(scope, &watch.group, &watched.plural, &[], &["get", "patch"]);
             }
-            if let Some(mode) = &configurator.machine {
+            if let Some(machine) = &configurator.machine {
                 self.grant(scope, &watch.group, &watched.plural, &[], &["get"]);
-                if let StatePlace::Status { .. } = mode.place {
+                if let StateLocation::Status { .. } = machine.location {
                     self.grant(scope, &watch.group, &status, &[], &["patch"]);
                 }
-                if mode.place == StatePlace::ConfigMap {
+                if machine.location == StateLocation::ConfigMap {
                     let verbs = ["create", "get", "patch"];
-                    self.grant(&beside(scope, watched), "", "configmaps", &[], &verbs);
+                    self.grant(
+                        &companion_scope(scope, watched),
+                        "",
+                        "configmaps",
+                        &[],
+                        &verbs,
+                    );
                 }
             }
         }
         // A Configurator has no objects outside its namespace.
-        if is_held && scopes != [Scope::Everywhere] && configurator.key.namespace.is_empty() {
+        if uses_finalizer && scopes != [Scope::Everywhere] && configurator.key.namespace.is_empty()
+        {
             let everywhere = &Scope::Everywhere;
             self.grant(everywhere, &watch.group, &watched.plural, &[], &["list"]);
             self.notes.insert(format!(
@@ -374,12 +381,12 @@ impl Rights {
 
     /// Grants the permissions for the requests that the kubernetes sink sends under this rule. A pattern in the group, resource or
     /// subresource becomes a wildcard.
-    pub fn capability(&mut self, of: &str, path: &str, rule: &KubernetesRule) {
+    pub fn grant_capability(&mut self, owner: &str, path: &str, rule: &KubernetesRule) {
         if rule.names.is_empty() {
             return;
         }
-        let scopes = self.scopes(of, path, &rule.namespaces);
-        let names = self.names(of, path, &rule.names);
+        let scopes = self.scopes(owner, path, &rule.namespaces);
+        let names = self.names(owner, path, &rule.names);
         for (group, resource) in pairs(&rule.api_groups, &rule.resources) {
             for scope in &scopes {
                 if rule.watch {
@@ -387,11 +394,11 @@ impl Rights {
                 }
                 for verb in &rule.verbs {
                     if rule.subresources.is_empty() {
-                        self.request(scope, group, resource, &names, *verb, false);
+                        self.grant_verb(scope, group, resource, &names, *verb, false);
                     }
                     for subresource in &rule.subresources {
-                        let on = format!("{resource}/{}", wildcard(subresource));
-                        self.request(scope, group, &on, &names, *verb, true);
+                        let target = format!("{resource}/{}", wildcard(subresource));
+                        self.grant_verb(scope, group, &target, &names, *verb, true);
                     }
                 }
             }
@@ -400,14 +407,14 @@ impl Rights {
         if is_named && rule.subresources.is_empty() && rule.verbs.contains(&KubernetesVerb::Create)
         {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC cannot restrict `create` by name; the host creates only {}.",
+                "{owner}, {path}: RBAC cannot restrict `create` by name; the host creates only {}.",
                 rule.names.join(", ")
             ));
         }
     }
 
     /// Grants the RBAC verbs that the sink needs for one verb of a capability.
-    fn request(
+    fn grant_verb(
         &mut self,
         scope: &Scope,
         group: &str,
@@ -439,13 +446,13 @@ impl Rights {
         }
     }
 
-    fn scopes(&mut self, of: &str, path: &str, namespaces: &[String]) -> Vec<Scope> {
-        if namespaces.iter().any(|name| is_anything(name)) {
+    fn scopes(&mut self, owner: &str, path: &str, namespaces: &[String]) -> Vec<Scope> {
+        if namespaces.iter().any(|name| matches_all(name)) {
             return vec![Scope::Everywhere];
         }
         if namespaces.iter().any(|name| is_pattern(name)) {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC has no patterns, so this rule covers all namespaces; the host restricts it to {}.",
+                "{owner}, {path}: RBAC has no patterns, so this rule covers all namespaces; the host restricts it to {}.",
                 namespaces.join(", ")
             ));
             return vec![Scope::Everywhere];
@@ -455,13 +462,13 @@ impl Rights {
     }
 
     /// Returns the names for an RBAC rule, or an empty list if RBAC cannot express them.
-    fn names<'r>(&mut self, of: &str, path: &str, names: &'r [String]) -> Vec<&'r str> {
-        if names.iter().any(|name| is_anything(name)) {
+    fn names<'r>(&mut self, owner: &str, path: &str, names: &'r [String]) -> Vec<&'r str> {
+        if names.iter().any(|name| matches_all(name)) {
             return Vec::new();
         }
         if names.iter().any(|name| is_pattern(name)) {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC has no patterns, so this rule covers all names; the host restricts it to {}.",
+                "{owner}, {path}: RBAC has no patterns, so this rule covers all names; the host restricts it to {}.",
                 names.join(", ")
             ));
             return Vec::new();
@@ -477,19 +484,19 @@ impl Rights {
             .cloned()
             .unwrap_or_default();
         for (scope, granted) in &mut self.granted {
-            let here = granted.clone();
-            for (on, verbs) in granted.iter_mut() {
+            let in_scope = granted.clone();
+            for (target, verbs) in granted.iter_mut() {
                 let all = RuleTarget {
                     names: BTreeSet::new(),
-                    ..on.clone()
+                    ..target.clone()
                 };
                 let mut wider: Vec<&BTreeSet<&str>> = Vec::new();
-                if !on.names.is_empty() {
-                    wider.extend(here.get(&all));
+                if !target.names.is_empty() {
+                    wider.extend(in_scope.get(&all));
                 }
                 if *scope != Scope::Everywhere {
                     wider.extend(everywhere.get(&all));
-                    wider.extend(everywhere.get(on));
+                    wider.extend(everywhere.get(target));
                 }
                 verbs.retain(|verb| wider.iter().all(|wider| !wider.contains(verb)));
             }
@@ -499,25 +506,27 @@ impl Rights {
     }
 
     /// Returns the permissions as a flat list.
-    pub fn each(&self) -> Vec<Right> {
+    pub fn to_list(&self) -> Vec<Right> {
         let mut rights = Vec::new();
         for (scope, granted) in &self.granted {
             let namespace = match scope {
                 Scope::Everywhere => "",
                 Scope::Namespace(namespace) => namespace,
             };
-            for (on, verbs) in granted {
-                let (resource, subresource) =
-                    on.resource.split_once('/').unwrap_or((&on.resource, ""));
+            for (target, verbs) in granted {
+                let (resource, subresource) = target
+                    .resource
+                    .split_once('/')
+                    .unwrap_or((&target.resource, ""));
                 let all = [String::new()];
-                let names = on.names.iter().chain(match on.names.is_empty() {
+                let names = target.names.iter().chain(match target.names.is_empty() {
                     true => &all[..],
                     false => &[],
                 });
                 for name in names {
                     rights.extend(verbs.iter().map(|verb| Right {
                         namespace: namespace.to_owned(),
-                        group: on.group.clone(),
+                        group: target.group.clone(),
                         resource: resource.to_owned(),
                         subresource: subresource.to_owned(),
                         name: name.clone(),
@@ -541,10 +550,10 @@ fn watched_scopes(configurator: &Configurator, watched: &WatchedResource) -> Vec
 
 /// Returns the scope that holds the Commands and stored states for the objects of `scope`. For cluster-scoped objects, this is the namespace
 /// of their Events.
-fn beside(scope: &Scope, watched: &WatchedResource) -> Scope {
+fn companion_scope(scope: &Scope, watched: &WatchedResource) -> Scope {
     match watched.is_namespaced {
         true => scope.clone(),
-        false => Scope::Namespace(EVENTS_OF_CLUSTER.to_owned()),
+        false => Scope::Namespace(CLUSTER_EVENTS_NAMESPACE.to_owned()),
     }
 }
 
@@ -569,6 +578,6 @@ fn is_pattern(text: &str) -> bool {
 }
 
 /// Returns whether the pattern matches every name.
-fn is_anything(text: &str) -> bool {
+fn matches_all(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|character| character == '*')
 }

@@ -54,7 +54,7 @@ impl StateKey {
     }
 
     /// Returns whether `seal` is valid for these parts. The comparison takes constant time.
-    pub(crate) fn is_seal(&self, parts: &[&[u8]], seal: &str) -> bool {
+    pub(crate) fn verify(&self, parts: &[&[u8]], seal: &str) -> bool {
         URL_SAFE_NO_PAD
             .decode(seal)
             .is_ok_and(|seal| self.mac(parts).verify_slice(&seal).is_ok())
@@ -93,7 +93,7 @@ impl HostKey {
     }
 
     /// Returns a copy that reads or creates the key in another store, unless the key is already known.
-    pub(crate) fn over(&self, store: Arc<dyn SecretStore>) -> Self {
+    pub(crate) fn with_store(&self, store: Arc<dyn SecretStore>) -> Self {
         Self::new(store, self.key.get().cloned())
     }
 
@@ -106,12 +106,12 @@ impl HostKey {
     }
 
     async fn read(&self) -> Result<StateKey, Fault> {
-        let wrong = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
+        let invalid = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
         let secret = match self.store.get(KEY_NAME).await? {
             Some(secret) => secret,
             None => {
                 let text = URL_SAFE_NO_PAD.encode(random::<32>()?);
-                let text = Document::of(&text).map_err(|error| wrong(error.to_string()))?;
+                let text = Document::of(&text).map_err(|error| invalid(error.to_string()))?;
                 // If another host created the key first, its key wins.
                 self.store.create(KEY_NAME, text).await?.0
             }
@@ -120,7 +120,7 @@ impl HostKey {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
         bytes.map(StateKey::new).ok_or_else(|| {
-            wrong(format!("the secret {KEY_NAME:?} is not the key that seals states: 32 bytes in URL-safe Base64"))
+            invalid(format!("the secret {KEY_NAME:?} is not the key that seals states: 32 bytes in URL-safe Base64"))
         })
     }
 }
@@ -130,16 +130,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seal_fits_what_it_was_made_of_and_nothing_else() {
+    fn a_seal_is_valid_only_for_its_parts_and_key() {
         let key = StateKey::new([7; 32]);
         let seal = key.seal(&[b"uid", b"1"]);
         assert_eq!(seal.len(), 43);
-        assert!(key.is_seal(&[b"uid", b"1"], &seal));
+        assert!(key.verify(&[b"uid", b"1"], &seal));
         for other in [&[b"uid".as_slice(), b"2"], &[b"uid1".as_slice(), b""]] {
-            assert!(!key.is_seal(other, &seal));
+            assert!(!key.verify(other, &seal));
         }
-        assert!(!StateKey::new([8; 32]).is_seal(&[b"uid", b"1"], &seal));
-        assert!(!key.is_seal(&[b"uid", b"1"], "no seal"));
+        assert!(!StateKey::new([8; 32]).verify(&[b"uid", b"1"], &seal));
+        assert!(!key.verify(&[b"uid", b"1"], "no seal"));
         assert_eq!(format!("{key:?}"), "StateKey(…)");
     }
 }

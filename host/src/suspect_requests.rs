@@ -9,23 +9,23 @@ use std::time::Duration;
 use configurator_core::request::SinkName;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use crate::answers::RunAnswers;
 use crate::clock::Clock;
+use crate::response_budget::RunResponses;
 
 /// The number of requests at the start of each plan that are exempt from the limit. An object can be a suspect merely because its last run
 /// failed. The exemption keeps a run with few requests from waiting behind a run with very many.
-const UNLIMITED: usize = 16;
+const EXEMPT_REQUESTS: usize = 16;
 /// The length of the pause after a request, as a multiple of the request's duration. With a fast server, the requests of suspects are in
 /// flight a quarter of the time. A multiple of 1 was too short: the writer of an embedded store stayed busy half of the time.
-const REST: u32 = 3;
+const PAUSE_FACTOR: u32 = 3;
 /// The longest pause after a request. A few concurrent requests cannot saturate a server that responds more slowly than this.
-const MAX_REST: Duration = Duration::from_millis(30);
+const MAX_PAUSE: Duration = Duration::from_millis(30);
 
 /// Limits the in-flight requests of all suspects of a Configurator. The limit per sink is an eighth of the Configurator's `concurrency`, and
 /// at least two unless `concurrency` is 1. After its response, a request keeps its slot for three times its duration, up to 30 ms. The first
 /// 16 requests of each plan are exempt.
 pub struct SuspectRequests {
-    width: usize,
+    max_in_flight: usize,
     kubernetes: Semaphore,
     configstore: Semaphore,
     secretstore: Semaphore,
@@ -37,10 +37,10 @@ impl SuspectRequests {
     /// Creates the limit for a Configurator with this `concurrency`.
     #[must_use]
     pub fn new(concurrency: usize) -> Self {
-        let width = (concurrency / 8).max(2).min(concurrency.max(1));
-        let semaphore = || Semaphore::new(width);
+        let max_in_flight = (concurrency / 8).max(2).min(concurrency.max(1));
+        let semaphore = || Semaphore::new(max_in_flight);
         Self {
-            width,
+            max_in_flight,
             kubernetes: semaphore(),
             configstore: semaphore(),
             secretstore: semaphore(),
@@ -50,27 +50,27 @@ impl SuspectRequests {
     }
 
     /// Returns the maximum number of in-flight requests for one run of a suspect.
-    pub(crate) const fn width(&self) -> usize {
-        self.width
+    pub(crate) const fn max_in_flight(&self) -> usize {
+        self.max_in_flight
     }
 
     /// Waits until the request with this index in its plan may be sent to the sink. The request holds its slot until the result is dropped.
-    /// Drop it only after a [`rest`].
+    /// Drop it only after a [`pause`].
     ///
-    /// A run that holds the reserve of `answers`, or obtains it while waiting, proceeds immediately, because requests that hold a slot may
+    /// A run that holds the reserve of `responses`, or obtains it while waiting, proceeds immediately, because requests that hold a slot may
     /// be waiting for the reserve. For the same reason, a request must not hold memory for its response while it waits here.
-    pub(crate) async fn begin(
+    pub(crate) async fn acquire(
         &self,
         index: usize,
         sink: SinkName,
-        answers: &RunAnswers,
+        responses: &RunResponses,
     ) -> Option<SemaphorePermit<'_>> {
-        if index < UNLIMITED {
+        if index < EXEMPT_REQUESTS {
             return None;
         }
         tokio::select! {
             biased;
-            () = answers.obtained_reserve() => None,
+            () = responses.obtained_reserve() => None,
             // The semaphore is never closed.
             permit = self.semaphore(sink).acquire() => permit.ok(),
         }
@@ -87,11 +87,13 @@ impl SuspectRequests {
     }
 }
 
-/// Pauses after a limited request that took `took`. Clocks count whole milliseconds, so the pauses after faster requests have the right
+/// Pauses after a limited request that took `elapsed`. Clocks count whole milliseconds, so the pauses after faster requests have the right
 /// length only on average.
-pub(crate) async fn rest(clock: &dyn Clock, took: Duration) {
-    if !took.is_zero() {
-        clock.sleep(took.saturating_mul(REST).min(MAX_REST)).await;
+pub(crate) async fn pause(clock: &dyn Clock, elapsed: Duration) {
+    if !elapsed.is_zero() {
+        clock
+            .sleep(elapsed.saturating_mul(PAUSE_FACTOR).min(MAX_PAUSE))
+            .await;
     }
 }
 
@@ -100,48 +102,48 @@ mod tests {
     use futures::FutureExt as _;
 
     use super::*;
-    use crate::answers::{AnswerBudget, LEAST_ANSWER_MEMORY};
+    use crate::response_budget::{MIN_RESPONSE_MEMORY, ResponseBudget};
 
     const MIB: u64 = 1 << 20;
     const SINK: SinkName = SinkName::Configstore;
 
     #[test]
     fn the_limit_is_an_eighth_of_the_concurrency_and_at_least_two() {
-        let width = |concurrency| SuspectRequests::new(concurrency).width();
-        assert_eq!([1, 2, 4, 32, 1024].map(width), [1, 2, 2, 4, 128]);
+        let max_in_flight = |concurrency| SuspectRequests::new(concurrency).max_in_flight();
+        assert_eq!([1, 2, 4, 32, 1024].map(max_in_flight), [1, 2, 2, 4, 128]);
     }
 
     #[tokio::test]
     async fn suspects_share_a_few_requests_of_each_sink_beyond_the_first_of_each_plan() {
         let limit = SuspectRequests::new(16);
-        let answers = AnswerBudget::new(0).run();
-        let begin = |index, sink| limit.begin(index, sink, &answers).now_or_never();
-        let first = begin(16, SINK).unwrap();
-        let second = begin(17, SINK).unwrap();
-        assert!(begin(18, SINK).is_none());
-        assert!(begin(15, SINK).unwrap().is_none());
-        assert!(begin(18, SinkName::Http).unwrap().is_some());
+        let responses = ResponseBudget::new(0).run();
+        let acquire = |index, sink| limit.acquire(index, sink, &responses).now_or_never();
+        let first = acquire(16, SINK).unwrap();
+        let second = acquire(17, SINK).unwrap();
+        assert!(acquire(18, SINK).is_none());
+        assert!(acquire(15, SINK).unwrap().is_none());
+        assert!(acquire(18, SinkName::Http).unwrap().is_some());
         drop(first);
-        assert!(begin(18, SINK).unwrap().is_some());
+        assert!(acquire(18, SINK).unwrap().is_some());
         drop(second);
     }
 
     #[tokio::test]
-    async fn a_run_that_gets_the_reserve_of_answers_no_longer_waits() {
+    async fn a_run_that_gets_the_response_reserve_stops_waiting() {
         let limit = SuspectRequests::new(16);
-        let budget = AnswerBudget::new(LEAST_ANSWER_MEMORY);
+        let budget = ResponseBudget::new(MIN_RESPONSE_MEMORY);
         let (other, run) = (budget.run(), budget.run());
         let held = [
-            limit.begin(16, SINK, &other).await,
-            limit.begin(17, SINK, &other).await,
+            limit.acquire(16, SINK, &other).await,
+            limit.acquire(17, SINK, &other).await,
         ];
-        let full = other.begin().await.unwrap();
-        full.fit(16 * MIB).await.unwrap();
-        let mut waits = Box::pin(limit.begin(16, SINK, &run));
-        assert!(waits.as_mut().now_or_never().is_none());
-        let room = run.begin().await.unwrap();
+        let full = other.start_response().await.unwrap();
+        full.grow_to(16 * MIB).await.unwrap();
+        let mut waiting = Box::pin(limit.acquire(16, SINK, &run));
+        assert!(waiting.as_mut().now_or_never().is_none());
+        let reservation = run.start_response().await.unwrap();
         assert!(run.has_reserve());
-        assert!(waits.now_or_never().unwrap().is_none());
-        drop((room, held));
+        assert!(waiting.now_or_never().unwrap().is_none());
+        drop((reservation, held));
     }
 }

@@ -115,10 +115,10 @@ impl LazyObject {
     }
 
     /// Adds the type, which servers leave out of the items of lists.
-    pub fn complete(&mut self, api_version: &str, kind: &str) {
+    pub fn add_type_meta(&mut self, api_version: &str, kind: &str) {
         for (field, value) in [("apiVersion", api_version), ("kind", kind)] {
-            let is_there = self.fields.iter().any(|(name, _)| name == field);
-            if !is_there && let Ok(value) = to_raw_value(value) {
+            let exists = self.fields.iter().any(|(name, _)| name == field);
+            if !exists && let Ok(value) = to_raw_value(value) {
                 self.fields.push((field.to_owned(), value));
             }
         }
@@ -155,7 +155,7 @@ impl LazyObject {
     fn metadata(&self) -> &Value {
         self.metadata.get_or_init(|| {
             let text = self.field(METADATA).unwrap_or("null");
-            read_metadata(text, Managers::OfHosts)
+            read_metadata(text, Managers::HostsOnly)
         })
     }
 
@@ -190,7 +190,7 @@ impl LazyObject {
             .and_then(|at| at.parse().ok());
         // When a Configurator ends, each owner's set ends as if the owner were deleted.
         let deleting_since = deleting_since
-            .or(configurator.ending().map(|ending| ending.since))
+            .or(configurator.teardown().map(|ending| ending.started_at))
             .filter(|_| self.has_finalizer(finalizer));
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();
@@ -210,16 +210,16 @@ impl LazyObject {
         };
         if watch.fields.keeps_all() {
             fields.insert(METADATA.into(), metadata);
-        } else if let Some(kept) = watch.fields.field(METADATA) {
-            let metadata = kept.deserialize(metadata).map_err(unreadable)?;
+        } else if let Some(selection) = watch.fields.field(METADATA) {
+            let metadata = selection.deserialize(metadata).map_err(unreadable)?;
             fields.insert(METADATA.into(), metadata);
         }
         for (name, text) in self.fields {
             if name != METADATA
-                && let Some(kept) = watch.fields.field(&name)
+                && let Some(selection) = watch.fields.field(&name)
             {
                 let mut text = serde_json::Deserializer::from_str(text.get());
-                let field = kept.deserialize(&mut text).map_err(unreadable)?;
+                let field = selection.deserialize(&mut text).map_err(unreadable)?;
                 fields.insert(name, field);
             }
         }
@@ -351,7 +351,7 @@ enum Managers {
     /// No entries. The field is omitted.
     None,
     /// Only the entries of hosts. The other entries are unused, and often larger than the rest of the object.
-    OfHosts,
+    HostsOnly,
 }
 
 /// Reads a map of an object.
@@ -386,7 +386,7 @@ impl<'de> Visitor<'de> for Fields {
                         map.next_value::<IgnoredAny>()?;
                         continue;
                     }
-                    Managers::OfHosts => map.next_value_seed(ManagedFields)?,
+                    Managers::HostsOnly => map.next_value_seed(ManagedFields)?,
                 },
                 _ => map.next_value()?,
             };
@@ -427,7 +427,7 @@ impl<'de> Visitor<'de> for ManagedFields {
         let mut kept = Vec::new();
         while let Some(entry) = entries.next_element_seed(Fields {
             depth: Depth::Manager,
-            managers: Managers::OfHosts,
+            managers: Managers::HostsOnly,
         })? {
             let manager = entry.get("manager").and_then(Value::as_str);
             if manager.is_some_and(field_manager::is_configurator_manager) {
@@ -490,7 +490,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_the_managed_fields_only_those_of_hosts_are_kept() {
+    fn only_the_managed_fields_of_hosts_are_kept() {
         let object = json!({
             "apiVersion": "v1",
             "metadata": {

@@ -180,7 +180,7 @@ cases:
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a/status?fieldManager=s", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 3, observedGeneration: 1}}}
-  # A change of the spec as well: without one, the real server writes a new version only if the clock shows another second.
+  # Also changes the spec. Otherwise the real server writes a new version only if the clock has reached the next second.
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: 2}, status: {replicas: 9}}}
 - name: A conflict about a status names the subresource
   steps:

@@ -25,7 +25,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, finalizers: [example.com/f], ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: a, uid: "{x.metadata.uid}", blockOwnerDeletion: true}]}}}
-  # When the collector has seen this one it has seen the other.
+  # Once the collector has processed this object, it has also processed the other one.
   - {POST: "{secrets}", body: {metadata: {name: later, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: none, uid: 00000000-0000-0000-0000-000000000009}]}}, show: [/kind]}
   - {GET: "{secrets}/later", until: gone}
   - {DELETE: "{cms}/a?propagationPolicy=Foreground", show: [/metadata/finalizers]}

@@ -60,5 +60,5 @@ cases:
   - {MERGE: "{cms}/a?fieldManager=m8", body: {data: {k8: x}}}
   - {MERGE: "{cms}/a?fieldManager=m9", body: {data: {k9: x}}}
   - {MERGE: "{cms}/a?fieldManager=m10", body: {data: {k10: x}}, show: [/metadata/managedFields/9/operation, /metadata/managedFields/10, /data]}
-  # Which of them are merged depends on the second of each write.
+  # The timestamp of each write determines which entries are merged.
   - {MERGE: "{cms}/a?fieldManager=m11", body: {data: {k11: x}}, show: [/metadata/managedFields/9/operation, /metadata/managedFields/10, /data]}

@@ -1,4 +1,4 @@
-description: The run goes on at once, and the host tries the request by itself until it goes through
+description: The run continues immediately, and the host retries the request until it succeeds
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

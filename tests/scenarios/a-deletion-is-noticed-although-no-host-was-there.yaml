@@ -1,4 +1,4 @@
-description: The ledger tells the next host what went while there was none, and that another object took the name
+description: The ledger tells the next host which object was deleted while no host ran, and that another object took its name
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

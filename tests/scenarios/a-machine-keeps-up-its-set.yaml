@@ -1,4 +1,4 @@
-description: A machine is running when the Deployment of its set is, its upkeep takes back what others change and delete, and its set goes with the owner
+description: A machine is running once the Deployment of its set is ready. Its upkeep repairs drift, and the set is deleted with the owner
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,4 +1,4 @@
-description: What an object wanted before it changed is not written after what it wants now
+description: A request for an older version of an object never overwrites the request for the newer version
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,4 +1,4 @@
-description: The Event of a declarative request that failed for good is without the secrets of its run
+description: The Event of a permanently failed declarative request omits the secrets of its run
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

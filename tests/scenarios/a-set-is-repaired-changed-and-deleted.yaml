@@ -1,4 +1,4 @@
-description: A set takes back what others change and delete, also after nothing has happened to it for long; its entries change, and it goes with its owner
+description: A set repairs drift, even after a long idle time. Its entries change, and it is deleted with its owner
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

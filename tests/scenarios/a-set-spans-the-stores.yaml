@@ -1,4 +1,4 @@
-description: A set has a key of the config store, secrets and an object, and takes back what others change in the stores
+description: A set has a key of the config store, secrets and an object, and repairs drift in the stores
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

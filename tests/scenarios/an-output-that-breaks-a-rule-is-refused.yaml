@@ -1,4 +1,4 @@
-description: An output that breaks a rule is refused as a whole; nothing of it is sent
+description: An output that breaks a rule is refused as a whole, and none of its requests are sent
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

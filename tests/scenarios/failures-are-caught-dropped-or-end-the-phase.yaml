@@ -1,4 +1,4 @@
-description: What a failed request does is said by onError; a serial output stops at the first that nothing catches
+description: onError determines the effect of a failed request. A serial output stops at the first uncaught failure
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

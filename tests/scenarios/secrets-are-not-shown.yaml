@@ -1,4 +1,4 @@
-description: What the secret store answered is kept out of Events, status and failures
+description: Values from the secret store are redacted from Events, status and failures
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

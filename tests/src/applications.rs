@@ -70,18 +70,18 @@ impl Time {
     }
 
     /// Waits until `observe` returns the expected value. In virtual time, it must do so after exactly [`SETTLE`].
-    async fn reach<T, F>(self, wanted: T, observe: impl Fn() -> F) -> Result<()>
+    async fn wait_for<T, F>(self, expected: T, observe: impl Fn() -> F) -> Result<()>
     where
         T: PartialEq + Debug,
         F: Future<Output = Result<T>>,
     {
         if self == Self::Real {
-            let what = format!("{wanted:?}");
-            return until(&what, || async { Ok(observe().await? == wanted) }).await;
+            let description = format!("{expected:?}");
+            return until(&description, || async { Ok(observe().await? == expected) }).await;
         }
         tokio::time::sleep(SETTLE).await;
         let found = observe().await?;
-        ensure!(found == wanted, "expected {wanted:?}, found {found:?}");
+        ensure!(found == expected, "expected {expected:?}, found {found:?}");
         Ok(())
     }
 }
@@ -129,12 +129,12 @@ pub async fn exercise(application: &Application, time: Time) -> Result<Option<El
     let all: Vec<&Value> = objects.iter().filter(is_workload).collect();
     assert_eq!(all.len(), expected);
     let observe = || rollouts(&world, &all);
-    let wanted = |complete: usize| Rollouts {
+    let rollouts_with = |complete: usize| Rollouts {
         observed: expected,
         complete,
         crashing: expected - complete,
     };
-    time.reach(wanted(expected), observe).await?;
+    time.wait_for(rollouts_with(expected), observe).await?;
     for (behavior, complete) in [("run", expected), ("fail", 0), ("run", expected)] {
         let patch = json!({"spec": {"template": {"metadata": {"annotations": {"workloads.configurator.dev/behavior": behavior}}}}});
         for object in &all {
@@ -146,10 +146,10 @@ pub async fn exercise(application: &Application, time: Time) -> Result<Option<El
             )
             .await?;
         }
-        time.reach(wanted(complete), observe).await?;
+        time.wait_for(rollouts_with(complete), observe).await?;
     }
     drain(&world, time).await?;
-    time.reach(wanted(expected), observe).await?;
+    time.wait_for(rollouts_with(expected), observe).await?;
     let total = start.elapsed();
     Ok(Some(Elapsed { setup, total }))
 }
@@ -207,7 +207,7 @@ async fn rollouts(world: &World, workloads: &[&Value]) -> Result<Rollouts> {
         let status = &live.data["status"];
         counts.observed +=
             usize::from(status["observedGeneration"].as_i64() == live.metadata.generation);
-        let (wanted, fields) = match text(object, "/kind") {
+        let (replicas, fields) = match text(object, "/kind") {
             "DaemonSet" => (
                 &json!(3),
                 [
@@ -221,7 +221,7 @@ async fn rollouts(world: &World, workloads: &[&Value]) -> Result<Rollouts> {
                 ["replicas", "updatedReplicas", "availableReplicas"],
             ),
         };
-        counts.complete += usize::from(fields.iter().all(|field| status[field] == *wanted));
+        counts.complete += usize::from(fields.iter().all(|field| status[field] == *replicas));
     }
     let mut crashing = pods(world, "").await?;
     crashing.retain(|pod| {
@@ -241,7 +241,7 @@ async fn pods(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
 }
 
 /// Returns the Pods that no DaemonSet owns.
-async fn movable(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
+async fn evictable_pods(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
     let mut found = pods(world, fields).await?;
     found.retain(|pod| pod.owner_references()[0].kind != "DaemonSet");
     Ok(found)
@@ -249,11 +249,11 @@ async fn movable(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
 
 /// Drains the Node of the first Pod that no DaemonSet owns.
 async fn drain(world: &World, time: Time) -> Result<()> {
-    let before = movable(world, "").await?;
+    let before = evictable_pods(world, "").await?;
     let node = text(&before[0].data, "/spec/nodeName");
     world.apply(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": node}, "spec": {"unschedulable": true}})).await?;
     let on_node = format!("spec.nodeName={node}");
-    for pod in movable(world, &on_node).await? {
+    for pod in evictable_pods(world, &on_node).await? {
         let api: Api<Pod> = Api::namespaced(world.client.clone(), &pod.namespace().unwrap());
         until("the eviction is allowed", || async {
             match api.evict(&pod.name_any(), &EvictParams::default()).await {
@@ -266,11 +266,12 @@ async fn drain(world: &World, time: Time) -> Result<()> {
             }
         })
         .await?;
-        let running = || async { anyhow::Ok(movable(world, "status.phase=Running").await?.len()) };
-        time.reach(before.len(), running).await?;
+        let running =
+            || async { anyhow::Ok(evictable_pods(world, "status.phase=Running").await?.len()) };
+        time.wait_for(before.len(), running).await?;
     }
     ensure!(
-        movable(world, &on_node).await?.is_empty(),
+        evictable_pods(world, &on_node).await?.is_empty(),
         "Pods came back to {node}"
     );
     Ok(())

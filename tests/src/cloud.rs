@@ -64,24 +64,24 @@ pub struct Cloud {
 
 /// The state of the cloud.
 struct State {
-    manners: CloudOptions,
+    options: CloudOptions,
     vpcs: BTreeMap<String, Network>,
     instances: BTreeMap<String, Instance>,
     interfaces: BTreeMap<String, Interface>,
     addresses: BTreeMap<String, Address>,
     operations: BTreeMap<String, Operation>,
     /// The responses sent so far, by idempotency key.
-    answered: BTreeMap<String, (u16, Value)>,
+    responses: BTreeMap<String, (u16, Value)>,
     /// The changes that took effect, in order.
     effects: Vec<String>,
     requests: usize,
-    made: usize,
+    operation_count: usize,
 }
 
 /// An asynchronous change.
 struct Operation {
     due: Instant,
-    took: Duration,
+    duration: Duration,
     /// The result of the operation, or the reason it failed.
     result: Result<Value, Refusal>,
 }
@@ -100,24 +100,24 @@ impl Cloud {
     ///
     /// # Errors
     /// Fails if no port is free.
-    pub async fn start(instances: usize, manners: CloudOptions) -> Result<Self> {
-        Self::start_behind(instances, manners, |_, _| true).await
+    pub async fn start(instances: usize, options: CloudOptions) -> Result<Self> {
+        Self::start_with_hook(instances, options, |_, _| true).await
     }
 
-    /// Like [`start`](Self::start), but calls `passes` for each request before it takes effect (with `true`) and after. If `passes` returns
+    /// Like [`start`](Self::start), but calls `hook` for each request before it takes effect (with `true`) and after. If `hook` returns
     /// false, the connection is aborted.
     ///
     /// # Errors
     /// Same as [`start`](Self::start).
-    pub async fn start_behind(
+    pub async fn start_with_hook(
         instances: usize,
-        manners: CloudOptions,
-        passes: impl Fn(&str, bool) -> bool + Send + Sync + 'static,
+        options: CloudOptions,
+        hook: impl Fn(&str, bool) -> bool + Send + Sync + 'static,
     ) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let host = listener.local_addr()?.to_string();
-        let state = Arc::new(Mutex::new(State::new(instances, manners)));
-        let serving = tokio::spawn(service::serve(listener, state.clone(), Arc::new(passes)));
+        let state = Arc::new(Mutex::new(State::new(instances, options)));
+        let serving = tokio::spawn(service::serve(listener, state.clone(), Arc::new(hook)));
         Ok(Self {
             url: format!("http://{host}"),
             host,
@@ -161,8 +161,8 @@ impl Cloud {
     }
 
     /// Changes the behavior of the cloud.
-    pub fn behave(&self, change: impl FnOnce(&mut CloudOptions)) {
-        change(&mut self.state().manners);
+    pub fn update_options(&self, change: impl FnOnce(&mut CloudOptions)) {
+        change(&mut self.state().options);
     }
 
     /// Changes an instance.
@@ -180,7 +180,7 @@ impl Cloud {
     }
 
     /// Assigns all networks to this account.
-    pub fn give_networks_to(&self, app_id: &str) {
+    pub fn assign_networks_to(&self, app_id: &str) {
         for network in self.state().vpcs.values_mut() {
             app_id.clone_into(&mut network.app_id);
         }
@@ -209,7 +209,7 @@ impl Cloud {
     /// # Panics
     /// Panics if the address does not exist, or no interface has this private address.
     #[expect(clippy::expect_used, reason = "a wrong name is a bug in the test")]
-    pub fn bind_by_hand(&self, address: &str, ip: &str) {
+    pub fn bind_manually(&self, address: &str, ip: &str) {
         let mut state = self.state();
         let interface = state
             .interfaces
@@ -232,21 +232,21 @@ impl Drop for Cloud {
 }
 
 impl State {
-    fn new(instances: usize, manners: CloudOptions) -> Self {
+    fn new(instances: usize, options: CloudOptions) -> Self {
         let mut state = Self {
-            manners,
+            options,
             vpcs: BTreeMap::new(),
             instances: BTreeMap::new(),
             interfaces: BTreeMap::new(),
             addresses: BTreeMap::new(),
             operations: BTreeMap::new(),
-            answered: BTreeMap::new(),
+            responses: BTreeMap::new(),
             effects: Vec::new(),
             requests: 0,
-            made: 0,
+            operation_count: 0,
         };
         for name in ["old", "new"] {
-            let network = Network::of_two_subnets(name);
+            let network = Network::with_two_subnets(name);
             state.vpcs.insert(network.id.clone(), network);
         }
         for number in 1..=instances {
@@ -282,28 +282,28 @@ impl State {
     }
 
     /// Returns the addresses of a network that are in use.
-    fn taken(&self, vpc: &str) -> BTreeSet<String> {
-        let others = self
+    fn used_addresses(&self, vpc: &str) -> BTreeSet<String> {
+        let third_party = self
             .vpcs
             .get(vpc)
             .map(|network| network.occupied.clone())
             .unwrap_or_default();
-        let own = self
+        let assigned = self
             .interfaces
             .values()
             .filter(|interface| interface.vpc == vpc)
             .map(|interface| interface.ip.clone());
-        others.into_iter().chain(own).collect()
+        third_party.into_iter().chain(assigned).collect()
     }
 
     /// Starts an operation that finishes with `result`.
-    fn operate(&mut self, result: Result<Value, Refusal>) -> Value {
-        self.made += 1;
-        let id = format!("op-{}", self.made);
-        let took = self.manners.latency;
+    fn start_operation(&mut self, result: Result<Value, Refusal>) -> Value {
+        self.operation_count += 1;
+        let id = format!("op-{}", self.operation_count);
+        let duration = self.options.latency;
         let operation = Operation {
-            due: Instant::now() + took,
-            took,
+            due: Instant::now() + duration,
+            duration,
             result,
         };
         self.operations.insert(id.clone(), operation);

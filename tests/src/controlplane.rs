@@ -22,19 +22,19 @@ use tokio::sync::{Mutex, OnceCell};
 use crate::world::Servers;
 
 /// The response timeout for an etcd member.
-pub const ANSWER: Duration = Duration::from_secs(1);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The servers of a test. They stop, and their files are deleted, when the last clone is dropped or this process is killed.
 #[derive(Clone)]
 pub struct ControlPlane {
-    about: Arc<ConnectionInfo>,
+    info: Arc<ConnectionInfo>,
     description: Arc<str>,
     pipe: Arc<Mutex<Pipe>>,
 }
 
 struct Pipe {
     commands: ChildStdin,
-    answers: Lines<BufReader<ChildStdout>>,
+    responses: Lines<BufReader<ChildStdout>>,
     /// Kept so that the process is reaped.
     _child: Child,
 }
@@ -193,9 +193,9 @@ impl ConnectionInfo {
     pub async fn etcd(&self, members: &[impl AsRef<str>]) -> Result<etcd_client::Client> {
         let options = self
             .etcd_tls()?
-            .with_timeout(ANSWER)
-            .with_connect_timeout(ANSWER)
-            .with_keep_alive(ANSWER, ANSWER);
+            .with_timeout(RESPONSE_TIMEOUT)
+            .with_connect_timeout(RESPONSE_TIMEOUT)
+            .with_keep_alive(RESPONSE_TIMEOUT, RESPONSE_TIMEOUT);
         Ok(etcd_client::Client::connect(members, Some(options)).await?)
     }
 
@@ -237,7 +237,7 @@ impl ConnectionInfo {
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct CommandResponse {
     error: Option<String>,
 }
 
@@ -246,17 +246,17 @@ impl ControlPlane {
     ///
     /// # Errors
     /// Fails if the servers are not built, or one does not start.
-    pub async fn start(plan: &ControlPlaneOptions) -> Result<Self> {
+    pub async fn start(options: &ControlPlaneOptions) -> Result<Self> {
         let folder = programs()?;
         let mut command = Command::new(folder.join("controlplane"));
         command
             .arg("up")
             .arg("-vault")
             .arg(folder.join("vault"))
-            .arg(format!("-stores={}", plan.stores))
-            .arg(format!("-standby={}", plan.standby))
-            .arg(format!("-kwok={}", plan.kwok));
-        if !plan.audit {
+            .arg(format!("-stores={}", options.stores))
+            .arg(format!("-standby={}", options.standby))
+            .arg(format!("-kwok={}", options.kwok));
+        if !options.audit {
             command.arg("-audit=none");
         }
         let mut child = command
@@ -266,18 +266,18 @@ impl ControlPlane {
             .process_group(0)
             .spawn()?;
         let commands = child.stdin.take().context("the servers have no input")?;
-        let answers = child.stdout.take().context("the servers have no output")?;
-        let mut answers = BufReader::new(answers).lines();
-        let line = answers
+        let responses = child.stdout.take().context("the servers have no output")?;
+        let mut responses = BufReader::new(responses).lines();
+        let line = responses
             .next_line()
             .await?
             .context("the servers did not start: their messages are on standard error")?;
         Ok(Self {
-            about: Arc::new(serde_json::from_str(&line)?),
+            info: Arc::new(serde_json::from_str(&line)?),
             description: line.into(),
             pipe: Arc::new(Mutex::new(Pipe {
                 commands,
-                answers,
+                responses,
                 _child: child,
             })),
         })
@@ -289,7 +289,7 @@ impl ControlPlane {
     /// Same as [`start`](Self::start).
     pub async fn shared() -> Result<ConnectionInfo> {
         static SHARED: OnceCell<ConnectionInfo> = OnceCell::const_new();
-        let about = SHARED.get_or_try_init(|| async {
+        let info = SHARED.get_or_try_init(|| async {
             let (sender, receiver) = tokio::sync::oneshot::channel();
             // A pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
             std::thread::spawn(move || {
@@ -298,13 +298,13 @@ impl ControlPlane {
                     .build();
                 let Ok(runtime) = runtime else { return };
                 runtime.block_on(async {
-                    let plan = ControlPlaneOptions {
+                    let options = ControlPlaneOptions {
                         kwok: true,
                         ..ControlPlaneOptions::default()
                     };
-                    match Self::start(&plan).await {
+                    match Self::start(&options).await {
                         Ok(plane) => {
-                            let _ = sender.send(Ok((*plane.about).clone()));
+                            let _ = sender.send(Ok((*plane.info).clone()));
                             std::future::pending::<()>().await;
                         }
                         Err(error) => drop(sender.send(Err(error))),
@@ -313,13 +313,13 @@ impl ControlPlane {
             });
             receiver.await.context("the servers did not start")?
         });
-        Ok(about.await?.clone())
+        Ok(info.await?.clone())
     }
 
     /// Returns the connection details of the servers.
     #[must_use]
-    pub fn about(&self) -> &ConnectionInfo {
-        &self.about
+    pub fn info(&self) -> &ConnectionInfo {
+        &self.info
     }
 
     /// Returns the connection details as JSON, for other programs.
@@ -332,14 +332,14 @@ impl ControlPlane {
     ///
     /// # Errors
     /// Fails if the server is unknown, or its state does not allow the action.
-    pub async fn command(&self, what: ServerAction, server: &str) -> Result<()> {
-        let what = match what {
+    pub async fn command(&self, action: ServerAction, server: &str) -> Result<()> {
+        let action = match action {
             ServerAction::Start => "start",
             ServerAction::Kill => "kill",
             ServerAction::Pause => "pause",
             ServerAction::Resume => "resume",
         };
-        self.ask(&json!({"do": what, "server": server})).await
+        self.send(&json!({"do": action, "server": server})).await
     }
 
     /// Unseals Vault after a restart or a seal, and waits until it responds.
@@ -347,20 +347,20 @@ impl ControlPlane {
     /// # Errors
     /// Fails if Vault does not respond.
     pub async fn unseal(&self) -> Result<()> {
-        self.ask(&json!({"do": "unseal"})).await
+        self.send(&json!({"do": "unseal"})).await
     }
 
-    async fn ask(&self, command: &serde_json::Value) -> Result<()> {
+    async fn send(&self, command: &serde_json::Value) -> Result<()> {
         let mut pipe = self.pipe.lock().await;
         pipe.commands
             .write_all(format!("{command}\n").as_bytes())
             .await?;
         let line = pipe
-            .answers
+            .responses
             .next_line()
             .await?
             .context("the servers have ended")?;
-        match serde_json::from_str::<Answer>(&line)?.error {
+        match serde_json::from_str::<CommandResponse>(&line)?.error {
             None => Ok(()),
             Some(error) => anyhow::bail!("{command}: {error}"),
         }

@@ -22,7 +22,7 @@ use tokio::sync::watch;
 #[derive(Clone, Default)]
 pub struct CrashPoints {
     shared: Arc<Mutex<Shared>>,
-    lives: watch::Sender<bool>,
+    is_alive: watch::Sender<bool>,
 }
 
 #[derive(Default)]
@@ -60,7 +60,7 @@ impl CrashPoints {
         let mut shared = self.shared();
         shared.host = Some(host);
         shared.passed.clear();
-        self.lives.send_replace(true);
+        self.is_alive.send_replace(true);
     }
 
     /// Unregisters and returns the current host.
@@ -72,7 +72,11 @@ impl CrashPoints {
     /// Returns when the host has been killed.
     pub async fn died(&self) {
         // The sender is part of `self`, so this cannot fail.
-        let _ = self.lives.subscribe().wait_for(|lives| !lives).await;
+        let _ = self
+            .is_alive
+            .subscribe()
+            .wait_for(|is_alive| !is_alive)
+            .await;
     }
 
     /// Returns the number of hosts killed.
@@ -100,18 +104,18 @@ impl CrashPoints {
             true => 1,
             false => *times,
         };
-        let place = (point.to_owned(), moment, times);
-        if shared.killed.contains(&place) {
+        let crash_point = (point.to_owned(), moment, times);
+        if shared.killed.contains(&crash_point) {
             return Ok(());
         }
         let Some(mut host) = shared.host.take() else {
             return Ok(());
         };
-        shared.killed.insert(place);
+        shared.killed.insert(crash_point);
         // On Unix this is SIGKILL.
         host.kill()?;
         host.wait()?;
-        self.lives.send_replace(false);
+        self.is_alive.send_replace(false);
         bail!("killed {moment:?} {point}")
     }
 
@@ -120,7 +124,7 @@ impl CrashPoints {
     ///
     /// # Errors
     /// Fails if no port is free.
-    pub async fn before_api(
+    pub async fn proxy_api(
         &self,
         api: Client,
         point: impl Fn(&ApiRequest<'_>) -> Option<String> + Send + Sync + 'static,
@@ -155,13 +159,13 @@ impl CrashPoints {
     }
 }
 
-type PointOf = dyn Fn(&ApiRequest<'_>) -> Option<String> + Send + Sync;
+type PointNamer = dyn Fn(&ApiRequest<'_>) -> Option<String> + Send + Sync;
 
 #[derive(Clone)]
 struct Proxy {
     points: CrashPoints,
     api: Client,
-    point: Arc<PointOf>,
+    point: Arc<PointNamer>,
 }
 
 impl Proxy {
@@ -172,7 +176,7 @@ impl Proxy {
                 let (parts, body) = request.into_parts();
                 let body = body.collect().await?.to_bytes();
                 // A request that has arrived takes effect, even if the host is dead by then.
-                tokio::spawn(proxy.answer(parts, body)).await?
+                tokio::spawn(proxy.forward(parts, body)).await?
             }
         });
         let server = auto::Builder::new(TokioExecutor::new());
@@ -182,9 +186,9 @@ impl Proxy {
             .await;
     }
 
-    async fn answer(self, parts: Parts, body: Bytes) -> Result<http::Response<Body>> {
+    async fn forward(self, parts: Parts, body: Bytes) -> Result<http::Response<Body>> {
         let (method, path) = (parts.method.clone(), parts.uri.path().to_owned());
-        let asked = ApiRequest {
+        let api_request = ApiRequest {
             method: &method,
             path: &path,
             body: &body,
@@ -192,7 +196,7 @@ impl Proxy {
         let query = parts.uri.query().unwrap_or_default();
         let point = match query.contains("watch=") {
             true => None,
-            false => (self.point)(&asked),
+            false => (self.point)(&api_request),
         };
         let request = Request::from_parts(parts, Body::from(body.clone()));
         let Some(point) = point else {
@@ -200,7 +204,7 @@ impl Proxy {
         };
         self.points.pass(&point, Moment::Before)?;
         let response = self.api.send(request).await?;
-        self.points.count(&asked, response.status());
+        self.points.count(&api_request, response.status());
         self.points.pass(&point, Moment::After)?;
         Ok(response)
     }

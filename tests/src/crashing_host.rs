@@ -33,7 +33,7 @@ impl CrashingHost {
         point: impl Fn(&ApiRequest<'_>) -> Option<String> + Send + Sync + 'static,
     ) -> Result<Self> {
         let points = CrashPoints::default();
-        let address = points.before_api(client.clone(), point).await?;
+        let address = points.proxy_api(client.clone(), point).await?;
         let folder = tempfile::tempdir()?;
         let kubeconfig = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "test",
@@ -101,22 +101,22 @@ impl CrashingHost {
             .env("CONFIGURATOR_SECRET_KEY", SECRET_KEY))
     }
 
-    /// Restarts the host each time it is killed, until `is_over` returns true. Returns the number of kills so far.
+    /// Restarts the host each time it is killed, until `is_finished` returns true. Returns the number of kills so far.
     ///
     /// # Errors
-    /// Fails if a host makes no progress, or `is_over` fails.
-    pub async fn until(&self, is_over: impl AsyncFn() -> Result<bool>) -> Result<usize> {
+    /// Fails if a host makes no progress, or `is_finished` fails.
+    pub async fn until(&self, is_finished: impl AsyncFn() -> Result<bool>) -> Result<usize> {
         loop {
             self.points.watch(self.program()?.spawn()?);
-            let over = until("the work is finished", || is_over());
+            let finished = until("the work is finished", || is_finished());
             tokio::select! {
                 () = self.points.died() => {}
-                over = over => {
+                finished = finished => {
                     if let Some(mut host) = self.points.release() {
                         host.kill()?;
                         host.wait()?;
                     }
-                    return over.map(|()| self.points.kills());
+                    return finished.map(|()| self.points.kills());
                 }
             }
         }

@@ -21,16 +21,16 @@ pub struct Endpoint {
 
 #[derive(Default)]
 struct State {
-    held: Mutex<Held>,
+    records: Mutex<Records>,
     /// The number of requests received.
     requests: watch::Sender<usize>,
 }
 
 #[derive(Default)]
-struct Held {
-    loses_answers: bool,
+struct Records {
+    drops_responses: bool,
     /// Bodies by key.
-    answered: BTreeMap<String, String>,
+    responses: BTreeMap<String, String>,
     /// Bodies in the order in which they took effect.
     effects: Vec<String>,
     /// Keys in the order in which they arrived.
@@ -38,8 +38,8 @@ struct Held {
 }
 
 impl State {
-    fn held(&self) -> MutexGuard<'_, Held> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn records(&self) -> MutexGuard<'_, Records> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -52,7 +52,7 @@ impl Endpoint {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let authority = listener.local_addr()?.to_string();
         let state = Arc::<State>::default();
-        let router = Router::new().fallback(answer).with_state(state.clone());
+        let router = Router::new().fallback(handle).with_state(state.clone());
         tokio::spawn(async move { axum::serve(listener, router).await });
         Ok(Self { authority, state })
     }
@@ -75,20 +75,20 @@ impl Endpoint {
     }
 
     /// Sets whether responses are lost. If true, requests take effect and the connection breaks before the response.
-    pub fn lose_answers(&self, loses: bool) {
-        self.state.held().loses_answers = loses;
+    pub fn drop_responses(&self, drops: bool) {
+        self.state.records().drops_responses = drops;
     }
 
     /// Returns the bodies in the order in which they took effect.
     #[must_use]
     pub fn effects(&self) -> Vec<String> {
-        self.state.held().effects.clone()
+        self.state.records().effects.clone()
     }
 
     /// Returns the key of each request, in order.
     #[must_use]
     pub fn keys(&self) -> Vec<String> {
-        self.state.held().keys.clone()
+        self.state.records().keys.clone()
     }
 
     /// Waits until `number` requests have arrived.
@@ -99,19 +99,19 @@ impl Endpoint {
     }
 }
 
-async fn answer(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Bytes) -> Response {
+async fn handle(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Bytes) -> Response {
     let key = headers.get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).unwrap_or_default();
     let body = String::from_utf8_lossy(&body).into_owned();
-    let mut held = state.held();
-    held.keys.push(key.to_owned());
-    if key.is_empty() || !held.answered.contains_key(key) {
-        held.effects.push(body.clone());
-        held.answered.insert(key.to_owned(), body);
+    let mut records = state.records();
+    records.keys.push(key.to_owned());
+    if key.is_empty() || !records.responses.contains_key(key) {
+        records.effects.push(body.clone());
+        records.responses.insert(key.to_owned(), body);
     }
-    let response = held.answered.get(key).cloned().unwrap_or_default();
-    let is_lost = held.loses_answers;
-    drop(held);
+    let response = records.responses.get(key).cloned().unwrap_or_default();
+    let is_lost = records.drops_responses;
+    drop(records);
     state.requests.send_modify(|requests| *requests += 1);
     if is_lost {
         let error = std::io::Error::other("connection aborted");
@@ -121,20 +121,20 @@ async fn answer(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Byt
     Response::new(Body::from(response))
 }
 
-/// Serves HTTP on loopback until the process ends, and returns its URL. `answer` receives the path and returns the bytes of the whole
+/// Serves HTTP on loopback until the process ends, and returns its URL. `respond` receives the path and returns the bytes of the whole
 /// response. If it returns `None`, the connection stays open without a response.
 ///
 /// # Panics
 /// Panics if no port is free.
 #[expect(clippy::expect_used, reason = "a test cannot continue without a port")]
-pub fn plain(answer: fn(&str) -> Option<Vec<u8>>) -> String {
+pub fn serve_raw(respond: fn(&str) -> Option<Vec<u8>>) -> String {
     use std::io::{BufRead as _, Write as _};
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("a bound port");
     let serve = move |stream: std::net::TcpStream| {
         let (mut reader, mut line) = (std::io::BufReader::new(&stream), String::new());
         reader.read_line(&mut line)?;
-        if let Some(bytes) = answer(line.split(' ').nth(1).unwrap_or_default()) {
+        if let Some(bytes) = respond(line.split(' ').nth(1).unwrap_or_default()) {
             (&stream).write_all(&bytes)?;
         }
         std::io::copy(&mut reader, &mut std::io::sink())

@@ -10,10 +10,10 @@ use configurator_host::resource::ModuleSpec;
 /// A source that returns the same module for every spec. Clones share state.
 #[derive(Clone)]
 pub struct FakeModuleSource {
-    held: Arc<Mutex<Held>>,
+    state: Arc<Mutex<State>>,
 }
 
-struct Held {
+struct State {
     changes: u64,
     module: Result<Vec<u8>, String>,
 }
@@ -23,30 +23,30 @@ impl FakeModuleSource {
     #[must_use]
     pub fn with(module: Vec<u8>) -> Self {
         Self {
-            held: Arc::new(Mutex::new(Held {
+            state: Arc::new(Mutex::new(State {
                 changes: 0,
                 module: Ok(module),
             })),
         }
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Replaces the module, or sets the error that fetches return.
     pub fn put(&self, module: Result<Vec<u8>, String>) {
-        let mut held = self.held();
-        held.changes += 1;
-        held.module = module;
+        let mut state = self.state();
+        state.changes += 1;
+        state.module = module;
     }
 }
 
 #[async_trait]
 impl ModuleSource for FakeModuleSource {
     async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
-        let held = self.held();
-        let module = held.module.clone().map_err(SourceError::Unavailable)?;
+        let state = self.state();
+        let module = state.module.clone().map_err(SourceError::Unavailable)?;
         Ok(module.into())
     }
 
@@ -55,7 +55,7 @@ impl ModuleSource for FakeModuleSource {
         _: &ModuleSpec,
         _: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
-        Ok(Some(self.held().changes.to_string()))
+        Ok(Some(self.state().changes.to_string()))
     }
 
     fn interval(&self, _: &ModuleSpec) -> Duration {

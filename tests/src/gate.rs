@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use tokio::sync::watch;
 
 /// The gate's treatment of operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Pass {
+pub enum GateMode {
     /// Operations pass through.
     Open,
     /// Operations wait until the mode changes.
@@ -24,7 +24,7 @@ pub enum Pass {
 /// A gate in front of the config store.
 #[derive(Clone)]
 pub struct Gate {
-    pass: Arc<watch::Sender<Pass>>,
+    mode: Arc<watch::Sender<GateMode>>,
     arrived: Arc<watch::Sender<u64>>,
     refused: Arc<AtomicU64>,
 }
@@ -32,17 +32,17 @@ pub struct Gate {
 impl Gate {
     /// Creates a gate in this mode.
     #[must_use]
-    pub fn new(pass: Pass) -> Self {
+    pub fn new(mode: GateMode) -> Self {
         Self {
-            pass: Arc::new(watch::Sender::new(pass)),
+            mode: Arc::new(watch::Sender::new(mode)),
             arrived: Arc::new(watch::Sender::new(0)),
             refused: Arc::default(),
         }
     }
 
     /// Changes the mode.
-    pub fn set(&self, pass: Pass) {
-        self.pass.send_replace(pass);
+    pub fn set(&self, mode: GateMode) {
+        self.mode.send_replace(mode);
     }
 
     /// Waits until `number` operations have reached the gate.
@@ -69,7 +69,7 @@ impl Gate {
 
     /// Puts the gate in front of the config store.
     #[must_use]
-    pub fn before_configstore(&self, sinks: Sinks) -> Sinks {
+    pub fn wrap_configstore(&self, sinks: Sinks) -> Sinks {
         let gated = GatedSink {
             gate: self.clone(),
             inner: sinks.configstore.clone(),
@@ -96,11 +96,11 @@ impl Sink for GatedSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         self.gate.arrived.send_modify(|arrived| *arrived += 1);
-        let mut pass = self.gate.pass.subscribe();
-        let is_open = match pass.wait_for(|pass| *pass != Pass::Held).await {
-            Ok(pass) => *pass == Pass::Open,
+        let mut mode = self.gate.mode.subscribe();
+        let is_open = match mode.wait_for(|mode| *mode != GateMode::Held).await {
+            Ok(mode) => *mode == GateMode::Open,
             Err(_) => true,
         };
         if is_open {
@@ -111,7 +111,7 @@ impl Sink for GatedSink {
     }
 
     async fn probe(&self) -> Result<(), Fault> {
-        if *self.gate.pass.borrow() == Pass::Unavailable {
+        if *self.gate.mode.borrow() == GateMode::Unavailable {
             return Err(Gate::unavailable());
         }
         self.inner.probe().await

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_host::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, Fence, Transacted,
+    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
 };
 
 /// An observer of the writes to a config store.
@@ -33,7 +33,7 @@ impl<I: Interceptor> Intercepted<I> {
         Self { inner, interceptor }
     }
 
-    async fn show<T>(
+    async fn intercept<T>(
         &self,
         writes: &[Write],
         fences: &[Fence],
@@ -48,10 +48,10 @@ impl<I: Interceptor> Intercepted<I> {
 
 #[async_trait]
 impl<I: Interceptor> ConfigStore for Intercepted<I> {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let fences = transaction.required_fences().to_vec();
         let write = self.inner.transact(transaction);
-        self.show(&[], &fences, write).await
+        self.intercept(&[], &fences, write).await
     }
 
     async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
@@ -60,7 +60,7 @@ impl<I: Interceptor> ConfigStore for Intercepted<I> {
 
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
         let write = self.inner.write(writes.clone(), fences);
-        self.show(&writes, fences, write).await
+        self.intercept(&writes, fences, write).await
     }
 
     async fn write_if(
@@ -70,7 +70,7 @@ impl<I: Interceptor> ConfigStore for Intercepted<I> {
         fences: &[Fence],
     ) -> Result<bool, Fault> {
         let write = self.inner.write_if(writes.clone(), conditions, fences);
-        self.show(&writes, fences, write).await
+        self.intercept(&writes, fences, write).await
     }
 
     async fn probe(&self) -> Result<(), Fault> {

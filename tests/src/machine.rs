@@ -46,7 +46,7 @@ pub struct Machine {
     configurator: String,
     kind: String,
     namespace: String,
-    phase_at: &'static str,
+    phase_pointer: &'static str,
 }
 
 impl Machine {
@@ -67,14 +67,17 @@ impl Machine {
             configurator: configurator.to_owned(),
             kind: kind.to_owned(),
             namespace: namespace.to_owned(),
-            phase_at: "/status/phase",
+            phase_pointer: "/status/phase",
         })
     }
 
     /// Sets the JSON pointer to the objects' phase.
     #[must_use]
-    pub fn with_phase_at(self, phase_at: &'static str) -> Self {
-        Self { phase_at, ..self }
+    pub fn with_phase_pointer(self, phase_pointer: &'static str) -> Self {
+        Self {
+            phase_pointer,
+            ..self
+        }
     }
 
     /// Returns the object.
@@ -90,7 +93,7 @@ impl Machine {
     /// # Errors
     /// Fails if the object does not exist.
     pub async fn phase(&self, name: &str) -> Result<String> {
-        Ok(text(&self.get(name).await?, self.phase_at))
+        Ok(text(&self.get(name).await?, self.phase_pointer))
     }
 
     /// Waits until the object is in this phase.
@@ -98,23 +101,29 @@ impl Machine {
     /// # Errors
     /// Fails on timeout. The error shows the object's state.
     pub async fn until_phase(&self, name: &str, phase: &str) -> Result<()> {
-        self.until(name, phase, |object| text(object, self.phase_at) == phase)
-            .await
+        self.until(name, phase, |object| {
+            text(object, self.phase_pointer) == phase
+        })
+        .await
     }
 
-    /// Waits until `holds` returns true for the object.
+    /// Waits until `condition` returns true for the object.
     ///
     /// # Errors
     /// Fails on timeout. The error shows the object's state.
     pub async fn until(
         &self,
         name: &str,
-        what: &str,
-        holds: impl Fn(&Value) -> bool,
+        description: &str,
+        condition: impl Fn(&Value) -> bool,
     ) -> Result<()> {
-        match until(what, || async { Ok(holds(&self.get(name).await?)) }).await {
+        match until(description, || async {
+            Ok(condition(&self.get(name).await?))
+        })
+        .await
+        {
             Ok(()) => Ok(()),
-            Err(error) => Err(error.context(self.drawn(name).await?)),
+            Err(error) => Err(error.context(self.rendered(name).await?)),
         }
     }
 
@@ -122,30 +131,32 @@ impl Machine {
     ///
     /// # Errors
     /// Fails if the object does not exist.
-    pub async fn drawn(&self, name: &str) -> Result<String> {
+    pub async fn rendered(&self, name: &str) -> Result<String> {
         let object = self.get(name).await?;
-        let mut drawn = format!("{}\n", text(&object, self.phase_at));
-        draw(object.pointer("/status/state"), 1, &mut drawn);
-        Ok(drawn)
+        let mut rendered = format!("{}\n", text(&object, self.phase_pointer));
+        render_nodes(object.pointer("/status/state"), 1, &mut rendered);
+        Ok(rendered)
     }
 
     /// Creates a Command for the object and returns its outcome.
     ///
     /// # Errors
     /// Fails if the Command cannot be created or gets no outcome.
-    pub async fn command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
-        let order = self.create_command(name, verb, more).await?;
-        let is_answered = || async { Ok(self.answer(&order).await?.is_some()) };
-        until("the Command has an outcome", is_answered).await?;
-        self.answer(&order).await?.context("the Command has no outcome")
+    pub async fn command(&self, name: &str, verb: &str, extra_spec: Value) -> Result<String> {
+        let command_name = self.create_command(name, verb, extra_spec).await?;
+        let has_outcome = || async { Ok(self.command_outcome(&command_name).await?.is_some()) };
+        until("the Command has an outcome", has_outcome).await?;
+        self.command_outcome(&command_name)
+            .await?
+            .context("the Command has no outcome")
     }
 
     /// Returns the outcome of a Command once it is executed or refused.
     ///
     /// # Errors
     /// Fails if the Command does not exist.
-    pub async fn answer(&self, order: &str) -> Result<Option<String>> {
-        let status = self.commands().get(order).await?.status;
+    pub async fn command_outcome(&self, command_name: &str) -> Result<Option<String>> {
+        let status = self.commands().get(command_name).await?.status;
         let status = status.unwrap_or_default();
         Ok(match status.phase {
             None | Some(CommandPhase::Pending) => None,
@@ -164,7 +175,12 @@ impl Machine {
     ///
     /// # Errors
     /// Fails if the Command cannot be created.
-    pub async fn create_command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
+    pub async fn create_command(
+        &self,
+        name: &str,
+        verb: &str,
+        extra_spec: Value,
+    ) -> Result<String> {
         let uid = self.api.get(name).await?.uid().context("no uid")?;
         let mut spec = json!({
             "configurator": {"kind": "ClusterConfigurator", "name": self.configurator},
@@ -172,8 +188,8 @@ impl Machine {
             "verb": verb,
             "requestedBy": "ann",
         });
-        if let (Value::Object(spec), Value::Object(more)) = (&mut spec, more) {
-            spec.extend(more);
+        if let (Value::Object(spec), Value::Object(extra_spec)) = (&mut spec, extra_spec) {
+            spec.extend(extra_spec);
         }
         let command: Command = serde_json::from_value(json!({
             "apiVersion": "configurator.dev/v1alpha1",
@@ -182,8 +198,8 @@ impl Machine {
             "spec": spec,
         }))?;
         let commands = self.commands();
-        let made = commands.create(&PostParams::default(), &command).await?;
-        Ok(made.name_any())
+        let created = commands.create(&PostParams::default(), &command).await?;
+        Ok(created.name_any())
     }
 }
 
@@ -194,18 +210,18 @@ pub fn text(object: &Value, pointer: &str) -> String {
     found.unwrap_or_default().to_owned()
 }
 
-fn draw(nodes: Option<&Value>, depth: usize, drawn: &mut String) {
+fn render_nodes(nodes: Option<&Value>, depth: usize, rendered: &mut String) {
     for (name, node) in nodes.and_then(Value::as_object).into_iter().flatten() {
-        let is = |field: &str| node.get(field) == Some(&Value::Bool(true));
-        let mark = match (is("done"), is("failed"), node.get("skipped")) {
+        let flag = |field: &str| node.get(field) == Some(&Value::Bool(true));
+        let mark = match (flag("done"), flag("failed"), node.get("skipped")) {
             (_, _, Some(_)) => "skipped",
             (true, false, _) => "done",
-            (_, true, _) if is("fatal") => "fatal",
+            (_, true, _) if flag("fatal") => "fatal",
             (_, true, _) => "failed",
             _ if node.get("startTime").is_some() => "begun",
             _ => "not begun",
         };
-        let _ = write!(drawn, "{}{name}: {mark}", "  ".repeat(depth));
+        let _ = write!(rendered, "{}{name}: {mark}", "  ".repeat(depth));
         for field in [
             "error",
             "guidance",
@@ -216,10 +232,10 @@ fn draw(nodes: Option<&Value>, depth: usize, drawn: &mut String) {
             "description",
         ] {
             if let Some(value) = node.get(field) {
-                let _ = write!(drawn, ", {field} {value}");
+                let _ = write!(rendered, ", {field} {value}");
             }
         }
-        drawn.push('\n');
-        draw(node.get("state"), depth + 1, drawn);
+        rendered.push('\n');
+        render_nodes(node.get("state"), depth + 1, rendered);
     }
 }

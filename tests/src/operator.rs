@@ -19,17 +19,17 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the CA certificate cannot be read.
-    pub fn new(about: &ConnectionInfo) -> Result<Self> {
+    pub fn new(info: &ConnectionInfo) -> Result<Self> {
         // Installs a TLS provider.
-        VaultSecretStore::new(about.vault_options())?;
-        let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;
+        VaultSecretStore::new(info.vault_options())?;
+        let ca = reqwest::Certificate::from_pem(&std::fs::read(&info.ca)?)?;
         Ok(Self {
             http: reqwest::Client::builder()
                 .tls_certs_only([ca])
                 .no_proxy()
                 .build()?,
-            url: about.vault.url.clone(),
-            token: about.vault.token.clone(),
+            url: info.vault.url.clone(),
+            token: info.vault.token.clone(),
         })
     }
 
@@ -43,35 +43,35 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the node does not respond.
-    pub async fn ask_at(
+    pub async fn request_at(
         &self,
         node: &str,
         method: Method,
         path: &str,
         body: Value,
     ) -> Result<(u16, Value)> {
-        let answer = self
+        let response = self
             .http
             .request(method, format!("{node}/v1/{path}"))
             .header("X-Vault-Token", &self.token)
             .body(body.to_string())
             .send()
             .await?;
-        let status = answer.status().as_u16();
-        let text = answer.text().await?;
+        let status = response.status().as_u16();
+        let text = response.text().await?;
         Ok((status, serde_json::from_str(&text).unwrap_or(Value::Null)))
     }
 
     /// # Errors
     /// Fails if Vault does not respond or refuses the request.
     pub async fn write(&self, path: &str, body: Value) -> Result<Value> {
-        self.ask(Method::POST, path, body).await
+        self.request(Method::POST, path, body).await
     }
 
     /// # Errors
     /// Fails if Vault does not respond or refuses the request.
     pub async fn read(&self, path: &str) -> Result<Value> {
-        self.ask(Method::GET, path, Value::Null).await
+        self.request(Method::GET, path, Value::Null).await
     }
 
     /// Creates a token. `description` is the body for `auth/token/create`.
@@ -79,17 +79,17 @@ impl Operator {
     /// # Errors
     /// Fails if Vault does not respond or refuses the request.
     pub async fn token(&self, description: Value) -> Result<String> {
-        let answer = self.write("auth/token/create", description).await?;
-        let token = answer.pointer("/auth/client_token");
+        let response = self.write("auth/token/create", description).await?;
+        let token = response.pointer("/auth/client_token");
         Ok(token
             .and_then(Value::as_str)
             .context("no token")?
             .to_owned())
     }
 
-    async fn ask(&self, method: Method, path: &str, body: Value) -> Result<Value> {
-        let (status, answer) = self.ask_at(&self.url, method, path, body).await?;
-        anyhow::ensure!(status < 300, "{path}: {status}: {answer}");
-        Ok(answer)
+    async fn request(&self, method: Method, path: &str, body: Value) -> Result<Value> {
+        let (status, response) = self.request_at(&self.url, method, path, body).await?;
+        anyhow::ensure!(status < 300, "{path}: {status}: {response}");
+        Ok(response)
     }
 }

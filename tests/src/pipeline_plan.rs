@@ -22,14 +22,14 @@ use serde_json::{Value, json};
 /// A plan of a pipeline.
 #[derive(Deserialize, Clone, Copy)]
 #[serde(rename_all = "camelCase")]
-pub enum Planned {
+pub enum SamplePlan {
     /// Requests only.
     Requests,
     /// A set with every field.
     Everything,
 }
 
-impl Planned {
+impl SamplePlan {
     /// Returns the plan.
     #[must_use]
     pub fn plan(&self) -> PipelinePlan {

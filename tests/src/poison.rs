@@ -14,27 +14,27 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ConfigOperation, Operation};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::host::HostBuilder;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::configurator;
-use crate::world::{Place, World};
+use crate::world::{StoreLocation, World};
 
 /// The namespaces to which objects are assigned round-robin.
 const NAMESPACES: [&str; 3] = ["one", "two", "three"];
 /// The number of ConfigMaps, about 1 MB each, in a large response.
-const LARGE: usize = 60;
+const LARGE_CONFIG_MAPS: usize = 60;
 /// The number of requests from a handler that returns many.
 const REQUESTS: usize = 1000;
 /// The Configurators of the healthy objects.
-pub const OF: [&str; 2] = ["same", "other"];
+pub const CONFIGURATORS: [&str; 2] = ["same", "other"];
 /// The time between two healthy objects of a Configurator.
-const PACE: Duration = Duration::from_millis(20);
+const HEALTHY_INTERVAL: Duration = Duration::from_millis(20);
 /// The time between two changes of each poisoned object. Each change calls its handler again.
-const CHANGES: Duration = Duration::from_millis(500);
+const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// The number of Commands per poisoned object.
 const COMMANDS: usize = 20;
 
@@ -52,7 +52,7 @@ pub enum Poison {
     /// Its handler returns a thousand requests.
     ManyRequests,
     /// Its request gets a 60 MB response.
-    LargeAnswer,
+    LargeResponse,
     /// Its request is always throttled for one second.
     Throttled,
     /// Its request gets no response.
@@ -75,7 +75,7 @@ impl Poison {
         Self::Allocation,
         Self::LogFlood,
         Self::ManyRequests,
-        Self::LargeAnswer,
+        Self::LargeResponse,
         Self::Throttled,
         Self::TimedOut,
         Self::LargeStatus,
@@ -102,13 +102,13 @@ impl Poison {
                 let put = json!({"key": "many-{name}-{number}", "value": "{run}"});
                 json!({"requests": [{"repeat": REQUESTS, "name": "put-{number}", "put": put}]})
             }
-            Self::LargeAnswer => {
+            Self::LargeResponse => {
                 json!({"requests": [{"name": "list", "listConfigMaps": "large"}]})
             }
             Self::Throttled => apply_config_map("throttled"),
             Self::TimedOut => apply_config_map("silent"),
             Self::LargeStatus => json!({"misbehave": "largeStatus"}),
-            Self::HotLoop => answer("same"),
+            Self::HotLoop => annotate_script("same"),
             Self::CommandFlood => json!({}),
         }
     }
@@ -119,7 +119,7 @@ impl Poison {
 }
 
 /// Returns a script that writes the annotation `name` with a different value in each run.
-fn answer(name: &str) -> Value {
+fn annotate_script(name: &str) -> Value {
     let mut body = pod("{name}", "{namespace}", None);
     body["metadata"]["annotations"] = json!({name: "{run}"});
     json!({"requests": [{"name": "answer", "apply": body}]})
@@ -131,14 +131,14 @@ fn pod(name: &str, namespace: &str, labels: Option<&str>) -> Value {
         "metadata": {"name": name, "namespace": namespace},
         "spec": {"containers": [{"name": "main", "image": "main"}]},
     });
-    if let Some(handled) = labels {
-        pod["metadata"]["labels"] = json!({"handled-by": handled});
+    if let Some(handled_by) = labels {
+        pod["metadata"]["labels"] = json!({"handled-by": handled_by});
     }
     pod
 }
 
-fn watch(handled: &str) -> Value {
-    json!({"apiVersion": "v1", "kind": "Pod", "labelSelector": {"matchLabels": {"handled-by": handled}}})
+fn watch(handled_by: &str) -> Value {
+    json!({"apiVersion": "v1", "kind": "Pod", "labelSelector": {"matchLabels": {"handled-by": handled_by}}})
 }
 
 fn capabilities() -> Value {
@@ -185,13 +185,13 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
             let pong = configurator::scripted(
                 "pong",
                 watch("same"),
-                json!({"ifNamed": {"poison": answer("pong")}}),
+                json!({"ifNamed": {"poison": annotate_script("pong")}}),
                 capabilities(),
             );
             world.apply(&pong).await
         }
-        Poison::LargeAnswer => {
-            for number in 0..LARGE {
+        Poison::LargeResponse => {
+            for number in 0..LARGE_CONFIG_MAPS {
                 let body = json!({
                     "apiVersion": "v1", "kind": "ConfigMap",
                     "metadata": {"name": format!("large-{number}"), "namespace": "large"},
@@ -205,66 +205,67 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
     }
 }
 
-/// Creates `healthy` objects of each Configurator of [`CONFIGURATORS`] beside `poisoned` ones, on a new host with its stores at `place`.
+/// Creates `healthy` objects of each Configurator of [`CONFIGURATORS`] beside `poisoned` ones, on a new host with its stores at `location`.
 /// Returns the milliseconds that each healthy object waited until it was handled, in creation order.
 ///
-/// The poisoned objects exist for the duration `before` ahead of the first healthy one, because the host treats an object's first two runs
+/// The poisoned objects exist for the duration `head_start` ahead of the first healthy one, because the host treats an object's first two runs
 /// like any others.
 ///
 /// # Errors
 /// Fails if the host or its API fails.
 pub async fn latencies(
-    place: &Place,
+    location: &StoreLocation,
     poison: Poison,
     poisoned: usize,
     healthy: usize,
-    before: Duration,
+    head_start: Duration,
     build: impl FnOnce(HostBuilder) -> HostBuilder,
 ) -> Result<[Vec<f64>; 2]> {
     let watcher = Watcher::default();
     let watching = watcher.clone();
-    let world = World::start_at(place, |builder| {
-        build(builder).decorate_sinks(move |sinks| watching.before(sinks))
+    let world = World::start_at(location, |builder| {
+        build(builder).decorate_sinks(move |sinks| watching.wrap(sinks))
     })
     .await?;
     declare(&world, poison).await?;
-    world.settled(&OF).await?;
+    world.settled(&CONFIGURATORS).await?;
     let poisoning = async {
         for change in 0.. {
             for number in 0..poisoned {
                 poisoned_object(&world, poison, number, change).await?;
             }
-            tokio::time::sleep(CHANGES).await;
+            tokio::time::sleep(CHANGE_INTERVAL).await;
         }
         Ok::<(), anyhow::Error>(())
     };
     let working = async {
-        tokio::time::sleep(before).await;
-        let mut since = Vec::new();
+        tokio::time::sleep(head_start).await;
+        let mut created = Vec::new();
         for number in 0..healthy {
-            for of in OF {
-                let name = format!("{of}-{number}");
-                healthy_object(&world, of, &name, number).await?;
-                since.push((of, name, Instant::now()));
+            for configurator in CONFIGURATORS {
+                let name = format!("{configurator}-{number}");
+                healthy_object(&world, configurator, &name, number).await?;
+                created.push((configurator, name, Instant::now()));
             }
-            tokio::time::sleep(PACE).await;
+            tokio::time::sleep(HEALTHY_INTERVAL).await;
         }
-        let are_done = || async { Ok(watcher.done().len() >= since.len()) };
+        let are_done = || async { Ok(watcher.done().len() >= created.len()) };
         world
             .until("the healthy objects to be handled", are_done)
             .await?;
-        Ok::<_, anyhow::Error>(since)
+        Ok::<_, anyhow::Error>(created)
     };
-    let since = tokio::select! {
-        since = working => since?,
+    let created = tokio::select! {
+        created = working => created?,
         poisoned = poisoning => return Err(poisoned.err().context("the poison ended")?),
     };
     let done = watcher.done();
     world.kill().await?;
-    Ok(OF.map(|of| {
-        let matching = since.iter().filter(|(its, ..)| *its == of);
-        let took = matching.map(|(_, name, since)| done[name].saturating_duration_since(*since));
-        took.map(|took| took.as_secs_f64() * 1e3).collect()
+    Ok(CONFIGURATORS.map(|configurator| {
+        let matching = created.iter().filter(|(owner, ..)| *owner == configurator);
+        let elapsed =
+            matching.map(|(_, name, created)| done[name].saturating_duration_since(*created));
+        elapsed.map(|elapsed| elapsed.as_secs_f64() * 1e3).collect()
     }))
 }
 
@@ -311,9 +312,14 @@ async fn poisoned_object(
 ///
 /// # Errors
 /// Fails if the API refuses it.
-async fn healthy_object(world: &World, of: &str, name: &str, number: usize) -> Result<()> {
+async fn healthy_object(
+    world: &World,
+    configurator: &str,
+    name: &str,
+    number: usize,
+) -> Result<()> {
     let namespace = NAMESPACES[number % NAMESPACES.len()];
-    world.apply(&pod(name, namespace, Some(of))).await
+    world.apply(&pod(name, namespace, Some(configurator))).await
 }
 
 /// Records when healthy objects are handled, and disrupts the requests of poisoned objects according to their names.
@@ -327,16 +333,16 @@ impl Watcher {
     /// Returns the time at which each healthy object was handled, by name.
     #[must_use]
     fn done(&self) -> BTreeMap<String, Instant> {
-        self.held().clone()
+        self.lock().clone()
     }
 
-    fn held(&self) -> MutexGuard<'_, BTreeMap<String, Instant>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Instant>> {
         self.done.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Wraps the sinks with this watcher.
     #[must_use]
-    fn before(&self, sinks: Sinks) -> Sinks {
+    fn wrap(&self, sinks: Sinks) -> Sinks {
         let watched = |inner| -> Arc<dyn Sink> {
             Arc::new(WatchedSink {
                 watcher: self.clone(),
@@ -362,7 +368,7 @@ impl Sink for WatchedSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let refused = |message: &str| Fault::new(FaultKind::ApiServerUnavailable, message);
         match operation.operation() {
             Operation::Kubernetes(request) if request.name.starts_with("throttled-") => {
@@ -375,7 +381,7 @@ impl Sink for WatchedSink {
             }
             _ => {}
         }
-        let answer = self.inner.execute(operation, scope).await;
+        let response = self.inner.execute(operation, scope).await;
         if let Operation::Config(request) = operation.operation() {
             let now = Instant::now();
             let names = request
@@ -385,10 +391,10 @@ impl Sink for WatchedSink {
                     ConfigOperation::Basic(basic) => basic.key.strip_prefix("done-"),
                     _ => None,
                 });
-            let mut done = self.watcher.held();
+            let mut done = self.watcher.lock();
             done.extend(names.map(|name| (name.to_owned(), now)));
         }
-        answer
+        response
     }
 
     async fn probe(&self) -> Result<(), Fault> {

@@ -13,7 +13,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 pub const SECRET_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 /// The timeout for any wait in a test.
-pub const PATIENCE: Duration = Duration::from_secs(90);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A command line of the program.
 pub struct Program {
@@ -29,7 +29,7 @@ impl Program {
 
     /// Creates a command line that `bash` starts after running `lines`. Use it for limits that only a shell can set.
     #[must_use]
-    pub fn after(lines: &str, subcommand: &str) -> Self {
+    pub fn with_shell_setup(lines: &str, subcommand: &str) -> Self {
         let mut command = Command::new("bash");
         command
             .arg("-c")
@@ -174,7 +174,7 @@ pub fn beside_tests(name: &str) -> PathBuf {
 
 /// Replaces the durations in a text, which differ between runs, with `TIME`.
 #[must_use]
-pub fn timeless(text: &str) -> String {
+pub fn mask_durations(text: &str) -> String {
     let words = text.split_inclusive([' ', '\n']).map(|word| {
         let bare = word.trim_end();
         let number = bare.trim_end_matches(['n', 'µ', 'm', 's']);
@@ -245,12 +245,16 @@ impl Running {
         self.until_stdout(part, |text| text.contains(part))
     }
 
-    /// Waits until `holds` returns true for standard output, and returns the output.
+    /// Waits until `condition` returns true for standard output, and returns the output.
     ///
     /// # Errors
     /// Same as [`until_printed`](Self::until_printed).
-    pub fn until_stdout(&self, what: &str, holds: impl Fn(&str) -> bool) -> Result<String> {
-        self.until_stdout_within(what, PATIENCE, holds)
+    pub fn until_stdout(
+        &self,
+        description: &str,
+        condition: impl Fn(&str) -> bool,
+    ) -> Result<String> {
+        self.until_stdout_within(description, WAIT_TIMEOUT, condition)
     }
 
     /// Like [`until_stdout`](Self::until_stdout), with a custom timeout.
@@ -259,12 +263,12 @@ impl Running {
     /// Fails on timeout.
     pub fn until_stdout_within(
         &self,
-        what: &str,
-        patience: Duration,
-        holds: impl Fn(&str) -> bool,
+        description: &str,
+        timeout: Duration,
+        condition: impl Fn(&str) -> bool,
     ) -> Result<String> {
-        let found = self.stdout.until(patience, holds);
-        found.with_context(|| format!("{what:?} was not printed; stderr: {}", self.stderr()))
+        let found = self.stdout.until(timeout, condition);
+        found.with_context(|| format!("{description:?} was not printed; stderr: {}", self.stderr()))
     }
 
     /// Waits until standard error contains `part`, and returns standard error.
@@ -272,16 +276,21 @@ impl Running {
     /// # Errors
     /// Fails if the process exits first, or after [`WAIT_TIMEOUT`].
     pub fn until_stderr(&self, part: &str) -> Result<String> {
-        self.until_stderr_within(part, PATIENCE)
+        self.until_stderr_within(part, WAIT_TIMEOUT)
     }
 
     /// Like [`until_stderr`](Self::until_stderr), with a custom timeout.
     ///
     /// # Errors
     /// Fails on timeout.
-    pub fn until_stderr_within(&self, part: &str, patience: Duration) -> Result<String> {
-        let found = self.stderr.until(patience, |text| text.contains(part));
-        found.with_context(|| format!("{part:?} did not appear on stderr; stdout: {}", self.stdout()))
+    pub fn until_stderr_within(&self, part: &str, timeout: Duration) -> Result<String> {
+        let found = self.stderr.until(timeout, |text| text.contains(part));
+        found.with_context(|| {
+            format!(
+                "{part:?} did not appear on stderr; stdout: {}",
+                self.stdout()
+            )
+        })
     }
 
     /// Sends a signal, such as `TERM`.
@@ -301,7 +310,7 @@ impl Running {
     ///
     /// # Errors
     /// Fails if the operating system cannot report the status.
-    pub fn has_ended(&mut self) -> Result<bool> {
+    pub fn has_exited(&mut self) -> Result<bool> {
         Ok(self.child.try_wait()?.is_some())
     }
 
@@ -309,18 +318,18 @@ impl Running {
     ///
     /// # Errors
     /// Fails if it takes longer than [`WAIT_TIMEOUT`].
-    pub fn ended(&mut self) -> Result<ExitStatus> {
-        self.ended_within(PATIENCE)
+    pub fn wait_for_exit(&mut self) -> Result<ExitStatus> {
+        self.wait_for_exit_within(WAIT_TIMEOUT)
     }
 
     /// Like [`wait_for_exit`](Self::wait_for_exit), with a custom timeout.
     ///
     /// # Errors
     /// Fails on timeout.
-    pub fn ended_within(&mut self, patience: Duration) -> Result<ExitStatus> {
-        let status = until("the process ends", patience, || self.child.try_wait())?;
-        self.stdout.until_closed(PATIENCE)?;
-        self.stderr.until_closed(PATIENCE)?;
+    pub fn wait_for_exit_within(&mut self, timeout: Duration) -> Result<ExitStatus> {
+        let status = until("the process ends", timeout, || self.child.try_wait())?;
+        self.stdout.until_closed(WAIT_TIMEOUT)?;
+        self.stderr.until_closed(WAIT_TIMEOUT)?;
         Ok(status)
     }
 }
@@ -333,24 +342,27 @@ impl Drop for Running {
     }
 }
 
-/// Polls `look` until it returns a value, and returns that value.
+/// Polls `poll` until it returns a value, and returns that value.
 ///
 /// # Errors
-/// Fails if that takes longer than `patience`, or `look` fails.
+/// Fails if that takes longer than `timeout`, or `poll` fails.
 pub fn until<T, E>(
-    what: &str,
-    patience: Duration,
-    mut look: impl FnMut() -> Result<Option<T>, E>,
+    description: &str,
+    timeout: Duration,
+    mut poll: impl FnMut() -> Result<Option<T>, E>,
 ) -> Result<T>
 where
     E: Into<anyhow::Error>,
 {
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     loop {
-        if let Some(found) = look().map_err(Into::into)? {
+        if let Some(found) = poll().map_err(Into::into)? {
             return Ok(found);
         }
-        ensure!(Instant::now() < deadline, "timed out waiting for: {what}");
+        ensure!(
+            Instant::now() < deadline,
+            "timed out waiting for: {description}"
+        );
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -396,31 +408,31 @@ impl CapturedOutput {
         String::from_utf8_lossy(&output.bytes).into_owned()
     }
 
-    fn until(&self, patience: Duration, holds: impl Fn(&str) -> bool) -> Result<String> {
+    fn until(&self, timeout: Duration, condition: impl Fn(&str) -> bool) -> Result<String> {
         let (output, changed) = &*self.shared;
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         let mut output = output.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
             let text = String::from_utf8_lossy(&output.bytes).into_owned();
-            if holds(&text) {
+            if condition(&text) {
                 return Ok(text);
             }
-            let left = deadline.saturating_duration_since(Instant::now());
-            if output.is_closed || left.is_zero() {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if output.is_closed || remaining.is_zero() {
                 bail!("printed: {text}");
             }
             output = changed
-                .wait_timeout(output, left)
+                .wait_timeout(output, remaining)
                 .unwrap_or_else(PoisonError::into_inner)
                 .0;
         }
     }
 
-    fn until_closed(&self, patience: Duration) -> Result<()> {
+    fn until_closed(&self, timeout: Duration) -> Result<()> {
         let (output, changed) = &*self.shared;
         let output = output.lock().unwrap_or_else(PoisonError::into_inner);
         let (output, _) = changed
-            .wait_timeout_while(output, patience, |output| !output.is_closed)
+            .wait_timeout_while(output, timeout, |output| !output.is_closed)
             .unwrap_or_else(PoisonError::into_inner);
         ensure!(
             output.is_closed,

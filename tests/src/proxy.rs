@@ -40,7 +40,7 @@ use crate::controlplane::ConnectionInfo;
 /// The maximum number of bytes forwarded at once.
 const CHUNK: usize = 16 << 10;
 /// A grace period for requests that the client sent before it could read a refusal.
-const ON_ITS_WAY: Duration = Duration::from_millis(250);
+const IN_FLIGHT_GRACE: Duration = Duration::from_millis(250);
 
 /// A proxy on loopback, with a certificate from the servers' CA. It stops when its last clone is dropped.
 #[derive(Clone)]
@@ -52,7 +52,7 @@ pub struct Proxy {
 
 /// The proxy's treatment of connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Line {
+pub enum ConnectionMode {
     /// Connections forward all data.
     Open,
     /// Connections are accepted but forward nothing in either direction. The blocked data is lost when this mode ends.
@@ -83,13 +83,13 @@ pub enum Rule {
     /// Watch responses are aborted after a random number of frames.
     BreakWatches {
         /// The exclusive upper bound for the number of frames.
-        parts: u64,
+        max_frames: u64,
     },
 }
 
 /// A request that the proxy received.
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct SeenRequest {
     /// The time of arrival.
     pub at: Instant,
     /// Its method.
@@ -114,18 +114,18 @@ pub struct Refused {
 }
 
 struct Shared {
-    line: watch::Sender<Line>,
+    mode: watch::Sender<ConnectionMode>,
     rule: Mutex<Rule>,
     /// Closes all open connections.
-    cut: Mutex<CancellationToken>,
+    disconnect: Mutex<CancellationToken>,
     seed: u64,
-    drawn: AtomicU64,
-    seen: Mutex<Vec<Seen>>,
+    draw_count: AtomicU64,
+    seen: Mutex<Vec<SeenRequest>>,
     broken: AtomicU64,
 }
 
 type Upstream = Client<HttpsConnector<HttpConnector>, Incoming>;
-type AnswerBody = BoxBody<Bytes, BoxError>;
+type ResponseBody = BoxBody<Bytes, BoxError>;
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// The server behind the proxy.
@@ -146,7 +146,7 @@ impl Proxy {
     ///
     /// # Errors
     /// Fails if `server` is not a URL.
-    pub async fn of_bytes(server: &str, seed: u64) -> Result<Self> {
+    pub async fn start_tcp(server: &str, seed: u64) -> Result<Self> {
         Self::start(Server::Bytes(authority(server)?), seed).await
     }
 
@@ -154,27 +154,27 @@ impl Proxy {
     ///
     /// # Errors
     /// Fails if `server` is not a URL, or the certificates cannot be read.
-    pub async fn of_http(about: &ConnectionInfo, server: &str, seed: u64) -> Result<Self> {
+    pub async fn start_http(info: &ConnectionInfo, server: &str, seed: u64) -> Result<Self> {
         // An error means that a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let mut roots = RootCertStore::empty();
-        for certificate in certificates(&about.ca)? {
+        for certificate in certificates(&info.ca)? {
             roots.add(certificate)?;
         }
-        let trusting = ClientConfig::builder()
+        let client_tls = ClientConfig::builder()
             .with_root_certificates(roots)
             .with_no_client_auth();
         let connector = HttpsConnectorBuilder::new()
-            .with_tls_config(trusting)
+            .with_tls_config(client_tls)
             .https_only()
             .enable_http1()
             .enable_http2()
             .build();
-        let own = certificates(&about.dir.join("server.crt"))?;
-        let key = PrivateKeyDer::from_pem_file(about.dir.join("server.key"))?;
+        let server_certificates = certificates(&info.dir.join("server.crt"))?;
+        let key = PrivateKeyDer::from_pem_file(info.dir.join("server.key"))?;
         let mut tls = ServerConfig::builder()
             .with_no_client_auth()
-            .with_single_cert(own, key)?;
+            .with_single_cert(server_certificates, key)?;
         tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let server = Server::Http {
             authority: authority(server)?,
@@ -188,11 +188,11 @@ impl Proxy {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
         let shared = Arc::new(Shared {
-            line: watch::Sender::new(Line::Open),
+            mode: watch::Sender::new(ConnectionMode::Open),
             rule: Mutex::new(Rule::Forward),
-            cut: Mutex::default(),
+            disconnect: Mutex::default(),
             seed,
-            drawn: AtomicU64::default(),
+            draw_count: AtomicU64::default(),
             seen: Mutex::default(),
             broken: AtomicU64::default(),
         });
@@ -213,9 +213,9 @@ impl Proxy {
     }
 
     /// Sets how the proxy treats connections.
-    pub fn set_line(&self, line: Line) {
-        if self.shared.line.send_replace(line) == Line::Held {
-            self.cut();
+    pub fn set_mode(&self, mode: ConnectionMode) {
+        if self.shared.mode.send_replace(mode) == ConnectionMode::Held {
+            self.disconnect();
         }
     }
 
@@ -225,13 +225,13 @@ impl Proxy {
     }
 
     /// Closes all open connections.
-    pub fn cut(&self) {
-        std::mem::take(&mut *locked(&self.shared.cut)).cancel();
+    pub fn disconnect(&self) {
+        std::mem::take(&mut *locked(&self.shared.disconnect)).cancel();
     }
 
     /// Returns the requests so far, in order of arrival.
     #[must_use]
-    pub fn seen(&self) -> Vec<Seen> {
+    pub fn seen(&self) -> Vec<SeenRequest> {
         locked(&self.shared.seen).clone()
     }
 
@@ -253,7 +253,7 @@ impl Proxy {
     #[must_use]
     pub fn retry_after_violations<G: PartialEq>(
         &self,
-        group: impl Fn(&Seen) -> Option<G>,
+        group: impl Fn(&SeenRequest) -> Option<G>,
     ) -> Vec<String> {
         let seen = self.seen();
         let mut found = Vec::new();
@@ -264,10 +264,13 @@ impl Proxy {
             else {
                 continue;
             };
-            let Some(own) = group(earlier) else { continue };
+            let Some(earlier_group) = group(earlier) else {
+                continue;
+            };
             let early = seen.iter().filter(|later| {
-                let is_early = later.at > refused.at + ON_ITS_WAY && later.at < refused.at + wait;
-                is_early && group(later).as_ref() == Some(&own)
+                let is_early =
+                    later.at > refused.at + IN_FLIGHT_GRACE && later.at < refused.at + wait;
+                is_early && group(later).as_ref() == Some(&earlier_group)
             });
             found.extend(early.map(|later| {
                 let after = later.at - refused.at;
@@ -278,16 +281,16 @@ impl Proxy {
     }
 }
 
-impl Seen {
+impl SeenRequest {
     /// Returns whether the request is a watch.
     #[must_use]
     pub fn is_watch(&self) -> bool {
-        let is_asked = |pair: &str| pair == "watch=true" || pair == "watch=1";
-        self.query.split('&').any(is_asked)
+        let is_watch_parameter = |pair: &str| pair == "watch=true" || pair == "watch=1";
+        self.query.split('&').any(is_watch_parameter)
     }
 }
 
-impl fmt::Display for Seen {
+impl fmt::Display for SeenRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.method, self.path)
     }
@@ -296,7 +299,7 @@ impl fmt::Display for Seen {
 impl Shared {
     /// Returns a number below `limit`, derived from the seed and the number of earlier draws.
     fn draw(&self, limit: u64) -> u64 {
-        let number = self.drawn.fetch_add(1, Ordering::Relaxed);
+        let number = self.draw_count.fetch_add(1, Ordering::Relaxed);
         mix(self.seed ^ mix(number)) % limit.max(1)
     }
 }
@@ -307,37 +310,37 @@ async fn accept(listener: TcpListener, server: Server, shared: Arc<Shared>) {
         let Ok((client, _)) = listener.accept().await else {
             continue;
         };
-        let cut = locked(&shared.cut).clone();
+        let disconnect = locked(&shared.disconnect).clone();
         let connection = serve(client, server.clone(), shared.clone());
-        tokio::spawn(cut.run_until_cancelled_owned(connection));
+        tokio::spawn(disconnect.run_until_cancelled_owned(connection));
     }
 }
 
 /// Serves one connection until it closes. Errors are ignored, because both peers see them.
 async fn serve(client: TcpStream, server: Server, shared: Arc<Shared>) {
-    let line = shared.line.subscribe();
+    let mode = shared.mode.subscribe();
     // Send small responses immediately.
     let _ = client.set_nodelay(true);
     match server {
         Server::Bytes(authority) => {
-            let Ok(behind) = TcpStream::connect(authority.as_str()).await else {
+            let Ok(backend) = TcpStream::connect(authority.as_str()).await else {
                 return;
             };
-            let _ = behind.set_nodelay(true);
-            let _ = join(client, behind, line).await;
+            let _ = backend.set_nodelay(true);
+            let _ = join(client, backend, mode).await;
         }
         Server::Http {
             authority,
             acceptor,
             upstream,
         } => {
-            let (behind, inner) = io::duplex(CHUNK);
+            let (backend, inner) = io::duplex(CHUNK);
             let requests = async {
                 let Ok(stream) = acceptor.accept(inner).await else {
                     return;
                 };
                 let service = service_fn(|request| {
-                    pass(request, shared.clone(), authority.clone(), upstream.clone())
+                    handle_request(request, shared.clone(), authority.clone(), upstream.clone())
                 });
                 let builder = auto::Builder::new(TokioExecutor::new());
                 let _ = builder
@@ -345,7 +348,7 @@ async fn serve(client: TcpStream, server: Server, shared: Arc<Shared>) {
                     .await;
             };
             tokio::select! {
-                _ = join(client, behind, line) => {}
+                _ = join(client, backend, mode) => {}
                 () = requests => {}
             }
         }
@@ -355,51 +358,51 @@ async fn serve(client: TcpStream, server: Server, shared: Arc<Shared>) {
 async fn join(
     client: TcpStream,
     server: impl AsyncRead + AsyncWrite,
-    line: watch::Receiver<Line>,
+    mode: watch::Receiver<ConnectionMode>,
 ) -> io::Result<()> {
     let (from_client, to_client) = client.into_split();
     let (from_server, to_server) = io::split(server);
     tokio::try_join!(
-        carry(from_client, to_server, line.clone()),
-        carry(from_server, to_client, line),
+        forward_bytes(from_client, to_server, mode.clone()),
+        forward_bytes(from_server, to_client, mode),
     )?;
     Ok(())
 }
 
-async fn carry(
+async fn forward_bytes(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
-    mut line: watch::Receiver<Line>,
+    mut mode: watch::Receiver<ConnectionMode>,
 ) -> io::Result<()> {
     let mut buffer = BytesMut::with_capacity(CHUNK);
     loop {
-        let limit = match *line.borrow() {
-            Line::Slow { bytes, .. } => bytes,
-            Line::Open | Line::Held => CHUNK,
+        let limit = match *mode.borrow() {
+            ConnectionMode::Slow { bytes, .. } => bytes,
+            ConnectionMode::Open | ConnectionMode::Held => CHUNK,
         };
         let limit = u64::try_from(limit).unwrap_or(u64::MAX);
         let count = (&mut from).take(limit).read_buf(&mut buffer).await?;
-        let now = match line.wait_for(|line| *line != Line::Held).await {
-            Ok(now) => *now,
+        let current = match mode.wait_for(|mode| *mode != ConnectionMode::Held).await {
+            Ok(current) => *current,
             Err(_) => return Ok(()),
         };
         if count == 0 {
             return to.shutdown().await;
         }
         to.write_all_buf(&mut buffer).await?;
-        if let Line::Slow { pause, .. } = now {
+        if let ConnectionMode::Slow { pause, .. } = current {
             tokio::time::sleep(pause).await;
         }
     }
 }
 
-async fn pass(
+async fn handle_request(
     request: Request<Incoming>,
     shared: Arc<Shared>,
     authority: Authority,
     upstream: Arc<Upstream>,
-) -> Result<Response<AnswerBody>, BoxError> {
-    let mut seen = Seen {
+) -> Result<Response<ResponseBody>, BoxError> {
+    let mut seen = SeenRequest {
         at: Instant::now(),
         method: request.method().clone(),
         path: request.uri().path().to_owned(),
@@ -408,7 +411,7 @@ async fn pass(
     };
     let rule = locked(&shared.rule).clone();
     let is_watch = seen.is_watch();
-    let mut parts_left = None;
+    let mut frames_left = None;
     match rule {
         Rule::Forward => {}
         Rule::Refuse {
@@ -429,8 +432,8 @@ async fn pass(
                 return refusal(status, retry_after);
             }
         }
-        Rule::BreakWatches { parts } => {
-            parts_left = is_watch.then(|| shared.draw(parts));
+        Rule::BreakWatches { max_frames: parts } => {
+            frames_left = is_watch.then(|| shared.draw(parts));
         }
     }
     locked(&shared.seen).push(seen);
@@ -440,44 +443,44 @@ async fn pass(
     uri.authority = Some(authority);
     head.uri = Uri::from_parts(uri)?;
     head.version = Version::HTTP_11;
-    let answer = upstream.request(Request::from_parts(head, body)).await?;
-    Ok(answer.map(|body| {
-        let body = Passed {
+    let response = upstream.request(Request::from_parts(head, body)).await?;
+    Ok(response.map(|body| {
+        let body = ForwardedBody {
             body,
-            parts_left,
+            frames_left,
             shared,
         };
         body.boxed()
     }))
 }
 
-fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<AnswerBody>, BoxError> {
+fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<ResponseBody>, BoxError> {
     // The body matches the error formats of both the Kubernetes API and Vault.
     let status_body = serde_json::json!({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
         "message": "refused by the proxy", "code": status, "errors": ["refused by the proxy"],
     });
     let body = Full::new(Bytes::from(status_body.to_string()));
-    let mut answer = Response::builder()
+    let mut response = Response::builder()
         .status(status)
         .header(header::CONTENT_TYPE, "application/json")
         .body(body.map_err(|never: Infallible| match never {}).boxed())?;
     if let Some(wait) = retry_after {
         let seconds = HeaderValue::from(wait.as_secs());
-        answer.headers_mut().insert(header::RETRY_AFTER, seconds);
+        response.headers_mut().insert(header::RETRY_AFTER, seconds);
     }
-    Ok(answer)
+    Ok(response)
 }
 
 /// The body of a forwarded response.
-struct Passed {
+struct ForwardedBody {
     body: Incoming,
     /// The number of frames left before the response is aborted.
-    parts_left: Option<u64>,
+    frames_left: Option<u64>,
     shared: Arc<Shared>,
 }
 
-impl Body for Passed {
+impl Body for ForwardedBody {
     type Data = Bytes;
     type Error = BoxError;
 
@@ -489,12 +492,12 @@ impl Body for Passed {
         let Poll::Ready(Some(frame)) = polled else {
             return polled.map_err(Into::into);
         };
-        match &mut self.parts_left {
+        match &mut self.frames_left {
             Some(0) => {
                 self.shared.broken.fetch_add(1, Ordering::Relaxed);
                 return Poll::Ready(Some(Err("broken by the proxy".into())));
             }
-            Some(left) => *left -= 1,
+            Some(remaining) => *remaining -= 1,
             None => {}
         }
         Poll::Ready(Some(frame.map_err(Into::into)))

@@ -48,18 +48,18 @@ impl RecordingConfigStore {
     /// Returns each write that was sent, with the number of its fences.
     #[must_use]
     pub fn written(&self) -> Vec<(Write, usize)> {
-        self.note().clone()
+        self.lock_written().clone()
     }
 
     /// Returns the keys that start with `prefix`, with their values.
     ///
     /// # Errors
     /// Fails if the store cannot be read.
-    pub async fn kept(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
+    pub async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
         self.inner.scan(prefix).await
     }
 
-    fn note(&self) -> MutexGuard<'_, Vec<(Write, usize)>> {
+    fn lock_written(&self) -> MutexGuard<'_, Vec<(Write, usize)>> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -67,8 +67,8 @@ impl RecordingConfigStore {
 #[async_trait]
 impl Interceptor for RecordingConfigStore {
     async fn before(&self, writes: &[Write], fences: &[Fence]) {
-        let noted = writes.iter().map(|write| (write.clone(), fences.len()));
-        self.note().extend(noted);
+        let recorded = writes.iter().map(|write| (write.clone(), fences.len()));
+        self.lock_written().extend(recorded);
         if !writes.iter().all(|write| matches!(write, Write::Put(..))) {
             // The wait cannot fail, because `self` holds the sender.
             let mut is_holding = self.is_holding.subscribe();

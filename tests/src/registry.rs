@@ -27,7 +27,7 @@ impl RegistryServer {
     /// # Errors
     /// Fails if the registry is not built, or does not start.
     pub async fn start() -> Result<Self> {
-        Self::of(None).await
+        Self::create(None).await
     }
 
     /// Starts a registry that only this user may access.
@@ -35,10 +35,10 @@ impl RegistryServer {
     /// # Errors
     /// Same as [`start`](Self::start).
     pub async fn with_login(user: &'static str, password: &'static str) -> Result<Self> {
-        Self::of(Some((user, password))).await
+        Self::create(Some((user, password))).await
     }
 
-    async fn of(login: Option<(&'static str, &'static str)>) -> Result<Self> {
+    async fn create(login: Option<(&'static str, &'static str)>) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         let ca = folder.path().join("ca.crt");
         let mut params = CertificateParams::new(Vec::new())?;
@@ -46,11 +46,11 @@ impl RegistryServer {
         let key = KeyPair::generate()?;
         fs::write(&ca, params.self_signed(&key)?.pem())?;
         let issuer = Issuer::new(params, key);
-        let own = KeyPair::generate()?;
+        let server_key = KeyPair::generate()?;
         let certificate = CertificateParams::new(vec!["127.0.0.1".to_owned()])?;
-        let certificate = certificate.signed_by(&own, &issuer)?;
+        let certificate = certificate.signed_by(&server_key, &issuer)?;
         fs::write(folder.path().join("server.crt"), certificate.pem())?;
-        fs::write(folder.path().join("server.key"), own.serialize_pem())?;
+        fs::write(folder.path().join("server.key"), server_key.serialize_pem())?;
         fs::create_dir(folder.path().join("data"))?;
         let mut server = Self {
             address: "127.0.0.1:0".to_owned(),
@@ -59,7 +59,7 @@ impl RegistryServer {
             folder,
             child: None,
         };
-        server.begin().await?;
+        server.restart().await?;
         Ok(server)
     }
 
@@ -67,7 +67,7 @@ impl RegistryServer {
     ///
     /// # Errors
     /// Fails if the registry does not start.
-    pub async fn begin(&mut self) -> Result<()> {
+    pub async fn restart(&mut self) -> Result<()> {
         let program = crate::guests::cache()?.join("controlplane/registry");
         let file = |name: &str| self.folder.path().join(name);
         let mut command = Command::new(&program);
@@ -120,7 +120,7 @@ impl RegistryServer {
     ///
     /// # Errors
     /// Fails if the process cannot be killed.
-    pub async fn end(&mut self) -> Result<()> {
+    pub async fn stop(&mut self) -> Result<()> {
         if let Some(mut child) = self.child.take() {
             child.kill().await?;
         }

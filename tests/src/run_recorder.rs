@@ -18,7 +18,7 @@ use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use serde_json::Value;
 use tokio::sync::watch;
 
-use crate::world::{PATIENCE, until};
+use crate::world::{WAIT_TIMEOUT, until};
 
 /// The values written to `data.value`, in order, by the name of the object in the namespace `shop`.
 pub type Changes = BTreeMap<String, Vec<String>>;
@@ -33,7 +33,7 @@ pub struct RunRecorder {
 #[derive(Default)]
 struct Seen {
     /// The run in progress, by object.
-    under_way: HashMap<String, RecordedRun>,
+    in_flight: HashMap<String, RecordedRun>,
     /// The module being called, by object.
     calling: HashMap<String, String>,
     ended: Vec<RecordedRun>,
@@ -58,30 +58,30 @@ impl RunRecorder {
     }
 
     /// Returns the runs that have ended, in order.
-    pub fn passes(&self) -> Vec<RecordedRun> {
+    pub fn runs(&self) -> Vec<RecordedRun> {
         self.seen.lock().unwrap().ended.clone()
     }
 
     /// Returns the runs of this object that have ended.
-    pub fn passes_of(&self, object: &str) -> Vec<RecordedRun> {
-        let mut passes = self.passes();
-        passes.retain(|pass| pass.object == object);
-        passes
+    pub fn runs_of(&self, object: &str) -> Vec<RecordedRun> {
+        let mut runs = self.runs();
+        runs.retain(|recorded| recorded.object == object);
+        runs
     }
 
     /// Returns whether the object's current run has reached this phase.
     pub fn has_called(&self, object: &str, phase: &str) -> bool {
         let seen = self.seen.lock().unwrap();
-        let pass = seen.under_way.get(object);
-        pass.is_some_and(|pass| pass.calls.iter().any(|(called, _)| called == phase))
+        let recorded = seen.in_flight.get(object);
+        recorded.is_some_and(|recorded| recorded.calls.iter().any(|(called, _)| called == phase))
     }
 
     /// Returns the number of calls in the object's current run.
-    pub fn calls_under_way(&self, object: &str) -> usize {
+    pub fn calls_in_flight(&self, object: &str) -> usize {
         let seen = self.seen.lock().unwrap();
-        seen.under_way
+        seen.in_flight
             .get(object)
-            .map_or(0, |pass| pass.calls.len())
+            .map_or(0, |recorded| recorded.calls.len())
     }
 
     /// Waits until each object of `changes` has called another module since it last called `module`.
@@ -109,7 +109,7 @@ impl RunRecorder {
     pub async fn until_caught_up(&self, module: &str, changes: &Changes) -> Result<()> {
         until("the last changes have run", async || {
             Ok(changes.iter().all(|(object, contents)| {
-                let last = self.passes_of(&format!("shop/{object}")).pop();
+                let last = self.runs_of(&format!("shop/{object}")).pop();
                 last.is_some_and(|last| {
                     Some(&last.content) == contents.last() && last.module() == module
                 })
@@ -123,19 +123,21 @@ impl RunRecorder {
     /// `changes` lists the values written to `data.value` of each object in the namespace `shop`, in order. `phases` lists the phases of a
     /// run. The last value must have run on the module `running`. No value may run after a later one. No two consecutive runs may have the
     /// same content and module.
-    pub fn check_whole(&self, changes: &Changes, phases: &[&str], running: &str) {
+    pub fn assert_consistent(&self, changes: &Changes, phases: &[&str], running: &str) {
         for (object, contents) in changes {
-            let passes = self.passes_of(&format!("shop/{object}"));
+            let runs = self.runs_of(&format!("shop/{object}"));
             let mut before = None;
-            for pass in &passes {
-                let called: Vec<&str> = pass.calls.iter().map(|(phase, _)| &**phase).collect();
+            for recorded in &runs {
+                let called: Vec<&str> = recorded.calls.iter().map(|(phase, _)| &**phase).collect();
                 assert_eq!(called, phases, "{object}");
-                let number = contents.iter().position(|content| *content == pass.content);
+                let number = contents
+                    .iter()
+                    .position(|content| *content == recorded.content);
                 let number = number.expect("the run has content that was never written");
-                let run = (number, pass.module());
+                let run = (number, recorded.module());
                 if let Some(before) = before.replace(run) {
-                    assert!(run.0 >= before.0, "older than the run before: {pass:?}");
-                    assert_ne!(run, before, "a run is duplicated: {pass:?}");
+                    assert!(run.0 >= before.0, "older than the run before: {recorded:?}");
+                    assert_ne!(run, before, "a run is duplicated: {recorded:?}");
                 }
             }
             let last = Some((contents.len() - 1, running));
@@ -148,12 +150,18 @@ impl RunRecorder {
         self.notices.borrow().clone()
     }
 
-    /// Skips the first `after` notices and waits for the next one that matches `is_it`.
-    pub async fn next(&self, after: usize, is_it: impl Fn(&Notice) -> bool) -> Notice {
-        let found = |notices: &[Notice]| notices.iter().skip(after).find(|one| is_it(one)).cloned();
+    /// Skips the first `after` notices and waits for the next one that matches `matches`.
+    pub async fn next(&self, after: usize, matches: impl Fn(&Notice) -> bool) -> Notice {
+        let found = |notices: &[Notice]| {
+            notices
+                .iter()
+                .skip(after)
+                .find(|notice| matches(notice))
+                .cloned()
+        };
         let mut notices = self.notices.subscribe();
         let waiting = notices.wait_for(|notices| found(notices).is_some());
-        let waited = tokio::time::timeout(PATIENCE, waiting).await;
+        let waited = tokio::time::timeout(WAIT_TIMEOUT, waiting).await;
         let notices = waited.expect("no such notice").unwrap();
         found(&notices).unwrap()
     }
@@ -172,7 +180,7 @@ impl RecordedRun {
 }
 
 impl RunObserver for RunRecorder {
-    fn calling(&self, run: &Run, _: &Call, module: &Module) {
+    fn before_call(&self, run: &Run, _: &Call, module: &Module) {
         let mut seen = self.seen.lock().unwrap();
         for member in run.members() {
             let object = member.key.to_string();
@@ -180,34 +188,34 @@ impl RunObserver for RunRecorder {
         }
     }
 
-    fn called(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
         let mut seen = self.seen.lock().unwrap();
         for member in run.members() {
             let object = member.key.to_string();
             let module = seen.calling[&object].clone();
             let value = member.object.to_value();
             let value = value.pointer("/data/value").and_then(Value::as_str);
-            let pass = seen.under_way.entry(object.clone()).or_insert(RecordedRun {
+            let recorded = seen.in_flight.entry(object.clone()).or_insert(RecordedRun {
                 object,
                 content: value.unwrap_or_default().to_owned(),
                 calls: Vec::new(),
             });
             let phase = call.input.context.phase.clone();
-            pass.calls.push((phase, module));
+            recorded.calls.push((phase, module));
         }
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if let RunEnd::Finished(_) = end {
             let mut seen = self.seen.lock().unwrap();
             for member in run.members() {
-                let pass = seen.under_way.remove(&member.key.to_string());
-                seen.ended.extend(pass);
+                let recorded = seen.in_flight.remove(&member.key.to_string());
+                seen.ended.extend(recorded);
             }
         }
     }
 
-    fn noticed(&self, _: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
         self.notices
             .send_modify(|notices| notices.push(notice.clone()));
     }

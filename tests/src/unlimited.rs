@@ -6,7 +6,7 @@ use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::Operation;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink};
 
 /// The namespace of the object that operations are executed for.
@@ -20,7 +20,7 @@ pub async fn execute(
     sink: &impl Sink,
     operation: &Operation,
     scope: &Scope,
-) -> Result<Answer, Fault> {
+) -> Result<SinkResponse, Fault> {
     let caller = Caller {
         field_manager: &field_manager::of_requests(&scope.configurator),
         namespace: NAMESPACE,

@@ -24,7 +24,7 @@ use tower::ServiceExt as _;
 
 use crate::controlplane::{ControlPlane, ControlPlaneOptions};
 use crate::guests;
-use crate::world::{Place, SCENE, Servers, World, read};
+use crate::world::{SCENE, Servers, StoreLocation, World, read};
 
 /// Reads each module once and never polls it, as the simulator does. Files do not change in virtual time.
 struct ReadOnce {
@@ -72,7 +72,7 @@ impl VirtualServers {
         let servers = Servers {
             cluster: Client::new(server.clone().map_request(without_scenes), "default").into(),
             server: Some(server),
-            ..Place::default().open().await?
+            ..StoreLocation::default().open().await?
         };
         Ok(Self { clock, servers })
     }
@@ -128,7 +128,7 @@ pub async fn real() -> Result<(ControlPlane, World)> {
         ..ControlPlaneOptions::default()
     })
     .await?;
-    let servers = plane.about().servers().await?;
+    let servers = plane.info().servers().await?;
     let client = servers.cluster.client.clone();
     let send = tower::service_fn(move |request| {
         let client = client.clone();
@@ -157,7 +157,7 @@ pub async fn real() -> Result<(ControlPlane, World)> {
 
 /// Adds a label selector to a list or a watch of ClusterConfigurators, unless it has one.
 #[must_use]
-pub fn selecting(mut request: Request<Body>, selector: &str) -> Request<Body> {
+pub fn with_label_selector(mut request: Request<Body>, selector: &str) -> Request<Body> {
     let uri = request.uri();
     let query = uri.query().unwrap_or_default();
     if uri.path().ends_with("/clusterconfigurators")
@@ -170,5 +170,5 @@ pub fn selecting(mut request: Request<Body>, selector: &str) -> Request<Body> {
 }
 
 fn without_scenes(request: Request<Body>) -> Request<Body> {
-    selecting(request, &format!("!{SCENE}"))
+    with_label_selector(request, &format!("!{SCENE}"))
 }

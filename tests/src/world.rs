@@ -36,7 +36,7 @@ use crate::program::SECRET_KEY;
 pub const SCENE: &str = "scene";
 
 /// The timeout for any wait in a test.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running host.
 pub struct World {
@@ -59,7 +59,7 @@ pub struct World {
 
 /// The location of a world's files.
 #[derive(Debug, Clone, Default)]
-pub struct Place {
+pub struct StoreLocation {
     /// The folder. If `None`, all data is in memory.
     pub folder: Option<PathBuf>,
 }
@@ -77,7 +77,7 @@ pub struct Servers {
     pub secrets: Arc<dyn SecretStore>,
 }
 
-impl Place {
+impl StoreLocation {
     /// Opens the embedded API and stores at this location.
     ///
     /// # Errors
@@ -91,7 +91,7 @@ impl Place {
                 EmbeddedSecretStore::memory(&key),
             ),
             Some(folder) => (
-                freed(&folder.join("cluster.redb")).await?,
+                open_when_released(&folder.join("cluster.redb")).await?,
                 EmbeddedConfigStore::open(&folder.join("config.redb"))?,
                 EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?,
             ),
@@ -112,7 +112,7 @@ impl World {
     /// # Errors
     /// Fails if the API or a store cannot be opened.
     pub async fn start() -> Result<Self> {
-        Self::start_at(&Place::default(), |builder| builder).await
+        Self::start_at(&StoreLocation::default(), |builder| builder).await
     }
 
     /// Starts a host with its stores at this location, with changes to its builder.
@@ -120,10 +120,10 @@ impl World {
     /// # Errors
     /// Fails if the API or a store cannot be opened.
     pub async fn start_at(
-        place: &Place,
+        location: &StoreLocation,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
     ) -> Result<Self> {
-        Self::start_on(place.open().await?, change).await
+        Self::start_on(location.open().await?, change).await
     }
 
     /// Starts a host on these servers, with changes to its builder.
@@ -248,14 +248,14 @@ impl World {
     /// # Errors
     /// Fails if that takes longer than [`WAIT_TIMEOUT`].
     pub async fn settled(&self, configurators: &[&str]) -> Result<()> {
-        self.settled_within(configurators, PATIENCE).await
+        self.settled_within(configurators, WAIT_TIMEOUT).await
     }
 
     /// Like [`settled`](Self::settled), with a custom timeout.
     ///
     /// # Errors
     /// Fails on timeout.
-    pub async fn settled_within(&self, configurators: &[&str], patience: Duration) -> Result<()> {
+    pub async fn settled_within(&self, configurators: &[&str], timeout: Duration) -> Result<()> {
         let mut report = self.report.clone();
         let waiting = report.wait_for(|report| {
             report.is_ready()
@@ -264,21 +264,21 @@ impl World {
                     .iter()
                     .all(|name| report.reconcilers.contains_key(*name))
         });
-        tokio::time::timeout(patience, waiting)
+        tokio::time::timeout(timeout, waiting)
             .await
             .with_context(|| format!("not settled: {:?}", self.report.borrow().clone()))??;
         Ok(())
     }
 
-    /// Waits until `holds` returns true.
+    /// Waits until `condition` returns true.
     ///
     /// # Errors
-    /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `holds` fails.
-    pub async fn until<F>(&self, what: &str, holds: impl FnMut() -> F) -> Result<()>
+    /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `condition` fails.
+    pub async fn until<F>(&self, description: &str, condition: impl FnMut() -> F) -> Result<()>
     where
         F: Future<Output = Result<bool>>,
     {
-        until(what, holds).await
+        until(description, condition).await
     }
 
     /// Returns all keys of the config store with their values, except the host's own keys.
@@ -370,27 +370,27 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
     Ok(serde_saphyr::from_str(&read(&folder.join(file))?)?)
 }
 
-/// Waits until `holds` returns true.
+/// Waits until `condition` returns true.
 ///
 /// # Errors
-/// Fails if that takes longer than [`WAIT_TIMEOUT`], or `holds` fails.
-pub async fn until<F>(what: &str, mut holds: impl FnMut() -> F) -> Result<()>
+/// Fails if that takes longer than [`WAIT_TIMEOUT`], or `condition` fails.
+pub async fn until<F>(description: &str, mut condition: impl FnMut() -> F) -> Result<()>
 where
     F: Future<Output = Result<bool>>,
 {
     let waiting = async {
-        while !holds().await? {
+        while !condition().await? {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         Ok(())
     };
-    tokio::time::timeout(PATIENCE, waiting)
+    tokio::time::timeout(WAIT_TIMEOUT, waiting)
         .await
-        .with_context(|| format!("timed out waiting for: {what}"))?
+        .with_context(|| format!("timed out waiting for: {description}"))?
 }
 
 /// Opens the store in this file once its previous user has released it. A client's tasks end shortly after the client.
-async fn freed(file: &Path) -> Result<Store> {
+async fn open_when_released(file: &Path) -> Result<Store> {
     let opening = async {
         loop {
             match Store::open(file, StoreOptions::default()) {
@@ -401,8 +401,9 @@ async fn freed(file: &Path) -> Result<Store> {
             }
         }
     };
-    let opened = tokio::time::timeout(PATIENCE, opening).await;
-    Ok(opened.with_context(|| format!("{} is still locked by its previous user", file.display()))??)
+    let opened = tokio::time::timeout(WAIT_TIMEOUT, opening).await;
+    Ok(opened
+        .with_context(|| format!("{} is still locked by its previous user", file.display()))??)
 }
 
 /// Returns the runtime shared by all tests of a process, because starting a runtime maps a lot of memory.
@@ -417,7 +418,7 @@ pub fn guest() -> Result<GuestRuntime> {
     if let Some(runtime) = shared.as_ref() {
         return Ok(runtime.clone());
     }
-    let runtime = own_guest()?;
+    let runtime = new_guest()?;
     *shared = Some(runtime.clone());
     Ok(runtime)
 }
@@ -426,7 +427,7 @@ pub fn guest() -> Result<GuestRuntime> {
 ///
 /// # Errors
 /// Fails if the engine does not start.
-pub fn own_guest() -> Result<GuestRuntime> {
+pub fn new_guest() -> Result<GuestRuntime> {
     let module_cache = crate::guests::folder()?
         .parent()
         .map(|cache| cache.join("modules"));

@@ -24,7 +24,7 @@ use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_tests::guests;
-use configurator_tests::pipeline_plan::Planned;
+use configurator_tests::pipeline_plan::SamplePlan;
 use expect_test::expect_file;
 use serde_json::json;
 
@@ -32,7 +32,7 @@ const NOW: &str = "2026-02-28T23:59:58.125Z";
 
 /// The input and output of a 0.1.0 module are the same as when 0.1.0 was released.
 #[test]
-fn a_module_of_0_1_goes_on_running() {
+fn a_module_built_for_0_1_still_runs() {
     let folder = guests::workspace().join("tests/compat/v0_1");
     let path = guests::folder().unwrap().join("compat_v0_1.wasm");
     let bytes = fs::read(&path)
@@ -46,8 +46,8 @@ fn a_module_of_0_1_goes_on_running() {
     let module = runtime.load_blocking(&bytes, "compat").unwrap();
     let mut text = format!("{:#?}\n", module.description());
     let mut record_call = |name: &str, handler: &str, input: &HandlerInput| {
-        let answer = called(&runtime, &module, handler, input);
-        writeln!(text, "\n# {name}\n{answer}").unwrap();
+        let rendered = render_call(&runtime, &module, handler, input);
+        writeln!(text, "\n# {name}\n{rendered}").unwrap();
     };
     let plain = input("{}", Cause::Entered);
     record_call("requests", "requests", &plain);
@@ -202,37 +202,37 @@ fn everything() -> HandlerInput {
             request_results: Vec::new(),
         }),
         outputs: vec![("step".into(), document("{\"left\":1}"))],
-        plan: Some(Planned::Everything.plan()),
+        plan: Some(SamplePlan::Everything.plan()),
         ..input("{\"p\":1}", Cause::Entered)
     }
 }
 
-fn called(
+fn render_call(
     runtime: &GuestRuntime,
     module: &Arc<Module>,
     handler: &str,
     input: &HandlerInput,
 ) -> String {
     let lines: Arc<Mutex<Vec<LogLine>>> = Arc::default();
-    let kept = Arc::clone(&lines);
+    let collected = Arc::clone(&lines);
     let report = runtime.call_blocking(
         module,
         handler,
         input,
         &CallLimits::default(),
-        Arc::new(move |line| kept.lock().unwrap().push(line)),
+        Arc::new(move |line| collected.lock().unwrap().push(line)),
     );
     let mut text = String::new();
     for line in lines.lock().unwrap().iter() {
         writeln!(text, "{line:?}").unwrap();
     }
-    let shown = report.result.map(|output| match &output.details {
+    let rendered = report.result.map(|output| match &output.details {
         // Use the module's own multi-line rendering.
         Some(details) if handler == "echo" => details.to_value().as_str().unwrap().to_owned(),
         _ => lines_of(&output),
     });
-    match shown {
-        Ok(shown) => text.push_str(&shown),
+    match rendered {
+        Ok(rendered) => text.push_str(&rendered),
         Err(fault) => write!(text, "{fault:#?}").unwrap(),
     }
     text

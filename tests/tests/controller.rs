@@ -20,18 +20,18 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::run::{Call, Finish, Run};
 use configurator_guest::module::Module;
-use configurator_host::answers::LEAST_ANSWER_MEMORY;
 use configurator_host::controller::finalizer::Finalizer;
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_host::resource::ClusterConfigurator;
+use configurator_host::response_budget::MIN_RESPONSE_MEMORY;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use configurator_store::Store;
 use configurator_tests::configurator;
-use configurator_tests::gate::{Gate, Pass};
-use configurator_tests::world::{Place, World};
+use configurator_tests::gate::{Gate, GateMode};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use http::{Method, Request};
 use kube::api::{
@@ -103,7 +103,7 @@ async fn has_key(world: &World, key: &str) -> Result<bool> {
 struct Runs(Arc<AtomicU64>);
 
 impl RunObserver for Runs {
-    fn ended(&self, _: &Run, end: &RunEnd) {
+    fn on_run_end(&self, _: &Run, end: &RunEnd) {
         if matches!(end, RunEnd::Finished(Finish::Succeeded)) {
             self.0.fetch_add(1, Ordering::Relaxed);
         }
@@ -113,30 +113,28 @@ impl RunObserver for Runs {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn objects_of_excluded_namespaces_are_not_selected() -> Result<()> {
     let world = World::start().await?;
-    let make = async |namespace: &str, name: &str| {
-        let mut made = object(name);
-        made["metadata"]["namespace"] = namespace.into();
-        world.apply(&made).await
+    let create = async |namespace: &str, name: &str| {
+        let mut config_map = object(name);
+        config_map["metadata"]["namespace"] = namespace.into();
+        world.apply(&config_map).await
     };
     for name in ["kube-team", "team"] {
         let namespace =
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         world.apply(&namespace).await?;
-        make(name, "listed").await?;
+        create(name, "listed").await?;
     }
-    let mut most = scripted(
+    let mut excluding = scripted(
         "most",
         json!({"requests": [put("put", "{namespace}-{name}")]}),
     );
-    most["spec"]["watch"]["excludeNamespaces"] = json!(["kube-*"]);
-    world.apply(&most).await?;
+    excluding["spec"]["watch"]["excludeNamespaces"] = json!(["kube-*"]);
+    world.apply(&excluding).await?;
     world.settled(&["most"]).await?;
-    make("kube-team", "watched").await?;
-    make("team", "watched").await?;
-    let is_there = || has_key(&world, "basic/team-watched");
-    world
-        .until("the watched object is handled", is_there)
-        .await?;
+    create("kube-team", "watched").await?;
+    create("team", "watched").await?;
+    let exists = || has_key(&world, "basic/team-watched");
+    world.until("the watched object is handled", exists).await?;
     world.settled(&["most"]).await?;
     assert!(has_key(&world, "basic/team-listed").await?);
     for key in ["basic/kube-team-listed", "basic/kube-team-watched"] {
@@ -156,15 +154,15 @@ async fn namespaces_are_selected_by_their_labels() -> Result<()> {
     };
     for (name, team) in [("one", "a"), ("two", "b")] {
         label(name, team).await?;
-        let mut made = object("web");
-        made["metadata"]["namespace"] = name.into();
-        world.apply(&made).await?;
+        let mut config_map = object("web");
+        config_map["metadata"]["namespace"] = name.into();
+        world.apply(&config_map).await?;
     }
-    let mut of_team = scripted("of-team", json!({"requests": [put("put", "{namespace}")]}));
-    of_team["spec"]["watch"]["namespaceSelector"] = json!({"matchLabels": {"team": "a"}});
-    of_team["spec"]["deletion"] = json!({"phases": [{"name": "clean", "handler": "root"}]});
-    of_team["spec"]["parameters"]["clean"] = json!({"requests": [put("put", "{namespace}-left")]});
-    world.apply(&of_team).await?;
+    let mut by_team = scripted("of-team", json!({"requests": [put("put", "{namespace}")]}));
+    by_team["spec"]["watch"]["namespaceSelector"] = json!({"matchLabels": {"team": "a"}});
+    by_team["spec"]["deletion"] = json!({"phases": [{"name": "clean", "handler": "root"}]});
+    by_team["spec"]["parameters"]["clean"] = json!({"requests": [put("put", "{namespace}-left")]});
+    world.apply(&by_team).await?;
     world.settled(&["of-team"]).await?;
     let keys = async || {
         let keys = world.keys().await?.into_iter();
@@ -173,13 +171,11 @@ async fn namespaces_are_selected_by_their_labels() -> Result<()> {
     assert_eq!(keys().await?, ["basic/one"]);
 
     label("two", "a").await?;
-    let is_there = || has_key(&world, "basic/two");
-    world.until("two is selected", is_there).await?;
+    let exists = || has_key(&world, "basic/two");
+    world.until("two is selected", exists).await?;
     label("one", "b").await?;
-    let is_there = || has_key(&world, "basic/one-left");
-    world
-        .until("one is not selected any more", is_there)
-        .await?;
+    let exists = || has_key(&world, "basic/one-left");
+    world.until("one is not selected any more", exists).await?;
     world.settled(&["of-team"]).await?;
     assert_eq!(keys().await?, ["basic/one", "basic/one-left", "basic/two"]);
     world.stop().await
@@ -229,7 +225,10 @@ async fn parameters_come_from_config_maps() -> Result<()> {
 async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() -> Result<()> {
     let runs = Runs::default();
     let observer = runs.clone();
-    let world = World::start_at(&Place::default(), |builder| builder.observer(observer)).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.observer(observer)
+    })
+    .await?;
     for name in ["ping", "pong"] {
         let annotated = json!({
             "apiVersion": "v1", "kind": "ConfigMap",
@@ -299,10 +298,10 @@ async fn the_host_is_ready_when_its_readiness_dependencies_have_succeeded() -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
-    let gate = Gate::new(Pass::Unavailable);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    let gate = Gate::new(GateMode::Unavailable);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.decorate_sinks(move |sinks| host_gate.wrap_configstore(sinks))
     })
     .await?;
     let mut configurator = scripted("parked", json!({"requests": [put("made", "made-{name}")]}));
@@ -314,12 +313,12 @@ async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
     let message = until_reason(&world, "parked", "Degraded", "SinkUnavailable").await?;
     expect!["runs are parked until the configstore sink is available again: no response"]
         .assert_eq(&message);
-    let asked = gate.refused();
+    let refused = gate.refused();
     assert!(
-        asked <= 20,
-        "{asked}: a parked run does not resend its request"
+        refused <= 20,
+        "{refused}: a parked run does not resend its request"
     );
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     world.settled(&["parked"]).await?;
     assert_eq!(world.keys().await?.len(), 20);
     until_reason(&world, "parked", "Degraded", "AsExpected").await?;
@@ -327,23 +326,23 @@ async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
 }
 
 /// A config store that refuses the requests of some objects.
-struct Refusing {
+struct RefusingSink {
     inner: Arc<dyn Sink>,
     /// The name prefix of the refused objects.
-    objects: &'static str,
+    object_prefix: &'static str,
     fault: Fault,
-    is_over: Arc<AtomicBool>,
+    is_recovered: Arc<AtomicBool>,
 }
 
 #[async_trait]
-impl Sink for Refusing {
+impl Sink for RefusingSink {
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
-        let is_refused = scope.object.starts_with(self.objects);
-        match is_refused && !self.is_over.load(Ordering::Relaxed) {
+    ) -> Result<SinkResponse, Fault> {
+        let is_refused = scope.object.starts_with(self.object_prefix);
+        match is_refused && !self.is_recovered.load(Ordering::Relaxed) {
             true => Err(self.fault.clone()),
             false => self.inner.execute(operation, scope).await,
         }
@@ -360,17 +359,17 @@ async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Resul
         status,
         ..Fault::new(FaultKind::ConfigstoreUnavailable, "not now").with_retry_after(retry_after)
     };
-    let is_over = Arc::new(AtomicBool::new(false));
-    let refusing = is_over.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let is_recovered = Arc::new(AtomicBool::new(false));
+    let refusing = is_recovered.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .max_retry_after(Duration::from_millis(100))
             .decorate_sinks(move |sinks| Sinks {
-                configstore: Arc::new(Refusing {
+                configstore: Arc::new(RefusingSink {
                     inner: sinks.configstore.clone(),
-                    objects: "default/poisoned",
+                    object_prefix: "default/poisoned",
                     fault,
-                    is_over: refusing,
+                    is_recovered: refusing,
                 }),
                 ..sinks
             })
@@ -398,15 +397,15 @@ async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Resul
     };
     world
         .until("more refusals than attempts", || async {
-            Ok(delayed().await?.iter().any(|one| one.refusals > 1))
+            Ok(delayed().await?.iter().any(|entry| entry.refusals > 1))
         })
         .await?;
-    let shown = delayed().await?;
+    let reported = delayed().await?;
     assert_eq!(
-        (shown.len(), &*shown[0].name, &*shown[0].message),
+        (reported.len(), &*reported[0].name, &*reported[0].message),
         (1, "poisoned", "not now")
     );
-    is_over.store(true, Ordering::Relaxed);
+    is_recovered.store(true, Ordering::Relaxed);
     world.settled(&["shared"]).await?;
     assert!(has_key(&world, "basic/made-poisoned").await?);
     until_reason(&world, "shared", "Degraded", "AsExpected").await?;
@@ -425,31 +424,32 @@ async fn a_temporarily_refused_object_does_not_delay_others() -> Result<()> {
 
 /// Tracks the size of the responses that paused runs hold.
 #[derive(Clone, Default)]
-struct Resting(Arc<Mutex<RestingRuns>>);
+struct PausedRunObserver(Arc<Mutex<PausedRuns>>);
 
 #[derive(Default)]
-struct RestingRuns {
+struct PausedRuns {
     /// The bytes held by each paused run.
-    now: BTreeMap<String, u64>,
+    bytes_by_run: BTreeMap<String, u64>,
     /// The peak total across all paused runs.
-    most: u64,
+    peak: u64,
     /// The number of runs that restarted.
-    begun_again: usize,
+    restarts: usize,
 }
 
-impl RunObserver for Resting {
-    fn calling(&self, run: &Run, _: &Call, _: &Module) {
-        self.0.lock().unwrap().now.remove(run.id());
+impl RunObserver for PausedRunObserver {
+    fn before_call(&self, run: &Run, _: &Call, _: &Module) {
+        self.0.lock().unwrap().bytes_by_run.remove(run.id());
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         let mut runs = self.0.lock().unwrap();
         match end {
             RunEnd::Paused(_) => {
-                runs.now.insert(run.id().to_owned(), run.size_of_answers());
-                runs.most = runs.most.max(runs.now.values().sum());
+                runs.bytes_by_run
+                    .insert(run.id().to_owned(), run.size_of_responses());
+                runs.peak = runs.peak.max(runs.bytes_by_run.values().sum());
             }
-            RunEnd::Finished(Finish::Restart { .. }) => runs.begun_again += 1,
+            RunEnd::Finished(Finish::Restart { .. }) => runs.restarts += 1,
             RunEnd::Finished(_) => {}
         }
     }
@@ -457,21 +457,21 @@ impl RunObserver for Resting {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
-    let resting = Resting::default();
-    let observer = resting.clone();
-    let is_over = Arc::new(AtomicBool::new(false));
-    let refusing = is_over.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let paused = PausedRunObserver::default();
+    let observer = paused.clone();
+    let is_recovered = Arc::new(AtomicBool::new(false));
+    let refusing = is_recovered.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .observer(observer)
-            .answer_memory(LEAST_ANSWER_MEMORY)
+            .answer_memory(MIN_RESPONSE_MEMORY)
             .max_retry_after(Duration::from_millis(100))
             .decorate_sinks(move |sinks| Sinks {
-                configstore: Arc::new(Refusing {
+                configstore: Arc::new(RefusingSink {
                     inner: sinks.configstore.clone(),
-                    objects: "default/",
+                    object_prefix: "default/",
                     fault: Fault::new(FaultKind::ConfigstoreUnavailable, "not now"),
-                    is_over: refusing,
+                    is_recovered: refusing,
                 }),
                 ..sinks
             })
@@ -504,37 +504,37 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     world.apply(&configurator).await?;
     world
         .until("one run restarts and two are paused", || async {
-            let runs = resting.0.lock().unwrap();
-            Ok(runs.begun_again > 0 && runs.now.len() >= 2)
+            let runs = paused.0.lock().unwrap();
+            Ok(runs.restarts > 0 && runs.bytes_by_run.len() >= 2)
         })
         .await?;
-    is_over.store(true, Ordering::Relaxed);
+    is_recovered.store(true, Ordering::Relaxed);
     world.settled(&["large"]).await?;
     assert_eq!(world.keys().await?.len(), 5);
-    let most = resting.0.lock().unwrap().most;
-    assert!((6_000_000..=8 << 20).contains(&most), "{most}");
+    let peak = paused.0.lock().unwrap().peak;
+    assert!((6_000_000..=8 << 20).contains(&peak), "{peak}");
     let held = world.metric("configurator_answer_memory_bytes");
     expect!["configurator_answer_memory_bytes 0"].assert_eq(&held);
     world.stop().await
 }
 
 /// Responds to requests for the object `default/large` with a large response, which arrives when the gate is open.
-struct LargeAnswers {
+struct LargeResponseSink {
     inner: Arc<dyn Sink>,
     gated: Arc<dyn Sink>,
 }
 
 #[async_trait]
-impl Sink for LargeAnswers {
+impl Sink for LargeResponseSink {
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         if scope.object != "default/large" {
             return self.inner.execute(operation, scope).await;
         }
-        scope.answer.fit(1 << 20).await?;
+        scope.reservation.grow_to(1 << 20).await?;
         self.gated.execute(operation, scope).await
     }
 
@@ -544,24 +544,24 @@ impl Sink for LargeAnswers {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_run_that_reads_a_large_answer_lends_its_place() -> Result<()> {
+async fn a_run_that_reads_a_large_response_lends_its_slot() -> Result<()> {
     check_lending(false).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_machine_whose_entry_reads_a_large_answer_lends_its_place() -> Result<()> {
+async fn a_machine_whose_entry_reads_a_large_response_lends_its_slot() -> Result<()> {
     check_lending(true).await
 }
 
 /// Checks that another object is handled while the object in the only concurrency slot reads a large response.
 async fn check_lending(is_machine: bool) -> Result<()> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let gate = Gate::new(GateMode::Held);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder.decorate_sinks(move |sinks| Sinks {
-            configstore: Arc::new(LargeAnswers {
+            configstore: Arc::new(LargeResponseSink {
                 inner: sinks.configstore.clone(),
-                gated: before.before_configstore(sinks.clone()).configstore,
+                gated: host_gate.wrap_configstore(sinks.clone()).configstore,
             }),
             ..sinks
         })
@@ -583,7 +583,7 @@ async fn check_lending(is_machine: bool) -> Result<()> {
         })
         .await?;
     assert!(!has_key(&world, "basic/made-large").await?);
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     world.settled(&["one"]).await?;
     assert!(has_key(&world, "basic/made-large").await?);
     world.stop().await
@@ -591,10 +591,10 @@ async fn check_lending(is_machine: bool) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result<()> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    let gate = Gate::new(GateMode::Held);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.decorate_sinks(move |sinks| host_gate.wrap_configstore(sinks))
     })
     .await?;
     let mut configurator = scripted("slow", json!({"requests": [put("made", "made-{name}")]}));
@@ -605,7 +605,7 @@ async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result
     world.apply(&object("b")).await?;
     let config = world.config.clone();
     world.begin_stop().await;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     world.stop().await?;
     let keys = config.scan("basic/").await?;
     assert_eq!(
@@ -618,12 +618,12 @@ async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn active_runs_are_dropped_after_the_grace_period() -> Result<()> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let gate = Gate::new(GateMode::Held);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .grace(Duration::from_millis(200))
-            .decorate_sinks(move |sinks| before.before_configstore(sinks))
+            .decorate_sinks(move |sinks| host_gate.wrap_configstore(sinks))
     })
     .await?;
     world
@@ -664,7 +664,10 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
         .await?;
     assert_eq!(maps.get("web").await?.finalizers(), [""; 0]);
     maps.delete("web", &DeleteParams::default()).await?;
-    assert!(maps.get_opt("web").await?.is_none(), "no finalizer delays the deletion");
+    assert!(
+        maps.get_opt("web").await?.is_none(),
+        "no finalizer delays the deletion"
+    );
     world.stop().await
 }
 
@@ -759,10 +762,10 @@ async fn a_user_can_retry_failed_objects() -> Result<()> {
     world.stop().await
 }
 
-/// Returns the failure of an object whose handler misbehaves as `how` specifies. Checks that its neighbor is still handled.
-async fn misbehave(how: &str) -> Result<String> {
+/// Returns the failure of an object whose handler misbehaves as `misbehavior` specifies. Checks that its neighbor is still handled.
+async fn misbehave(misbehavior: &str) -> Result<String> {
     let world = World::start().await?;
-    let mut configurator = scripted("bad", json!({"misbehave": how}));
+    let mut configurator = scripted("bad", json!({"misbehave": misbehavior}));
     configurator["spec"]["retry"] = json!({"maxAttempts": 1});
     configurator["spec"]["limits"] =
         json!({"deadline": "300ms", "memory": "64Mi", "outputSize": "8Mi"});
@@ -793,8 +796,10 @@ async fn misbehave(how: &str) -> Result<String> {
     Ok(format!("{}: {}", failure.kind, failure.message))
 }
 
-async fn check(how: &str, expected: Expect) -> Result<()> {
-    let message = misbehave(how).await.with_context(|| how.to_owned())?;
+async fn check(misbehavior: &str, expected: Expect) -> Result<()> {
+    let message = misbehave(misbehavior)
+        .await
+        .with_context(|| misbehavior.to_owned())?;
     let message = message.lines().next().unwrap_or_default();
     // The amount used differs between runs.
     let message = message.split(": it used").next().unwrap_or_default();
@@ -883,7 +888,7 @@ async fn events_are_published_although_their_status_is_refused_permanently() -> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flood_of_log_lines_is_cut_and_the_run_goes_on() -> Result<()> {
+async fn excess_log_lines_are_dropped_and_the_run_continues() -> Result<()> {
     let world = World::start().await?;
     world.apply(&object("web")).await?;
     world
@@ -899,12 +904,12 @@ async fn a_flood_of_log_lines_is_cut_and_the_run_goes_on() -> Result<()> {
 async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
-    let of_service = server.clone();
+    let service_server = server.clone();
     // The release has read the object, and waits before it writes.
-    let (reached, goes_on) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
-    let (arrive, pass) = (reached.clone(), goes_on.clone());
+    let (reached, proceed) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
+    let (arrive, pass) = (reached.clone(), proceed.clone());
     let service = tower::service_fn(move |request: Request<Body>| {
-        let (server, arrive, pass) = (of_service.clone(), arrive.clone(), pass.clone());
+        let (server, arrive, pass) = (service_server.clone(), arrive.clone(), pass.clone());
         async move {
             if request.method() == Method::PATCH {
                 arrive.add_permits(1);
@@ -926,10 +931,10 @@ async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
         name: "x".into(),
     };
     let unseen = Document::empty_object();
-    goes_on.add_permits(1);
+    proceed.add_permits(1);
     finalizer.place(&key, &uid, &unseen).await?;
     reached.acquire().await?.forget();
-    finalizer.end(&uid);
+    finalizer.mark_for_release(&uid);
     // Meanwhile, the watch reports an older version.
     let placed = api.get("x").await?;
     let version = placed
@@ -940,7 +945,7 @@ async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
     let again = async {
         reached.acquire().await?.forget();
         finalizer.place(&key, &uid, &unseen).await?;
-        goes_on.add_permits(2);
+        proceed.add_permits(2);
         Ok(())
     };
     tokio::try_join!(
@@ -948,13 +953,13 @@ async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
         again
     )?;
     assert_eq!(api.get("x").await?.finalizers(), ["configurator.dev/one"]);
-    goes_on.add_permits(1);
-    finalizer.end(&uid);
+    proceed.add_permits(1);
+    finalizer.mark_for_release(&uid);
     finalizer.release(&key, &uid).await?;
     assert!(api.get("x").await?.finalizers().is_empty());
     // The watch may report the older version even after the release.
     finalizer.note_placed(&uid, version);
-    goes_on.add_permits(1);
+    proceed.add_permits(1);
     finalizer.place(&key, &uid, &unseen).await?;
     assert_eq!(api.get("x").await?.finalizers(), ["configurator.dev/one"]);
     Ok(())

@@ -80,13 +80,13 @@ async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
     let folder = folder.path();
     std::fs::write(folder.join("shop.yaml"), manifest(0))?;
     // The duration of a full pass determines when the kills happen.
-    let since = Instant::now();
+    let started_at = Instant::now();
     program(folder)?.arg("--until-settled").succeeds()?;
-    let whole = since.elapsed().max(Duration::from_millis(200));
+    let full_pass = started_at.elapsed().max(Duration::from_millis(200));
     for round in 1..=KILLS {
         std::fs::write(folder.join("shop.yaml"), manifest(round))?;
         let mut running = program(folder)?.spawn()?;
-        tokio::time::sleep(spread(whole, mix(round))).await;
+        tokio::time::sleep(spread(full_pass, mix(round))).await;
         running.kill()?;
         running.wait()?;
     }

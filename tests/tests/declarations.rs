@@ -15,7 +15,7 @@ use configurator_host::module_source::ModuleDirectory;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator::configurator;
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams, ValidationDirective};
 use serde_json::{Value, json};
@@ -36,7 +36,7 @@ fn shop() -> Value {
 /// Starts a world that also loads modules from `folder`.
 async fn world_with(folder: &std::path::Path) -> Result<World> {
     let roots = vec![folder.to_owned(), guests::folder()?];
-    World::start_at(&Place::default(), |builder| {
+    World::start_at(&StoreLocation::default(), |builder| {
         builder.modules(ModuleDirectory::of(roots))
     })
     .await
@@ -101,7 +101,7 @@ async fn a_memory_limit_above_that_of_the_host_is_refused() -> Result<()> {
         memory: 100 << 20,
         ..GuestOptions::default()
     })?;
-    let world = World::start_at(&Place::default(), |builder| builder.guest(guest)).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| builder.guest(guest)).await?;
     let mut wrong = hello();
     wrong["spec"]["limits"] = json!({"memory": "1Gi"});
     world.apply(&wrong).await?;
@@ -316,12 +316,12 @@ async fn a_suspended_configurator_starts_no_runs_until_it_is_resumed() -> Result
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_missing_capability_fails_the_run_and_is_shown_until_it_is_given() -> Result<()> {
+async fn a_missing_capability_fails_the_run_and_is_reported_until_it_is_granted() -> Result<()> {
     let world = World::start().await?;
     world.apply(&shop()).await?;
-    let mut poor = hello();
-    poor["spec"]["capabilities"] = json!({});
-    world.apply(&poor).await?;
+    let mut unauthorized = hello();
+    unauthorized["spec"]["capabilities"] = json!({});
+    world.apply(&unauthorized).await?;
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
     world
         .until("the failure is reported", || async {

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use configurator_tests::configurator::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::expect;
 use futures::{StreamExt as _, TryStreamExt as _};
 use http::{Request, Response};
@@ -45,15 +45,15 @@ spec:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pod_is_configured_and_its_configuration_is_deleted_with_it() -> Result<()> {
-    a_pod_lives(Place::default().open().await?).await
+    check_pod_lifecycle(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pod_is_configured_and_cleaned_up_on_real_servers() -> Result<()> {
-    a_pod_lives(ControlPlane::shared().await?.servers().await?).await
+    check_pod_lifecycle(ControlPlane::shared().await?.servers().await?).await
 }
 
-async fn a_pod_lives(servers: Servers) -> Result<()> {
+async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
     let world = World::start_on(servers, |builder| builder).await?;
     world.configure("pod-config", |_| {}).await?;
     world.apply_yaml(SHOP).await?;
@@ -85,10 +85,9 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
     assert!(world.has_secret("pod-shop.web").await?);
 
     // A change propagates.
-    let namespaces = world.objects("v1", "Pod", "shop").await?;
+    let pods = world.objects("v1", "Pod", "shop").await?;
     let patch = json!({"metadata": {"annotations": {"config.configurator.dev/level": null}}});
-    namespaces
-        .patch("web", &PatchParams::default(), &Patch::Merge(&patch))
+    pods.patch("web", &PatchParams::default(), &Patch::Merge(&patch))
         .await?;
     world
         .until("the changed ConfigMap", || async {
@@ -97,7 +96,7 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
         .await?;
 
     // A deleted object leaves nothing behind.
-    namespaces.delete("web", &DeleteParams::default()).await?;
+    pods.delete("web", &DeleteParams::default()).await?;
     world
         .until("nothing left", || async {
             Ok(world.keys().await?.is_empty())
@@ -120,7 +119,7 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
 const MANY: usize = 1_200;
 
 /// Checks that each of many objects in a separate namespace is listed and gets a run.
-async fn many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
+async fn check_many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
     let world = World::start_on(servers, |builder| builder).await?;
     world
         .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}))
@@ -149,12 +148,12 @@ async fn many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
         .await?;
     world.settled(&[namespace]).await?;
     let runs = world.metric("configurator_runs_total");
-    let own: Vec<&str> = runs
+    let matching: Vec<&str> = runs
         .lines()
         .filter(|line| line.contains(namespace))
         .collect();
     assert!(
-        own.len() == 1 && own[0].ends_with(&format!(" {MANY}")),
+        matching.len() == 1 && matching[0].ends_with(&format!(" {MANY}")),
         "{runs}"
     );
     world
@@ -167,15 +166,16 @@ async fn many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_listing_is_streamed() -> Result<()> {
-    let about = ControlPlane::shared().await?;
-    many_are_listed(about.servers().await?, "streamed").await?;
-    let record = std::fs::read_to_string(&about.kubernetes.audit)?;
-    let asked: BTreeSet<String> = record
+    let info = ControlPlane::shared().await?;
+    check_many_are_listed(info.servers().await?, "streamed").await?;
+    let audit_log = std::fs::read_to_string(&info.kubernetes.audit)?;
+    let requests: BTreeSet<String> = audit_log
         .lines()
         .filter_map(|line| serde_json::from_str::<Value>(line).ok())
         .filter(|event| {
-            let of = |field: &str| event["objectRef"][field].as_str();
-            of("namespace") == Some("streamed") && of("resource") == Some("configmaps")
+            let object_ref = |field: &str| event["objectRef"][field].as_str();
+            object_ref("namespace") == Some("streamed")
+                && object_ref("resource") == Some("configmaps")
         })
         .filter_map(|event| {
             let streams = event["requestURI"]
@@ -188,21 +188,21 @@ async fn a_listing_is_streamed() -> Result<()> {
         })
         .collect();
     assert_eq!(
-        asked,
+        requests,
         BTreeSet::from(["watch, initial events: true".to_owned()])
     );
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_embedded_api_streams_as_well() -> Result<()> {
-    many_are_listed(Place::default().open().await?, "streamed").await
+async fn the_embedded_api_streams_a_listing() -> Result<()> {
+    check_many_are_listed(StoreLocation::default().open().await?, "streamed").await
 }
 
 /// Simulates a server that predates streaming lists or has them disabled.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lists_are_paginated_when_the_server_does_not_stream() -> Result<()> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let embedded = servers.cluster.client.clone();
     let front = tower::service_fn(move |request: Request<Body>| {
         let embedded = embedded.clone();
@@ -217,8 +217,8 @@ async fn lists_are_paginated_when_the_server_does_not_stream() -> Result<()> {
                 "kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Invalid", "code": 422,
                 "message": "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled",
             });
-            let answer = Response::builder().status(422);
-            Ok(answer
+            let response = Response::builder().status(422);
+            Ok(response
                 .body(Body::from(status.to_string().into_bytes()))
                 .unwrap())
         }
@@ -228,5 +228,5 @@ async fn lists_are_paginated_when_the_server_does_not_stream() -> Result<()> {
         cluster: client.into(),
         ..servers
     };
-    many_are_listed(servers, "paged").await
+    check_many_are_listed(servers, "paged").await
 }

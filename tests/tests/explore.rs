@@ -69,12 +69,15 @@ fn findings_text(explored: &ExplorationReport) -> String {
     let entropy = explored.entropy.iter().map(ToString::to_string);
     findings
         .chain(entropy)
-        .map(|one| format!("{one}\n"))
+        .map(|line| format!("{line}\n"))
         .collect()
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "`expect!` returns an owned value")]
-fn check(spec: &str, found: Expect) {
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "`expect!` returns an owned value"
+)]
+fn check(spec: &str, expected: Expect) {
     let folder = TempDir::new().unwrap();
     let scenario = scenario(&folder, spec).unwrap();
     let exploration = Exploration {
@@ -82,7 +85,7 @@ fn check(spec: &str, found: Expect) {
         ..Exploration::default()
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
-    found.assert_eq(&findings_text(&explored.unwrap()));
+    expected.assert_eq(&findings_text(&explored.unwrap()));
 }
 
 #[test]
@@ -116,7 +119,7 @@ fn check_convergence(name: &str, more_faults_than: usize) {
     let explored = simulator().unwrap().explore(&scenario, &exploration);
     let explored = explored.unwrap();
     assert_eq!(findings_text(&explored), "", "seed {}", exploration.seed);
-    let Coverage { worlds, of } = explored.singles;
+    let Coverage { worlds, total: of } = explored.singles;
     assert!(
         worlds == of && of > more_faults_than,
         "{:?}",
@@ -365,7 +368,7 @@ parameters:
     let explored = simulator()?.explore(&scenario, &exploration)?;
     assert!(explored.unplayable.is_empty(), "{:?}", explored.unplayable);
     assert!(explored.singles.worlds > 10, "{:?}", explored.singles);
-    assert_eq!(explored.singles.worlds, explored.singles.of);
+    assert_eq!(explored.singles.worlds, explored.singles.total);
     Ok(())
 }
 
@@ -381,17 +384,17 @@ parameters:
     requests: [{name: made, put: {key: made, value: '{seed}'}}]",
     )?;
     let simulator = simulator()?;
-    let mut made = Vec::new();
+    let mut worlds_by_budget = Vec::new();
     for max_calls in [0, 1, 2, 3, 5, 8, 13, 34, 89, 233] {
         let exploration = Exploration { seed: 1, max_calls };
         let explored = simulator.explore(&scenario, &exploration)?;
         assert!(explored.calls <= max_calls, "{explored:?} of {max_calls}");
         assert!(explored.unplayable.is_empty(), "{:?}", explored.unplayable);
-        made.push(explored.singles.worlds + explored.pairs.worlds);
+        worlds_by_budget.push(explored.singles.worlds + explored.pairs.worlds);
     }
     // A larger budget explores more worlds.
-    assert!(made.is_sorted(), "{made:?}");
-    assert!(made.last() > Some(&10), "{made:?}");
+    assert!(worlds_by_budget.is_sorted(), "{worlds_by_budget:?}");
+    assert!(worlds_by_budget.last() > Some(&10), "{worlds_by_budget:?}");
     Ok(())
 }
 
@@ -413,7 +416,7 @@ parameters:
     };
     let simulator = simulator()?;
     let first = simulator.explore(&scenario, &exploration)?;
-    assert!(first.pairs.worlds > 0 && first.pairs.worlds < first.pairs.of);
+    assert!(first.pairs.worlds > 0 && first.pairs.worlds < first.pairs.total);
     assert_eq!(simulator.explore(&scenario, &exploration)?, first);
     Ok(())
 }
@@ -447,11 +450,11 @@ parameters:
         .map(|line| line.strip_prefix("    ").unwrap_or_default())
         .take_while(|line| !line.is_empty())
         .collect();
-    let mut with = fs::read_to_string(&scenario.file)?;
-    with.push_str(&fault.join("\n"));
-    fs::write(&scenario.file, with)?;
-    let seen = simulate().output()?;
-    let text = String::from_utf8(seen.stdout)?;
+    let mut extended = fs::read_to_string(&scenario.file)?;
+    extended.push_str(&fault.join("\n"));
+    fs::write(&scenario.file, extended)?;
+    let reproduced = simulate().output()?;
+    let text = String::from_utf8(reproduced.stdout)?;
     assert!(text.contains("trapped"), "{text}");
     Ok(())
 }

@@ -15,40 +15,44 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_guest::options::GuestOptions;
 use configurator_host::sinks::{Scope, Sink};
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
 use configurator_tests::configurator;
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
 use serde_json::{Value, json};
 
 /// The zones of a name server that records its requests.
 #[derive(Clone, Default)]
 struct Zones {
-    asked: Arc<Mutex<Vec<String>>>,
+    requests: Arc<Mutex<Vec<String>>>,
     /// Faults to return before any response, in reverse order.
     faults: Arc<Mutex<Vec<Fault>>>,
 }
 
 #[async_trait]
 impl Sink for Zones {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Extension(request) = operation.operation() else {
             panic!("{operation}");
         };
         let body = request.body.as_ref().map_or("", Document::as_str);
-        self.asked
+        self.requests
             .lock()
             .unwrap()
             .push(format!("{} {} {body}", request.verb, request.target));
         if let Some(fault) = self.faults.lock().unwrap().pop() {
             return Err(fault);
         }
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: vec![Document::of(&json!({"serial": 7})).unwrap()],
             changed: true,
             http_response: None,
@@ -61,13 +65,16 @@ impl Sink for Zones {
 }
 
 impl Zones {
-    fn asked(&self) -> Vec<String> {
-        self.asked.lock().unwrap().clone()
+    fn requests(&self) -> Vec<String> {
+        self.requests.lock().unwrap().clone()
     }
 
     async fn world(&self) -> Result<World> {
         let zones = self.clone();
-        World::start_at(&Place::default(), |builder| builder.extension("dns", zones)).await
+        World::start_at(&StoreLocation::default(), |builder| {
+            builder.extension("dns", zones)
+        })
+        .await
     }
 }
 
@@ -108,7 +115,7 @@ fn object() -> Value {
 }
 
 /// Returns the request results that the second phase received.
-async fn seen(world: &World) -> Result<String> {
+async fn second_phase_results(world: &World) -> Result<String> {
     world.settled(&["sender"]).await?;
     let keys = world.keys().await?;
     let found = keys.into_iter().find(|(key, _)| key.ends_with("basic/www"));
@@ -116,14 +123,14 @@ async fn seen(world: &World) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_extension_executes_requests_and_the_next_phase_gets_its_answers() -> Result<()> {
+async fn an_extension_executes_requests_and_the_next_phase_gets_its_responses() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
     world.apply(&sender(&upsert("dns"), rule())).await?;
     world.apply(&object()).await?;
-    let seen = seen(&world).await?;
-    assert_eq!(zones.asked(), [r#"upsert example.org/www {"a":1}"#]);
-    assert!(seen.contains("serial"), "{seen}");
+    let results = second_phase_results(&world).await?;
+    assert_eq!(zones.requests(), [r#"upsert example.org/www {"a":1}"#]);
+    assert!(results.contains("serial"), "{results}");
     world.stop().await
 }
 
@@ -134,9 +141,9 @@ async fn nothing_reaches_an_extension_without_a_rule() -> Result<()> {
     let elsewhere = json!({"extensions": ["dns"], "targets": ["example.com/*"], "verbs": ["*"]});
     world.apply(&sender(&upsert("dns"), elsewhere)).await?;
     world.apply(&object()).await?;
-    let seen = seen(&world).await?;
-    assert!(seen.contains("ResourcePermission"), "{seen}");
-    assert_eq!(zones.asked(), Vec::<String>::new());
+    let results = second_phase_results(&world).await?;
+    assert!(results.contains("ResourcePermission"), "{results}");
+    assert_eq!(zones.requests(), Vec::<String>::new());
     world.stop().await
 }
 
@@ -146,8 +153,11 @@ async fn an_unknown_extension_is_not_supported() -> Result<()> {
     let world = zones.world().await?;
     world.apply(&sender(&upsert("mail"), rule())).await?;
     world.apply(&object()).await?;
-    let seen = seen(&world).await?;
-    assert!(seen.contains("UnsupportedResourceOperation"), "{seen}");
+    let results = second_phase_results(&world).await?;
+    assert!(
+        results.contains("UnsupportedResourceOperation"),
+        "{results}"
+    );
     world.stop().await
 }
 
@@ -165,9 +175,9 @@ async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<
     request["onError"] = "fail".into();
     world.apply(&sender(&request, rule())).await?;
     world.apply(&object()).await?;
-    let seen = seen(&world).await?;
-    assert!(seen.contains("serial"), "{seen}");
-    assert_eq!(zones.asked().len(), 2);
+    let results = second_phase_results(&world).await?;
+    assert!(results.contains("serial"), "{results}");
+    assert_eq!(zones.requests().len(), 2);
     let parked = world.metric("configurator_sink_parked{sink=\"kubernetes\"}");
     assert!(!parked.ends_with(" 1"), "{parked}");
     world.stop().await
@@ -177,25 +187,29 @@ async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<
 async fn a_graph_sends_extension_requests_in_dependency_order() -> Result<()> {
     let zones = Zones::default();
     let world = zones.world().await?;
-    let after = |name: &str, dependencies: &[&str]| {
+    let depending_on = |name: &str, dependencies: &[&str]| {
         let mut request = upsert("dns");
         request["name"] = json!(name);
         request["dependsOn"] = json!(dependencies);
         request["extension"]["target"] = json!(format!("example.org/{name}"));
         request
     };
-    let requests = [after("c", &["b"]), after("a", &[]), after("b", &["a"])];
+    let requests = [
+        depending_on("c", &["b"]),
+        depending_on("a", &[]),
+        depending_on("b", &["a"]),
+    ];
     let mut configurator = sender(&Value::Null, rule());
     configurator["spec"]["parameters"]["root"] = json!({"graph": true, "requests": requests});
     world.apply(&configurator).await?;
     world.apply(&object()).await?;
     world
         .until("the next phase has the responses", || async {
-            Ok(seen(&world).await?.contains("serial"))
+            Ok(second_phase_results(&world).await?.contains("serial"))
         })
         .await?;
     let expected = ["a", "b", "c"].map(|name| format!(r#"upsert example.org/{name} {{"a":1}}"#));
-    assert_eq!(zones.asked(), expected);
+    assert_eq!(zones.requests(), expected);
     world.stop().await
 }
 

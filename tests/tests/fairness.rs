@@ -18,7 +18,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::handler::ResourceObject;
 use configurator_core::request::{ConfigOperation, Operation};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::run::Call;
 use configurator_core::time::Timestamp;
 use configurator_host::clock::VirtualClock;
@@ -27,7 +27,7 @@ use configurator_host::host::HostBuilder;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use configurator_tests::configurator;
 use configurator_tests::poison::{self, Poison};
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -37,12 +37,12 @@ const POISONED: usize = 50;
 /// The number of concurrent calls. It exceeds the number of Configurators, because they share the calls evenly and a hot loop takes two.
 const PARALLEL_CALLS: u32 = 4;
 /// The head start of poisoned objects over healthy ones.
-const BEFORE: Duration = Duration::from_secs(2);
+const HEAD_START: Duration = Duration::from_secs(2);
 const TICK: Duration = Duration::from_millis(10);
 /// How long a healthy call takes.
-const CALL: Duration = Duration::from_millis(2);
+const CALL_DURATION: Duration = Duration::from_millis(2);
 /// The maximum factor by which poison may increase the 99th percentile wait of healthy objects.
-const RATIO: f64 = 2.0;
+const MAX_RATIO: f64 = 2.0;
 
 /// Returns how long a call takes. A poisoned object that computes or allocates goes on until its deadline.
 fn duration(kind: Poison, call: &Call) -> Duration {
@@ -54,10 +54,10 @@ fn duration(kind: Poison, call: &Call) -> Duration {
         .iter()
         .any(|object| object.object.as_str().contains("\"name\":\"poison"));
     match kind {
-        _ if !is_poisoned => CALL,
+        _ if !is_poisoned => CALL_DURATION,
         Poison::Loop | Poison::Allocation => Duration::from_secs(1),
         Poison::LogFlood | Poison::ManyRequests | Poison::LargeStatus => Duration::from_millis(50),
-        _ => CALL,
+        _ => CALL_DURATION,
     }
 }
 
@@ -74,9 +74,10 @@ fn in_virtual_time(
 /// Measures how long healthy objects of each Configurator wait, in milliseconds at the 99th percentile.
 async fn waits(kind: Poison, poisoned: usize) -> Result<[f64; 2]> {
     let build = |builder: HostBuilder| in_virtual_time(builder, move |call| duration(kind, call));
-    let place = Place::default();
-    let latencies = poison::latencies(&place, kind, poisoned, HEALTHY, BEFORE, build).await?;
-    Ok(latencies.map(|of| poison::percentile(&of, 99)))
+    let location = StoreLocation::default();
+    let latencies =
+        poison::latencies(&location, kind, poisoned, HEALTHY, HEAD_START, build).await?;
+    Ok(latencies.map(|samples| poison::percentile(&samples, 99)))
 }
 
 /// Fails if healthy objects wait much longer with poisoned objects than without them.
@@ -86,7 +87,7 @@ async fn check(kind: Poison) -> Result<()> {
     let row =
         format!("{kind:?}: {without:?} ms without, {with:?} ms beside {POISONED} poisoned objects");
     println!("{row}");
-    let is_fair = |(without, with): (&f64, &f64)| *with <= without * RATIO;
+    let is_fair = |(without, with): (&f64, &f64)| *with <= without * MAX_RATIO;
     assert!(without.iter().zip(&with).all(is_fair), "{row}");
     Ok(())
 }
@@ -114,7 +115,7 @@ kinds! {
     allocations_delay_no_others: Allocation,
     floods_of_the_log_delay_no_others: LogFlood,
     a_thousand_requests_delay_no_others: ManyRequests,
-    large_responses_delay_no_others: LargeAnswer,
+    large_responses_delay_no_others: LargeResponse,
     throttled_requests_delay_no_others: Throttled,
     timeouts_delay_no_others: TimedOut,
     large_statuses_delay_no_others: LargeStatus,
@@ -132,18 +133,18 @@ const REQUESTS: usize = 100;
 /// The number of requests at the start of a run that are exempt from the limit shared by a Configurator's suspects.
 const UNLIMITED: usize = 16;
 /// How long a request takes.
-const REQUEST: Duration = Duration::from_millis(5);
+const REQUEST_DURATION: Duration = Duration::from_millis(5);
 
 /// Counts in-flight requests, excluding the initial ones of each run.
 #[derive(Clone, Default)]
 struct Requests {
     done: Arc<AtomicUsize>,
-    under_way: Arc<AtomicUsize>,
-    most: Arc<AtomicUsize>,
+    in_flight: Arc<AtomicUsize>,
+    peak: Arc<AtomicUsize>,
 }
 
 impl Requests {
-    fn before(&self, sinks: Sinks) -> Sinks {
+    fn wrap(&self, sinks: Sinks) -> Sinks {
         let configstore = Arc::new(CountedSink {
             requests: self.clone(),
             inner: sinks.configstore,
@@ -177,24 +178,24 @@ impl Sink for CountedSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Requests {
             done,
-            under_way,
-            most,
+            in_flight,
+            peak,
         } = &self.requests;
-        let counts = number(operation.operation()).is_some_and(|number| number >= UNLIMITED);
-        if counts {
-            let now = under_way.fetch_add(1, Ordering::SeqCst) + 1;
-            most.fetch_max(now, Ordering::SeqCst);
+        let is_counted = number(operation.operation()).is_some_and(|number| number >= UNLIMITED);
+        if is_counted {
+            let now = in_flight.fetch_add(1, Ordering::SeqCst) + 1;
+            peak.fetch_max(now, Ordering::SeqCst);
         }
-        tokio::time::sleep(REQUEST).await;
-        let answer = self.inner.execute(operation, scope).await;
-        if counts {
-            under_way.fetch_sub(1, Ordering::SeqCst);
+        tokio::time::sleep(REQUEST_DURATION).await;
+        let response = self.inner.execute(operation, scope).await;
+        if is_counted {
+            in_flight.fetch_sub(1, Ordering::SeqCst);
             done.fetch_add(1, Ordering::SeqCst);
         }
-        answer
+        response
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -206,9 +207,9 @@ impl Sink for CountedSink {
 async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -> Result<()> {
     let requests = Requests::default();
     let counted = requests.clone();
-    let world = World::start_at(&Place::default(), |builder| {
-        let builder = in_virtual_time(builder, |_| CALL);
-        builder.decorate_sinks(move |sinks| counted.before(sinks))
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        let builder = in_virtual_time(builder, |_| CALL_DURATION);
+        builder.decorate_sinks(move |sinks| counted.wrap(sinks))
     })
     .await?;
     let put = json!({"repeat": REQUESTS, "name": "put-{number}", "put": {"key": "{name}-{number}", "value": "{run}"}});
@@ -221,11 +222,11 @@ async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -
     busy["spec"]["concurrency"] = CONCURRENCY.into();
     world.apply(&busy).await?;
     world.settled(&["busy"]).await?;
-    let mut most = Vec::new();
-    let mut took = Duration::ZERO;
+    let mut peak = Vec::new();
+    let mut elapsed = Duration::ZERO;
     // The third run in a few seconds makes an object a suspect.
     for round in 1..=3 {
-        let began = Instant::now();
+        let started_at = Instant::now();
         for object in 0..SUSPECTS {
             let name = format!("object-{object}");
             let body = json!({
@@ -235,21 +236,21 @@ async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -
             });
             world.apply(&body).await?;
         }
-        let all = round * SUSPECTS * (REQUESTS - UNLIMITED);
-        let are_done = || async { Ok(requests.done.load(Ordering::SeqCst) >= all) };
+        let expected = round * SUSPECTS * (REQUESTS - UNLIMITED);
+        let are_done = || async { Ok(requests.done.load(Ordering::SeqCst) >= expected) };
         world.until("the requests to be made", are_done).await?;
-        most.push(requests.most.swap(0, Ordering::SeqCst));
-        took = began.elapsed();
+        peak.push(requests.peak.swap(0, Ordering::SeqCst));
+        elapsed = started_at.elapsed();
     }
     world.kill().await?;
     // A run may have as many requests in flight as the concurrency allows. All suspect runs together get an eighth of that.
-    let before = SUSPECTS * CONCURRENCY;
+    let unthrottled = SUSPECTS * CONCURRENCY;
     let at_a_time = CONCURRENCY / 8;
-    assert_eq!(most, [before, before, at_a_time]);
-    let one_after_another = SUSPECTS * (REQUESTS - UNLIMITED) / at_a_time;
+    assert_eq!(peak, [unthrottled, unthrottled, at_a_time]);
+    let sequential_requests = SUSPECTS * (REQUESTS - UNLIMITED) / at_a_time;
     assert!(
-        took >= 4 * REQUEST * u32::try_from(one_after_another)?,
-        "{took:?}"
+        elapsed >= 4 * REQUEST_DURATION * u32::try_from(sequential_requests)?,
+        "{elapsed:?}"
     );
     Ok(())
 }

@@ -20,7 +20,7 @@ use configurator_tests::endpoint::Endpoint;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests;
 use configurator_tests::intercepted::{Intercepted, Interceptor};
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -70,7 +70,7 @@ async fn apply_and_settle(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reverted_content_takes_effect_again() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let world = start(&endpoint, Place::default().open().await?).await?;
+    let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world
         .apply(&sender(
             &endpoint,
@@ -88,7 +88,7 @@ async fn reverted_content_takes_effect_again() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn changed_parameters_take_effect_again() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let world = start(&endpoint, Place::default().open().await?).await?;
+    let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world.apply(&object("web", "A")).await?;
     for (effects, other) in [1, 2, 1].into_iter().enumerate() {
         let mut sender = sender(&endpoint, "the same");
@@ -108,7 +108,7 @@ async fn another_module_takes_effect_again() -> Result<()> {
     let another = [&module[..], &[0, 2, 1, b'x']].concat();
     let module_source = FakeModuleSource::with(module);
     let modules = module_source.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder.http(options).modules(modules)
     })
     .await?;
@@ -124,7 +124,7 @@ async fn another_module_takes_effect_again() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_scheduled_resync_takes_effect_again_and_a_restart_does_not() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "the same");
     declared["spec"]["watch"]["resyncPeriod"] = "1s".into();
     let world = start(&endpoint, servers.clone()).await?;
@@ -151,7 +151,7 @@ async fn a_scheduled_resync_takes_effect_again_and_a_restart_does_not() -> Resul
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_host_that_takes_over_knows_the_effects_of_the_previous_host() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {
         let world = start(&endpoint, servers.clone()).await?;
         world.apply(&sender(&endpoint, "the same")).await?;
@@ -163,10 +163,10 @@ async fn a_host_that_takes_over_knows_the_effects_of_the_previous_host() -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash() -> Result<()> {
+async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let servers = Place::default().open().await?;
-    endpoint.lose_answers(true);
+    let servers = StoreLocation::default().open().await?;
+    endpoint.drop_responses(true);
     let world = start(&endpoint, servers.clone()).await?;
     world
         .apply(&sender(&endpoint, "secret-at-{now}-{seed}-{calls}"))
@@ -178,7 +178,7 @@ async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash()
     let stored = servers.config.scan("effects/").await?;
     assert_eq!(stored.len(), 2, "{stored:?}");
     assert!(!format!("{stored:?}").contains("secret-at-"), "{stored:?}");
-    endpoint.lose_answers(false);
+    endpoint.drop_responses(false);
     let world = start(&endpoint, servers.clone()).await?;
     endpoint.requests(2).await;
     world.settled(&["sender"]).await?;
@@ -197,54 +197,54 @@ async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash()
 }
 
 /// Hangs at one write to a config store, like a process that is killed there.
-struct Fuse {
+struct CrashAtWrite {
     /// The number of writes left until then.
-    left: AtomicUsize,
+    remaining: AtomicUsize,
     /// True if the last write is executed.
-    is_late: bool,
-    is_burnt: watch::Sender<bool>,
+    is_after_write: bool,
+    has_crashed: watch::Sender<bool>,
 }
 
-impl Fuse {
-    async fn burn(&self) {
-        self.is_burnt.send_replace(true);
+impl CrashAtWrite {
+    async fn hang(&self) {
+        self.has_crashed.send_replace(true);
         std::future::pending().await
     }
 }
 
 #[async_trait]
-impl Interceptor for Fuse {
+impl Interceptor for CrashAtWrite {
     async fn before(&self, _: &[Write], _: &[Fence]) {
-        let take = |left: usize| left.checked_sub(1);
+        let take = |remaining: usize| remaining.checked_sub(1);
         match self
-            .left
+            .remaining
             .fetch_update(Ordering::SeqCst, Ordering::SeqCst, take)
         {
             Err(_) => std::future::pending().await,
-            Ok(1) if !self.is_late => self.burn().await,
+            Ok(1) if !self.is_after_write => self.hang().await,
             Ok(_) => {}
         }
     }
 
     async fn after(&self) {
-        if self.left.load(Ordering::SeqCst) == 0 {
-            self.burn().await;
+        if self.remaining.load(Ordering::SeqCst) == 0 {
+            self.hang().await;
         }
     }
 }
 
 /// Kills the host at each write of the config store, before it and after it, and starts another.
-async fn kill_at_each_write(is_late: bool) -> Result<usize> {
+async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
     for writes in 1.. {
         let endpoint = Endpoint::start().await?;
-        let servers = Place::default().open().await?;
-        let is_burnt = watch::Sender::new(false);
-        let fuse = Fuse {
-            left: AtomicUsize::new(writes),
-            is_late,
-            is_burnt: is_burnt.clone(),
+        let servers = StoreLocation::default().open().await?;
+        let has_crashed = watch::Sender::new(false);
+        let crash = CrashAtWrite {
+            remaining: AtomicUsize::new(writes),
+            is_after_write,
+            has_crashed: has_crashed.clone(),
         };
-        let config = Arc::new(Intercepted::new(servers.config.clone(), fuse));
+        let config = Arc::new(Intercepted::new(servers.config.clone(), crash));
         let world = start(
             &endpoint,
             Servers {
@@ -255,9 +255,9 @@ async fn kill_at_each_write(is_late: bool) -> Result<usize> {
         .await?;
         world.apply(&sender(&endpoint, "the same")).await?;
         world.apply(&object("web", "A")).await?;
-        let mut burnt = is_burnt.subscribe();
+        let mut crashed = has_crashed.subscribe();
         let has_settled = tokio::select! {
-            burnt = burnt.wait_for(|burnt| *burnt) => burnt.is_err(),
+            crashed = crashed.wait_for(|crashed| *crashed) => crashed.is_err(),
             settled = async { endpoint.requests(1).await; world.settled(&["sender"]).await } => settled.is_ok(),
         };
         world.kill().await?;
@@ -285,7 +285,7 @@ async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_keeps_its_effect_until_its_members_change() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "the same");
     declared["spec"]["chain"]["batch"] = json!({"maxSize": 2, "maxDelay": "10h"});
     let world = start(&endpoint, servers.clone()).await?;
@@ -320,21 +320,21 @@ async fn a_batch_keeps_its_effect_until_its_members_change() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_of_one_member_keeps_its_effect_in_another_batch() -> Result<()> {
     let endpoint = Endpoint::start().await?;
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "of {object}");
     let request = &mut declared["spec"]["parameters"]["root"]["requests"][0];
     request["forEach"] = true.into();
     request["name"] = "send-{object}".into();
     request["of"] = "{object}".into();
     declared["spec"]["chain"]["batch"] = json!({"maxSize": 2, "maxDelay": "10h"});
-    endpoint.lose_answers(true);
+    endpoint.drop_responses(true);
     let world = start(&endpoint, servers.clone()).await?;
     world.apply(&declared).await?;
     world.apply(&object("a", "A")).await?;
     world.apply(&object("b", "A")).await?;
     endpoint.requests(2).await;
     world.kill().await?;
-    endpoint.lose_answers(false);
+    endpoint.drop_responses(false);
     // Each object now runs alone. Content, parameters and module are unchanged.
     declared["spec"]["chain"]["batch"]["maxSize"] = 1.into();
     configurator_tests::world::apply(&servers.cluster.client, &declared).await?;

@@ -21,12 +21,12 @@ use configurator_core::request::{
     HttpRequest, KubernetesRequest, KubernetesVerb, ObjectRef, Operation, PatchType, Precondition,
     PropagationPolicy,
 };
-use configurator_core::result::Answer;
-use configurator_host::sinks::kubernetes::{KubernetesSink, MAX_ANSWER};
+use configurator_core::result::SinkResponse;
+use configurator_host::sinks::kubernetes::{KubernetesSink, MAX_RESPONSE_SIZE};
 use configurator_host::sinks::{Scope, Sink as _};
 use configurator_store::Store;
 use configurator_tests::unlimited::execute;
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use expect_test::{Expect, expect};
 use http::{Method, Request, Response};
 use http_body::Frame;
@@ -61,7 +61,7 @@ impl Cluster {
         Self::of(Client::new(server().await, "default"))
     }
 
-    async fn send(&self, request: KubernetesRequest) -> Result<Answer, Fault> {
+    async fn send(&self, request: KubernetesRequest) -> Result<SinkResponse, Fault> {
         self.send_as("demo", request).await
     }
 
@@ -70,28 +70,28 @@ impl Cluster {
         &self,
         configurator: &str,
         request: KubernetesRequest,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let scope = Scope {
             configurator: ObjectRef::cluster_scoped(configurator),
             ..Scope::default()
         };
         let operation = Operation::Kubernetes(request);
-        tokio::time::timeout(PATIENCE, execute(&self.sink, &operation, &scope))
+        tokio::time::timeout(WAIT_TIMEOUT, execute(&self.sink, &operation, &scope))
             .await
             .expect("the sink does not respond")
     }
 
     /// Sends a request that must succeed.
-    async fn made(&self, request: KubernetesRequest) -> Value {
-        let answer = self.send(request).await.unwrap();
-        answer.query_objects[0].to_value()
+    async fn send_ok(&self, request: KubernetesRequest) -> Value {
+        let response = self.send(request).await.unwrap();
+        response.query_objects[0].to_value()
     }
 
     /// Sends requests in order and checks their responses.
     async fn check(&self, requests: impl IntoIterator<Item = KubernetesRequest>, expected: Expect) {
         let mut text = String::new();
         for request in requests {
-            text += &shown(self.send(request).await);
+            text += &render(self.send(request).await);
         }
         expected.assert_eq(&text);
     }
@@ -104,25 +104,25 @@ async fn server() -> ApiServer {
 }
 
 /// Renders a result as one line per object, plus whether anything changed. Omits values that differ between runs.
-fn shown(answer: Result<Answer, Fault>) -> String {
-    let answer = match answer {
-        Ok(answer) => answer,
-        Err(fault) => return fault_shown(&fault),
+fn render(response: Result<SinkResponse, Fault>) -> String {
+    let response = match response {
+        Ok(response) => response,
+        Err(fault) => return render_fault(&fault),
     };
-    assert!(answer.http_response.is_none());
-    let mut objects: Vec<String> = answer
+    assert!(response.http_response.is_none());
+    let mut objects: Vec<String> = response
         .query_objects
         .iter()
-        .map(|object| without_chance(object.to_value()).to_string())
+        .map(|object| without_volatile_fields(object.to_value()).to_string())
         .collect();
     if objects.is_empty() {
         objects.push("nothing".into());
     }
-    let changed = if answer.changed { " (changed)" } else { "" };
+    let changed = if response.changed { " (changed)" } else { "" };
     format!("{}{changed}\n", objects.join("\n"))
 }
 
-fn fault_shown(fault: &Fault) -> String {
+fn render_fault(fault: &Fault) -> String {
     let status = fault
         .status
         .map(|status| format!(" [{status}]"))
@@ -134,7 +134,7 @@ fn fault_shown(fault: &Fault) -> String {
     format!("{fault}{status}{wait}\n")
 }
 
-fn without_chance(mut object: Value) -> Value {
+fn without_volatile_fields(mut object: Value) -> Value {
     for part in ["metadata", "details"] {
         if let Some(part) = object.get_mut(part).and_then(Value::as_object_mut) {
             for field in [
@@ -170,7 +170,7 @@ fn request(verb: KubernetesVerb, api_version: &str, kind: &str, name: &str) -> K
 }
 
 /// Returns a request for a ConfigMap.
-fn map(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
+fn config_map(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     request(verb, "v1", "ConfigMap", name)
 }
 
@@ -179,7 +179,7 @@ fn deployment(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
 }
 
 /// Clears the namespace of a request, to make it cluster-scoped or span all namespaces.
-fn everywhere(request: KubernetesRequest) -> KubernetesRequest {
+fn without_namespace(request: KubernetesRequest) -> KubernetesRequest {
     KubernetesRequest {
         namespace: String::new(),
         ..request
@@ -187,41 +187,41 @@ fn everywhere(request: KubernetesRequest) -> KubernetesRequest {
 }
 
 fn namespace(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
-    everywhere(request(verb, "v1", "Namespace", name))
+    without_namespace(request(verb, "v1", "Namespace", name))
 }
 
 /// Setters for the parts of a request that most tests leave at their defaults.
-trait With: Sized {
+trait RequestSetters: Sized {
     fn body(self, body: Value) -> Self;
-    fn of(self, patch_type: PatchType) -> Self;
-    fn on(self, subresource: &str) -> Self;
-    fn selecting(self, labels: &str, fields: &str) -> Self;
-    fn given(self, uid: Option<&str>, resource_version: Option<&str>) -> Self;
+    fn patch_type(self, patch_type: PatchType) -> Self;
+    fn subresource(self, subresource: &str) -> Self;
+    fn selectors(self, labels: &str, fields: &str) -> Self;
+    fn precondition(self, uid: Option<&str>, resource_version: Option<&str>) -> Self;
 }
 
-impl With for KubernetesRequest {
+impl RequestSetters for KubernetesRequest {
     fn body(mut self, body: Value) -> Self {
         self.body = Some(Document::of(&body).unwrap());
         self
     }
 
-    fn of(mut self, patch_type: PatchType) -> Self {
+    fn patch_type(mut self, patch_type: PatchType) -> Self {
         self.patch_type = patch_type;
         self
     }
 
-    fn on(mut self, subresource: &str) -> Self {
+    fn subresource(mut self, subresource: &str) -> Self {
         self.subresource = Some(subresource.into());
         self
     }
 
-    fn selecting(mut self, labels: &str, fields: &str) -> Self {
+    fn selectors(mut self, labels: &str, fields: &str) -> Self {
         self.label_selector = (!labels.is_empty()).then(|| labels.into());
         self.field_selector = (!fields.is_empty()).then(|| fields.into());
         self
     }
 
-    fn given(mut self, uid: Option<&str>, resource_version: Option<&str>) -> Self {
+    fn precondition(mut self, uid: Option<&str>, resource_version: Option<&str>) -> Self {
         self.precondition = Some(Precondition {
             uid: uid.map(Into::into),
             resource_version: resource_version.map(Into::into),
@@ -244,7 +244,7 @@ fn spec(replicas: i64) -> Value {
 
 /// Creates the CRD `Widget`, with a status and a rule.
 async fn define_widgets(cluster: &Cluster) {
-    let definition = everywhere(request(
+    let definition = without_namespace(request(
         Create,
         "apiextensions.k8s.io/v1",
         "CustomResourceDefinition",
@@ -265,7 +265,7 @@ async fn define_widgets(cluster: &Cluster) {
         },
     });
     cluster
-        .made(definition.body(json!({"spec": {
+        .send_ok(definition.body(json!({"spec": {
             "group": "example.com",
             "scope": "Namespaced",
             "names": {"plural": "widgets", "singular": "widget", "kind": "Widget"},
@@ -283,48 +283,48 @@ fn widget(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
 }
 
 /// The body of a mock response.
-type MadeUp = UnsyncBoxBody<Bytes, std::io::Error>;
+type MockBody = UnsyncBoxBody<Bytes, std::io::Error>;
 
-fn whole(text: impl Into<Bytes>) -> MadeUp {
+fn full_body(text: impl Into<Bytes>) -> MockBody {
     Full::new(text.into())
         .map_err(|never| match never {})
         .boxed_unsync()
 }
 
 /// A mock API that responds through a callback and records its requests.
-struct MadeUpApi {
+struct MockApi {
     cluster: Cluster,
-    asked: Arc<Mutex<Vec<String>>>,
+    requests: Arc<Mutex<Vec<String>>>,
 }
 
-impl MadeUpApi {
+impl MockApi {
     fn new(
-        answer: impl Fn(&Request<Body>) -> Response<MadeUp> + Clone + Send + Sync + 'static,
+        respond: impl Fn(&Request<Body>) -> Response<MockBody> + Clone + Send + Sync + 'static,
     ) -> Self {
-        let asked: Arc<Mutex<Vec<String>>> = Arc::default();
-        let keeps = asked.clone();
+        let requests: Arc<Mutex<Vec<String>>> = Arc::default();
+        let recorded = requests.clone();
         let service = tower::service_fn(move |request: Request<Body>| {
-            keeps
+            recorded
                 .lock()
                 .unwrap()
                 .push(format!("{} {}", request.method(), request.uri()));
-            std::future::ready(Ok::<_, std::convert::Infallible>(answer(&request)))
+            std::future::ready(Ok::<_, std::convert::Infallible>(respond(&request)))
         });
         Self {
             cluster: Cluster::of(Client::new(service, "default")),
-            asked,
+            requests,
         }
     }
 
-    fn asked(&self) -> String {
-        self.asked.lock().unwrap().join("\n")
+    fn requests(&self) -> String {
+        self.requests.lock().unwrap().join("\n")
     }
 }
 
 /// Returns the embedded API with a hook that runs before each request.
-fn disturbed<F>(
+fn with_hook<F>(
     server: &ApiServer,
-    before: impl Fn(Request<Body>, ApiServer) -> F + Clone + Send + Sync + 'static,
+    hook: impl Fn(Request<Body>, ApiServer) -> F + Clone + Send + Sync + 'static,
 ) -> Cluster
 where
     F: Future<Output = Request<Body>> + Send + 'static,
@@ -332,28 +332,28 @@ where
     let server = server.clone();
     let service = tower::service_fn(move |request: Request<Body>| {
         let server = server.clone();
-        let before = before(request, server.clone());
-        async move { server.oneshot(before.await).await }
+        let hook = hook(request, server.clone());
+        async move { server.oneshot(hook.await).await }
     });
     Cluster::of(Client::new(service, "default"))
 }
 
 #[tokio::test]
-async fn the_verbs_of_an_object() {
+async fn each_verb_works_on_an_object() {
     let cluster = Cluster::new().await;
     cluster
         .check(
             [
-                map(Create, "a").body(json!({"data": {"created": "1"}})),
-                map(Get, "a"),
-                map(List, ""),
-                map(Patch, "a").body(json!({"data": {"patched": "2"}})),
-                map(Replace, "a").body(json!({"data": {"replaced": "3"}})),
-                map(Apply, "a").body(json!({"data": {"applied": "4"}})),
-                map(Delete, "a"),
-                map(Delete, "a"),
-                map(Get, "a"),
-                map(List, ""),
+                config_map(Create, "a").body(json!({"data": {"created": "1"}})),
+                config_map(Get, "a"),
+                config_map(List, ""),
+                config_map(Patch, "a").body(json!({"data": {"patched": "2"}})),
+                config_map(Replace, "a").body(json!({"data": {"replaced": "3"}})),
+                config_map(Apply, "a").body(json!({"data": {"applied": "4"}})),
+                config_map(Delete, "a"),
+                config_map(Delete, "a"),
+                config_map(Get, "a"),
+                config_map(List, ""),
             ],
             expect![[r#"
                 {"apiVersion":"v1","data":{"created":"1"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
@@ -376,21 +376,21 @@ async fn an_absent_object_is_not_found_unless_it_is_created_or_deleted() {
     let cluster = Cluster::new().await;
     let elsewhere = |verb| KubernetesRequest {
         namespace: "nowhere".into(),
-        ..map(verb, "a")
+        ..config_map(verb, "a")
     };
     cluster
         .check(
             [
-                map(Get, "a"),
-                map(Patch, "a").body(json!({})),
-                map(Replace, "a").body(json!({})),
-                map(Delete, "a"),
-                deployment(Get, "a").on("scale"),
-                deployment(Patch, "a").on("status").body(json!({})),
+                config_map(Get, "a"),
+                config_map(Patch, "a").body(json!({})),
+                config_map(Replace, "a").body(json!({})),
+                config_map(Delete, "a"),
+                deployment(Get, "a").subresource("scale"),
+                deployment(Patch, "a").subresource("status").body(json!({})),
                 deployment(Apply, "a")
-                    .on("status")
+                    .subresource("status")
                     .body(json!({"apiVersion": "apps/v1", "kind": "Deployment"})),
-                map(Apply, "a").body(json!({})),
+                config_map(Apply, "a").body(json!({})),
                 elsewhere(Get),
                 elsewhere(Create).body(json!({})),
                 elsewhere(Apply).body(json!({})),
@@ -424,19 +424,19 @@ async fn a_kind_that_is_not_served_is_not_found() {
     let cluster = Cluster::new().await;
     let other_version = |verb| KubernetesRequest {
         version: "v2".into(),
-        ..map(verb, "a")
+        ..config_map(verb, "a")
     };
     cluster
         .check(
             [
                 widget(Get, "a"),
-                everywhere(widget(List, "")),
+                without_namespace(widget(List, "")),
                 widget(Create, "a").body(json!({})),
                 widget(Apply, "a").body(json!({})),
                 widget(Delete, "a"),
                 other_version(Get),
-                deployment(Get, "a").on("logs"),
-                map(Get, "a").on("status"),
+                deployment(Get, "a").subresource("logs"),
+                config_map(Get, "a").subresource("status"),
             ],
             expect![[r#"
                 ResourceNotFound: get widgets.example.com default/a: 404 Not Found [404]
@@ -459,10 +459,10 @@ async fn fields_missing_from_a_body_are_filled_in_from_the_request() {
     cluster
         .check(
             [
-                map(Create, "a").body(json!({})),
+                config_map(Create, "a").body(json!({})),
                 widget(Apply, "a")
                     .body(json!({"spec": {"size": 1}, "metadata": {"labels": {"a": "b"}}})),
-                map(Apply, "a").body(json!({"metadata": null})),
+                config_map(Apply, "a").body(json!({"metadata": null})),
             ],
             expect![[r#"
                 {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
@@ -475,13 +475,13 @@ async fn fields_missing_from_a_body_are_filled_in_from_the_request() {
     cluster
         .check(
             [
-                map(Replace, "a").body(json!({"kind": "Secret"})),
-                map(Replace, "a").body(json!({"apiVersion": "v2"})),
-                map(Replace, "a").body(json!({"metadata": {"name": "b"}})),
-                map(Apply, "a").body(json!({"metadata": {"namespace": "other"}})),
-                map(Replace, "a").body(json!({"metadata": "a"})),
-                map(Replace, "a").body(json!([])),
-                map(Create, "b"),
+                config_map(Replace, "a").body(json!({"kind": "Secret"})),
+                config_map(Replace, "a").body(json!({"apiVersion": "v2"})),
+                config_map(Replace, "a").body(json!({"metadata": {"name": "b"}})),
+                config_map(Apply, "a").body(json!({"metadata": {"namespace": "other"}})),
+                config_map(Replace, "a").body(json!({"metadata": "a"})),
+                config_map(Replace, "a").body(json!([])),
+                config_map(Create, "b"),
             ],
             expect![[r#"
                 ResourceGeneric: the body has "Secret" as `kind`, and the request "ConfigMap"
@@ -498,15 +498,15 @@ async fn fields_missing_from_a_body_are_filled_in_from_the_request() {
 
 #[tokio::test]
 async fn a_name_is_one_segment_of_the_path() {
-    let api = MadeUpApi::new(|_| Response::new(whole("{}")));
+    let api = MockApi::new(|_| Response::new(full_body("{}")));
     for name in ["a-b.c_d~e", "system:node", "a b+c&d=e", "ü"] {
         let request = KubernetesRequest {
             namespace: "n-s".into(),
-            ..map(Get, name)
+            ..config_map(Get, name)
         };
         api.cluster.send(request).await.unwrap();
     }
-    let list = map(List, "").selecting("a in (b,c),d!=e", "metadata.name=x&limit=1");
+    let list = config_map(List, "").selectors("a in (b,c),d!=e", "metadata.name=x&limit=1");
     // A response without items is not a list.
     let fault = api.cluster.send(list).await.unwrap_err();
     assert_eq!(fault.kind, FaultKind::ResourceGeneric, "{fault}");
@@ -515,20 +515,20 @@ async fn a_name_is_one_segment_of_the_path() {
         GET /api/v1/namespaces/n-s/configmaps/system%3Anode
         GET /api/v1/namespaces/n-s/configmaps/a%20b%2Bc%26d%3De
         GET /api/v1/namespaces/n-s/configmaps/%C3%BC
-        GET /api/v1/namespaces/default/configmaps?limit=500&labelSelector=a%20in%20%28b%2Cc%29%2Cd%21%3De&fieldSelector=metadata.name%3Dx%26limit%3D1"#]].assert_eq(&api.asked());
+        GET /api/v1/namespaces/default/configmaps?limit=500&labelSelector=a%20in%20%28b%2Cc%29%2Cd%21%3De&fieldSelector=metadata.name%3Dx%26limit%3D1"#]].assert_eq(&api.requests());
 }
 
 #[tokio::test]
 async fn every_write_has_the_field_manager_of_its_configurator() {
     let cluster = Cluster::new().await;
     cluster
-        .made(map(Create, "a").body(json!({"data": {"a": "1"}})))
+        .send_ok(config_map(Create, "a").body(json!({"data": {"a": "1"}})))
         .await;
-    let patch = map(Patch, "a").body(json!({"data": {"b": "1"}}));
+    let patch = config_map(Patch, "a").body(json!({"data": {"b": "1"}}));
     cluster.send_as("patching", patch).await.unwrap();
-    let apply = map(Apply, "a").body(json!({"data": {"c": "1"}}));
+    let apply = config_map(Apply, "a").body(json!({"data": {"c": "1"}}));
     cluster.send_as("applying", apply).await.unwrap();
-    let object = cluster.made(map(Get, "a")).await;
+    let object = cluster.send_ok(config_map(Get, "a")).await;
     let managers: Vec<String> = object["metadata"]["managedFields"]
         .as_array()
         .unwrap()
@@ -546,24 +546,24 @@ async fn every_write_has_the_field_manager_of_its_configurator() {
 async fn selectors_filter_a_list() {
     let cluster = Cluster::new().await;
     cluster
-        .made(namespace(Create, "shop").body(json!({})))
+        .send_ok(namespace(Create, "shop").body(json!({})))
         .await;
-    for (space, name, labels) in [
+    for (namespace_name, name, labels) in [
         ("default", "a", json!({"app": "web", "tier": "front"})),
         ("default", "b", json!({"app": "web"})),
         ("shop", "c", json!({"app": "db"})),
         ("shop", "d", json!({})),
     ] {
         let create = KubernetesRequest {
-            namespace: space.into(),
-            ..map(Create, name)
+            namespace: namespace_name.into(),
+            ..config_map(Create, name)
         };
         cluster
-            .made(create.body(json!({"metadata": {"labels": labels}})))
+            .send_ok(create.body(json!({"metadata": {"labels": labels}})))
             .await;
     }
     let mut table = String::new();
-    for (space, labels, fields) in [
+    for (namespace_name, labels, fields) in [
         ("", "", ""),
         ("shop", "", ""),
         ("nowhere", "", ""),
@@ -579,13 +579,13 @@ async fn selectors_filter_a_list() {
         ("", "", "data.a=b"),
     ] {
         let list = KubernetesRequest {
-            namespace: space.into(),
-            ..map(List, "")
+            namespace: namespace_name.into(),
+            ..config_map(List, "")
         };
-        let found = match cluster.send(list.selecting(labels, fields)).await {
-            Ok(answer) => {
-                assert!(!answer.changed);
-                let names: Vec<_> = answer
+        let found = match cluster.send(list.selectors(labels, fields)).await {
+            Ok(response) => {
+                assert!(!response.changed);
+                let names: Vec<_> = response
                     .query_objects
                     .iter()
                     .map(|object| text(&object.to_value(), "/metadata/name").to_owned())
@@ -594,7 +594,7 @@ async fn selectors_filter_a_list() {
             }
             Err(fault) => format!("{} [{}]", fault.kind, fault.status.unwrap()),
         };
-        table += &format!("{space:?} {labels:?} {fields:?}: {found}\n");
+        table += &format!("{namespace_name:?} {labels:?} {fields:?}: {found}\n");
     }
     expect![[r#"
         "" "" "": a b c d
@@ -619,29 +619,29 @@ async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
     const NUMBER: usize = 2 * PAGE_SIZE + 200;
     let server = server().await;
     let pages: Arc<Mutex<Vec<String>>> = Arc::default();
-    let keeps = pages.clone();
-    let cluster = disturbed(&server, move |request, _| {
+    let recorded = pages.clone();
+    let cluster = with_hook(&server, move |request, _| {
         if *request.method() == Method::GET {
-            keeps.lock().unwrap().push(request.uri().to_string());
+            recorded.lock().unwrap().push(request.uri().to_string());
         }
         std::future::ready(request)
     });
     for number in 0..NUMBER {
         let create = KubernetesRequest {
             precheck_exist: false,
-            ..map(Create, &format!("map-{number:04}"))
+            ..config_map(Create, &format!("map-{number:04}"))
         };
-        cluster.made(create.body(json!({}))).await;
+        cluster.send_ok(create.body(json!({}))).await;
     }
-    let answer = cluster.send(map(List, "")).await.unwrap();
+    let response = cluster.send(config_map(List, "")).await.unwrap();
     let mut names = BTreeSet::new();
-    for object in &answer.query_objects {
+    for object in &response.query_objects {
         let object = object.to_value();
         assert_eq!(text(&object, "/apiVersion"), "v1");
         assert_eq!(text(&object, "/kind"), "ConfigMap");
         names.insert(text(&object, "/metadata/name").to_owned());
     }
-    assert_eq!(answer.query_objects.len(), NUMBER);
+    assert_eq!(response.query_objects.len(), NUMBER);
     assert_eq!(names.len(), NUMBER);
     let pages = pages.lock().unwrap();
     assert_eq!(pages.len(), 3, "{pages:?}");
@@ -650,8 +650,8 @@ async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
 
 #[tokio::test]
 async fn items_of_a_list_get_their_type_from_the_request() {
-    let api = MadeUpApi::new(|_| {
-        Response::new(whole(
+    let api = MockApi::new(|_| {
+        Response::new(full_body(
             r#"{"kind": "ThingList", "items": [{}, { "metadata": {"name": "a"}}, {"kind": "Other", "apiVersion": "v9"}]}"#,
         ))
     });
@@ -676,20 +676,20 @@ async fn items_of_a_list_get_their_type_from_the_request() {
 
 #[tokio::test]
 async fn an_expired_list_is_restarted_once() {
-    let page = |request: &Request<Body>, patience: usize, asked: usize| {
+    let page = |request: &Request<Body>, expires_until: usize, request_count: usize| {
         let is_first = !request.uri().query().unwrap().contains("continue=");
-        let mut answer = Response::new(whole(match is_first {
+        let mut response = Response::new(full_body(match is_first {
             true => r#"{"metadata": {"continue": "t 1"}, "items": [{"metadata": {"name": "a"}}]}"#,
             false => r#"{"metadata": {"continue": ""}, "items": [{"metadata": {"name": "b"}}]}"#,
         }));
-        if !is_first && asked < patience {
-            *answer.status_mut() = http::StatusCode::GONE;
-            *answer.body_mut() =
-                whole(r#"{"message": "the token has expired", "reason": "Expired"}"#);
+        if !is_first && request_count < expires_until {
+            *response.status_mut() = http::StatusCode::GONE;
+            *response.body_mut() =
+                full_body(r#"{"message": "the token has expired", "reason": "Expired"}"#);
         }
-        answer
+        response
     };
-    for (patience, expected) in [
+    for (expires_until, expected) in [
         (
             3,
             expect![[r#"
@@ -713,13 +713,17 @@ async fn an_expired_list_is_restarted_once() {
         ),
     ] {
         let number = Arc::new(Mutex::new(0));
-        let api = MadeUpApi::new(move |request| {
+        let api = MockApi::new(move |request| {
             let mut number = number.lock().unwrap();
             *number += 1;
-            page(request, patience, *number)
+            page(request, expires_until, *number)
         });
-        let found = shown(api.cluster.send(everywhere(map(List, ""))).await);
-        expected.assert_eq(&format!("{}\n{found}", api.asked()));
+        let found = render(
+            api.cluster
+                .send(without_namespace(config_map(List, "")))
+                .await,
+        );
+        expected.assert_eq(&format!("{}\n{found}", api.requests()));
     }
 }
 
@@ -731,10 +735,10 @@ async fn the_size_limit_applies_to_a_response_and_to_all_pages_of_a_list() {
         page.push(b'}');
         page
     };
-    for length in [MAX_ANSWER + 1, MAX_ANSWER / 2 + 1] {
+    for length in [MAX_RESPONSE_SIZE + 1, MAX_RESPONSE_SIZE / 2 + 1] {
         let page = Bytes::from(padded(length));
-        let api = MadeUpApi::new(move |_| Response::new(whole(page.clone())));
-        let fault = api.cluster.send(map(List, "")).await.unwrap_err();
+        let api = MockApi::new(move |_| Response::new(full_body(page.clone())));
+        let fault = api.cluster.send(config_map(List, "")).await.unwrap_err();
         assert_eq!(fault.kind, FaultKind::ResourceGeneric);
         assert!(fault.message.contains("67108864 bytes"), "{fault}");
     }
@@ -745,7 +749,7 @@ async fn create_keeps_an_existing_object_unless_the_handler_asks_for_an_error() 
     let cluster = Cluster::new().await;
     let create = |value: &str, precheck_exist| KubernetesRequest {
         precheck_exist,
-        ..map(Create, "a").body(json!({"data": {"k": value}}))
+        ..config_map(Create, "a").body(json!({"data": {"k": value}}))
     };
     cluster
         .check(
@@ -753,7 +757,7 @@ async fn create_keeps_an_existing_object_unless_the_handler_asks_for_an_error() 
                 create("1", true),
                 create("2", true),
                 create("3", false),
-                map(Delete, "a"),
+                config_map(Delete, "a"),
                 create("4", false),
             ],
             expect![[r#"
@@ -770,36 +774,36 @@ async fn create_keeps_an_existing_object_unless_the_handler_asks_for_an_error() 
 #[tokio::test]
 async fn a_concurrently_created_object_is_returned_as_the_result() {
     let server = server().await;
-    let cluster = disturbed(&server, async |request, server| {
+    let cluster = with_hook(&server, async |request, server| {
         if *request.method() == Method::POST {
             let theirs = Cluster::of(Client::new(server, "default"));
-            let create = map(Create, "a").body(json!({"data": {"k": "theirs"}}));
-            theirs.made(create).await;
+            let create = config_map(Create, "a").body(json!({"data": {"k": "theirs"}}));
+            theirs.send_ok(create).await;
         }
         request
     });
-    let create = map(Create, "a").body(json!({"data": {"k": "ours"}}));
+    let create = config_map(Create, "a").body(json!({"data": {"k": "ours"}}));
     cluster.check([create], expect![[r#"
         {"apiVersion":"v1","data":{"k":"theirs"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}}
     "#]]).await;
 }
 
 #[tokio::test]
-async fn a_subresource_is_created_without_looking_first() {
+async fn a_subresource_is_created_without_an_existence_check() {
     let cluster = Cluster::new().await;
     let pod = request(Create, "v1", "Pod", "a")
         .body(json!({"spec": {"containers": [{"name": "main", "image": "nginx"}]}}));
-    cluster.made(pod).await;
+    cluster.send_ok(pod).await;
     let bind = || {
         request(Create, "v1", "Pod", "a")
-            .on("binding")
+            .subresource("binding")
             .body(json!({"apiVersion": "v1", "kind": "Binding", "target": {"kind": "Node", "name": "n1"}}))
     };
     cluster.check([bind(), bind()], expect![[r#"
         {"apiVersion":"v1","code":201,"kind":"Status","metadata":{},"status":"Success"} (changed)
         ResourceConflict: create pods/binding default/a: Operation cannot be fulfilled on pods/binding "a": pod a is already assigned to node "n1" (Conflict) [409]
     "#]]).await;
-    let pod = cluster.made(request(Get, "v1", "Pod", "a")).await;
+    let pod = cluster.send_ok(request(Get, "v1", "Pod", "a")).await;
     assert_eq!(text(&pod, "/spec/nodeName"), "n1");
 }
 
@@ -808,28 +812,28 @@ async fn each_patch_type_has_its_own_rules() {
     let cluster = Cluster::new().await;
     define_widgets(&cluster).await;
     cluster
-        .made(widget(Create, "a").body(json!({"spec": {"size": 1}})))
+        .send_ok(widget(Create, "a").body(json!({"spec": {"size": 1}})))
         .await;
     cluster
-        .made(map(Create, "a").body(json!({"data": {"a": "1", "b": "2"}})))
+        .send_ok(config_map(Create, "a").body(json!({"data": {"a": "1", "b": "2"}})))
         .await;
     cluster
         .check(
             [
-                map(Patch, "a").body(json!({"data": {"a": null, "c": "3"}})),
-                map(Patch, "a").of(PatchType::Json).body(json!([
+                config_map(Patch, "a").body(json!({"data": {"a": null, "c": "3"}})),
+                config_map(Patch, "a").patch_type(PatchType::Json).body(json!([
                     {"op": "test", "path": "/data/c", "value": "3"},
                     {"op": "move", "from": "/data/c", "path": "/data/d"},
                 ])),
-                map(Patch, "a").of(PatchType::Json).body(json!([
+                config_map(Patch, "a").patch_type(PatchType::Json).body(json!([
                     {"op": "test", "path": "/data/c", "value": "3"},
                     {"op": "remove", "path": "/data/d"},
                 ])),
                 widget(Patch, "a").body(json!({"spec": {"size": 2}})),
                 widget(Patch, "a")
-                    .of(PatchType::Strategic)
+                    .patch_type(PatchType::Strategic)
                     .body(json!({"spec": {"size": 2}})),
-                map(Patch, "a").body(json!([])),
+                config_map(Patch, "a").body(json!([])),
             ],
             expect![[r#"
                 {"apiVersion":"v1","data":{"b":"2","c":"3"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
@@ -842,13 +846,15 @@ async fn each_patch_type_has_its_own_rules() {
         )
         .await;
     // A strategic patch merges the containers of a Pod by their merge key. A merge patch replaces the list.
-    cluster.made(deployment(Create, "web").body(spec(1))).await;
+    cluster
+        .send_ok(deployment(Create, "web").body(spec(1)))
+        .await;
     let sidecar = json!({"spec": {"template": {"spec": {"containers": [{"name": "side", "image": "proxy"}]}}}});
     for (patch_type, containers) in [(PatchType::Strategic, 2), (PatchType::Merge, 1)] {
         let patch = deployment(Patch, "web")
-            .of(patch_type)
+            .patch_type(patch_type)
             .body(sidecar.clone());
-        let object = cluster.made(patch).await;
+        let object = cluster.send_ok(patch).await;
         let found = object.pointer("/spec/template/spec/containers").unwrap();
         assert_eq!(
             found.as_array().unwrap().len(),
@@ -861,7 +867,7 @@ async fn each_patch_type_has_its_own_rules() {
 #[tokio::test]
 async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
     let cluster = Cluster::new().await;
-    let apply = |data: Value| map(Apply, "a").body(json!({"data": data}));
+    let apply = |data: Value| config_map(Apply, "a").body(json!({"data": data}));
     let forced = |data: Value| KubernetesRequest {
         force: true,
         ..apply(data)
@@ -877,8 +883,8 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
         ("one", apply(json!({}))),
         ("two", apply(json!({"a": "2"}))),
     ] {
-        let answer = cluster.send_as(configurator, request).await;
-        actual += &format!("{configurator}: {}", shown(answer));
+        let response = cluster.send_as(configurator, request).await;
+        actual += &format!("{configurator}: {}", render(response));
     }
     expect![[r#"
         one: {"apiVersion":"v1","data":{"a":"1","b":"1"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
@@ -897,55 +903,57 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
 #[tokio::test]
 async fn an_apply_conflict_names_the_manager_of_the_field() {
     let cluster = Cluster::new().await;
-    cluster.made(deployment(Create, "web").body(spec(1))).await;
+    cluster
+        .send_ok(deployment(Create, "web").body(spec(1)))
+        .await;
     let scale = deployment(Patch, "web")
-        .on("scale")
+        .subresource("scale")
         .body(json!({"spec": {"replicas": 2}}));
     cluster.send_as("scaler", scale).await.unwrap();
     let apply = deployment(Apply, "web").body(spec(3));
     let fault = cluster.send_as("owner", apply).await.unwrap_err();
     expect![[r#"
         ResourceConflict: apply deployments.apps default/web: Apply failed with 1 conflict: conflict with "ccfgr/scaler" with subresource "scale" using apps/v1: .spec.replicas (Conflict) [409]
-    "#]].assert_eq(&fault_shown(&fault));
+    "#]].assert_eq(&render_fault(&fault));
 }
 
 #[tokio::test]
 async fn a_write_that_changes_nothing_is_reported_as_unchanged() {
     let cluster = Cluster::new().await;
     define_widgets(&cluster).await;
-    let apply = || map(Apply, "a").body(json!({"data": {"a": "1"}}));
-    let patch = || map(Patch, "a").body(json!({"data": {"b": "1"}}));
-    let replace = || map(Replace, "a").body(json!({"data": {"a": "1"}}));
+    let apply = || config_map(Apply, "a").body(json!({"data": {"a": "1"}}));
+    let patch = || config_map(Patch, "a").body(json!({"data": {"b": "1"}}));
+    let replace = || config_map(Replace, "a").body(json!({"data": {"a": "1"}}));
     let spec = || widget(Apply, "a").body(json!({"spec": {"size": 1}}));
     let status = || {
         let status =
             json!({"apiVersion": "example.com/v1", "kind": "Widget", "status": {"seen": true}});
-        widget(Apply, "a").on("status").body(status)
+        widget(Apply, "a").subresource("status").body(status)
     };
     let requests = [
         apply(),
         apply(),
-        map(Get, "a"),
+        config_map(Get, "a"),
         patch(),
         patch(),
         apply(),
         replace(),
         replace(),
-        map(Create, "a").body(json!({})),
+        config_map(Create, "a").body(json!({})),
         // The status has the version of its object.
         spec(),
         status(),
         status(),
         spec(),
-        map(Delete, "a"),
-        map(Delete, "a"),
+        config_map(Delete, "a"),
+        config_map(Delete, "a"),
         apply(),
     ];
     let mut table = String::new();
     for request in requests {
         let operation = Operation::Kubernetes(request.clone());
-        let answer = cluster.send(request).await.unwrap();
-        table += &format!("{operation}: {}\n", answer.changed);
+        let response = cluster.send(request).await.unwrap();
+        table += &format!("{operation}: {}\n", response.changed);
     }
     expect![[r#"
         apply configmaps default/a: true
@@ -977,24 +985,24 @@ async fn status_and_scale_are_read_and_written_apart_from_their_object() {
     let cluster = Cluster::new().await;
     let seen = |verb, seen: bool| {
         widget(verb, "a")
-            .on("status")
+            .subresource("status")
             .body(json!({"apiVersion": "example.com/v1", "kind": "Widget", "spec": {"size": 9}, "status": {"seen": seen}}))
     };
     define_widgets(&cluster).await;
-    let made = cluster
-        .made(widget(Create, "a").body(json!({"spec": {"size": 1}, "status": {"seen": true}})))
+    let created = cluster
+        .send_ok(widget(Create, "a").body(json!({"spec": {"size": 1}, "status": {"seen": true}})))
         .await;
-    let version = text(&made, "/metadata/resourceVersion").to_owned();
+    let version = text(&created, "/metadata/resourceVersion").to_owned();
     cluster
         .check(
             [
                 widget(Get, "a"),
-                seen(Replace, true).given(None, Some(&version)),
+                seen(Replace, true).precondition(None, Some(&version)),
                 seen(Patch, false),
                 seen(Apply, false),
                 widget(Patch, "a").body(json!({"spec": {"size": 2}, "status": {"seen": true}})),
-                widget(Get, "a").on("status"),
-                widget(Get, "a").on("scale"),
+                widget(Get, "a").subresource("status"),
+                widget(Get, "a").subresource("scale"),
             ],
             expect![[r#"
                 {"apiVersion":"example.com/v1","kind":"Widget","metadata":{"generation":1,"name":"a","namespace":"default"},"spec":{"size":1}}
@@ -1007,16 +1015,18 @@ async fn status_and_scale_are_read_and_written_apart_from_their_object() {
             "#]],
         )
         .await;
-    cluster.made(deployment(Create, "web").body(spec(1))).await;
+    cluster
+        .send_ok(deployment(Create, "web").body(spec(1)))
+        .await;
     let scale = |verb, replicas: i64| {
         deployment(verb, "web")
-            .on("scale")
+            .subresource("scale")
             .body(json!({"spec": {"replicas": replicas}}))
     };
     cluster
         .check(
             [
-                deployment(Get, "web").on("scale"),
+                deployment(Get, "web").subresource("scale"),
                 scale(Replace, 2),
                 scale(Replace, 2),
                 scale(Patch, 3),
@@ -1031,7 +1041,7 @@ async fn status_and_scale_are_read_and_written_apart_from_their_object() {
             "#]],
         )
         .await;
-    let object = cluster.made(deployment(Get, "web")).await;
+    let object = cluster.send_ok(deployment(Get, "web")).await;
     assert_eq!(object["spec"]["replicas"], 3);
 }
 
@@ -1039,56 +1049,61 @@ async fn status_and_scale_are_read_and_written_apart_from_their_object() {
 async fn a_precondition_that_does_not_hold_is_a_conflict_and_changes_nothing() {
     let cluster = Cluster::new().await;
     let mut table = String::new();
-    for (what, change) in [
+    for (description, change) in [
         (
             "replace",
-            map(Replace, "a").body(json!({"data": {"k": "2"}})),
+            config_map(Replace, "a").body(json!({"data": {"k": "2"}})),
         ),
-        ("merge", map(Patch, "a").body(json!({"data": {"k": "2"}}))),
+        (
+            "merge",
+            config_map(Patch, "a").body(json!({"data": {"k": "2"}})),
+        ),
         (
             "strategic",
-            map(Patch, "a")
-                .of(PatchType::Strategic)
+            config_map(Patch, "a")
+                .patch_type(PatchType::Strategic)
                 .body(json!({"data": {"k": "2"}})),
         ),
         (
             "json",
-            map(Patch, "a")
-                .of(PatchType::Json)
+            config_map(Patch, "a")
+                .patch_type(PatchType::Json)
                 .body(json!([{"op": "replace", "path": "/data/k", "value": "2"}])),
         ),
         (
             "apply",
             KubernetesRequest {
                 force: true,
-                ..map(Apply, "a").body(json!({"data": {"k": "2"}}))
+                ..config_map(Apply, "a").body(json!({"data": {"k": "2"}}))
             },
         ),
-        ("delete", map(Delete, "a")),
+        ("delete", config_map(Delete, "a")),
     ] {
-        let made = cluster
-            .made(map(Create, "a").body(json!({"data": {"k": "1"}})))
+        let created = cluster
+            .send_ok(config_map(Create, "a").body(json!({"data": {"k": "1"}})))
             .await;
-        let uid = text(&made, "/metadata/uid");
-        let version = text(&made, "/metadata/resourceVersion");
-        for (which, uid, version) in [
+        let uid = text(&created, "/metadata/uid");
+        let version = text(&created, "/metadata/resourceVersion");
+        for (case, uid, version) in [
             ("other uid", Some("u"), None),
             ("other version", None, Some("1")),
             ("other uid, same version", Some("u"), Some(version)),
             ("same uid, other version", Some(uid), Some("1")),
             ("same uid, same version", Some(uid), Some(version)),
         ] {
-            let answer = cluster.send(change.clone().given(uid, version)).await;
-            let found = match &answer {
+            let response = cluster
+                .send(change.clone().precondition(uid, version))
+                .await;
+            let found = match &response {
                 Ok(_) => "done".to_owned(),
                 Err(fault) => fault.kind.to_string(),
             };
-            table += &format!("{what}, {which}: {found}\n");
-            if answer.is_err() {
-                assert_eq!(cluster.made(map(Get, "a")).await, made);
+            table += &format!("{description}, {case}: {found}\n");
+            if response.is_err() {
+                assert_eq!(cluster.send_ok(config_map(Get, "a")).await, created);
             }
         }
-        cluster.send(map(Delete, "a")).await.unwrap();
+        cluster.send(config_map(Delete, "a")).await.unwrap();
     }
     expect![[r#"
         replace, other uid: ResourceConflict
@@ -1128,14 +1143,14 @@ async fn a_precondition_that_does_not_hold_is_a_conflict_and_changes_nothing() {
 #[tokio::test]
 async fn preconditions_are_checked_for_an_absent_object() {
     let cluster = Cluster::new().await;
-    let old = |request: KubernetesRequest| request.given(None, Some("1"));
+    let old = |request: KubernetesRequest| request.precondition(None, Some("1"));
     cluster
         .check(
             [
-                old(map(Replace, "a").body(json!({}))),
-                old(map(Patch, "a").body(json!({}))),
-                old(map(Apply, "a").body(json!({}))),
-                old(map(Delete, "a")),
+                old(config_map(Replace, "a").body(json!({}))),
+                old(config_map(Patch, "a").body(json!({}))),
+                old(config_map(Apply, "a").body(json!({}))),
+                old(config_map(Delete, "a")),
             ],
             expect![[r#"
                 ResourceNotFound: replace configmaps default/a: configmaps "a" not found (NotFound) [404]
@@ -1148,15 +1163,17 @@ async fn preconditions_are_checked_for_an_absent_object() {
 }
 
 #[tokio::test]
-async fn a_precondition_does_not_hide_another_mistake() {
+async fn a_precondition_does_not_hide_another_error() {
     let cluster = Cluster::new().await;
-    let made = cluster.made(deployment(Create, "web").body(spec(1))).await;
-    let uid = text(&made, "/metadata/uid");
+    let created = cluster
+        .send_ok(deployment(Create, "web").body(spec(1)))
+        .await;
+    let uid = text(&created, "/metadata/uid");
     let wrong = |patch_type, body| {
         deployment(Patch, "web")
-            .of(patch_type)
+            .patch_type(patch_type)
             .body(body)
-            .given(Some(uid), None)
+            .precondition(Some(uid), None)
     };
     cluster
         .check(
@@ -1185,10 +1202,14 @@ async fn a_precondition_does_not_hide_another_mistake() {
 #[tokio::test]
 async fn a_body_with_empty_metadata_keeps_its_precondition() {
     let cluster = Cluster::new().await;
-    cluster.made(map(Create, "a").body(json!({}))).await;
+    cluster
+        .send_ok(config_map(Create, "a").body(json!({})))
+        .await;
     let body = json!({"metadata": null, "data": {"k": "1"}});
     for verb in [Replace, Apply] {
-        let change = map(verb, "a").body(body.clone()).given(Some("u"), None);
+        let change = config_map(verb, "a")
+            .body(body.clone())
+            .precondition(Some("u"), None);
         let fault = cluster.send(change).await.unwrap_err();
         assert_eq!(fault.kind, FaultKind::ResourceConflict, "{fault}");
     }
@@ -1196,8 +1217,8 @@ async fn a_body_with_empty_metadata_keeps_its_precondition() {
 
 /// A server that has no other way to check the uid treats it as an immutable field.
 #[tokio::test]
-async fn a_uid_that_may_not_change_is_a_conflict() {
-    let api = MadeUpApi::new(|_| {
+async fn an_immutable_uid_error_is_a_conflict() {
+    let api = MockApi::new(|_| {
         let status = json!({
             "kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Invalid", "code": 422,
             "message": "ConfigMap \"a\" is invalid: metadata.uid: Invalid value: \"u\": field is immutable",
@@ -1207,16 +1228,16 @@ async fn a_uid_that_may_not_change_is_a_conflict() {
         });
         Response::builder()
             .status(422)
-            .body(whole(status.to_string()))
+            .body(full_body(status.to_string()))
             .unwrap()
     });
     let uid = Some("u");
     api.cluster
         .check(
             [
-                map(Patch, "a").body(json!({})).given(uid, None),
-                map(Apply, "a").body(json!({})).given(uid, None),
-                map(Patch, "a").body(json!({"metadata": {"uid": "u"}})),
+                config_map(Patch, "a").body(json!({})).precondition(uid, None),
+                config_map(Apply, "a").body(json!({})).precondition(uid, None),
+                config_map(Patch, "a").body(json!({"metadata": {"uid": "u"}})),
             ],
             expect![[r#"
                 ResourceConflict: patch configmaps default/a: ConfigMap "a" is invalid: metadata.uid: Invalid value: "u": field is immutable (Invalid) [422]
@@ -1241,11 +1262,13 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
         PropagationPolicy::Foreground,
         PropagationPolicy::Orphan,
     ] {
-        let owner = cluster.made(map(Create, "owner").body(json!({}))).await;
+        let owner = cluster
+            .send_ok(config_map(Create, "owner").body(json!({})))
+            .await;
         let owner_uid = text(&owner, "/metadata/uid");
         // The dependent has a finalizer, so that the intermediate state is observable.
         let dependent = cluster
-            .made(map(Create, "dependent").body(json!({"metadata": {
+            .send_ok(config_map(Create, "dependent").body(json!({"metadata": {
                 "finalizers": ["example.com/hold"],
                 "ownerReferences": [{
                     "apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": owner_uid,
@@ -1256,16 +1279,16 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
         let dependent_uid = text(&dependent, "/metadata/uid");
         let delete = KubernetesRequest {
             propagation_policy: policy,
-            ..map(Delete, "owner")
+            ..config_map(Delete, "owner")
         };
-        let answer = cluster.send(delete).await.unwrap();
-        assert!(answer.changed);
-        let answered = answer.query_objects[0].to_value();
-        let holders = answered.pointer("/metadata/finalizers").cloned();
+        let response = cluster.send(delete).await.unwrap();
+        assert!(response.changed);
+        let returned = response.query_objects[0].to_value();
+        let finalizers = returned.pointer("/metadata/finalizers").cloned();
         table += &format!(
             "{policy:?}: {} {}\n",
-            text(&answered, "/kind"),
-            holders.unwrap_or_default()
+            text(&returned, "/kind"),
+            finalizers.unwrap_or_default()
         );
         let is_released = |object: Option<&DynamicObject>| {
             object.is_some_and(|object| object.metadata.owner_references.is_none())
@@ -1286,15 +1309,17 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
                         .unwrap();
                 }
             }
-            let owner = cluster.send(map(Get, "owner")).await;
+            let owner = cluster.send(config_map(Get, "owner")).await;
             let release = json!({"metadata": {"finalizers": null}});
-            cluster.made(map(Patch, "dependent").body(release)).await;
+            cluster
+                .send_ok(config_map(Patch, "dependent").body(release))
+                .await;
             await_condition(maps.clone(), "owner", conditions::is_deleted(owner_uid))
                 .await
                 .unwrap();
             if policy == PropagationPolicy::Orphan {
                 assert!(maps.get_opt("dependent").await.unwrap().is_some());
-                cluster.send(map(Delete, "dependent")).await.unwrap();
+                cluster.send(config_map(Delete, "dependent")).await.unwrap();
             }
             await_condition(
                 maps.clone(),
@@ -1305,7 +1330,7 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
             .unwrap();
             owner.is_ok()
         };
-        let waits = tokio::time::timeout(PATIENCE, waiting)
+        let waits = tokio::time::timeout(WAIT_TIMEOUT, waiting)
             .await
             .expect("timed out waiting for the deletion");
         if policy == PropagationPolicy::Foreground {
@@ -1332,9 +1357,9 @@ async fn a_refusal_names_the_field() {
             [
                 deployment(Create, "web").body(spec(-1)),
                 deployment(Create, "web").body(json!({"spec": {"replicas": "many"}})),
-                map(Create, "Not_A_Name").body(json!({})),
-                map(Create, "a").body(json!({"data": {"not a key": "1"}})),
-                map(Create, "a").body(json!({"data": {"a": 1}})),
+                config_map(Create, "Not_A_Name").body(json!({})),
+                config_map(Create, "a").body(json!({"data": {"not a key": "1"}})),
+                config_map(Create, "a").body(json!({"data": {"a": 1}})),
                 widget(Create, "a").body(json!({"spec": {}})),
                 widget(Apply, "a").body(json!({"spec": {"size": 10}})),
                 widget(Apply, "a").body(json!({"spec": {"size": 7}})),
@@ -1365,11 +1390,11 @@ async fn a_refusal_names_the_field() {
 async fn a_terminating_namespace_refuses_new_objects() {
     let cluster = Cluster::new().await;
     let shop = json!({"metadata": {"finalizers": ["example.com/hold"]}});
-    cluster.made(namespace(Create, "shop").body(shop)).await;
+    cluster.send_ok(namespace(Create, "shop").body(shop)).await;
     cluster.send(namespace(Delete, "shop")).await.unwrap();
     let create = KubernetesRequest {
         namespace: "shop".into(),
-        ..map(Create, "a")
+        ..config_map(Create, "a")
     };
     cluster.check([create.body(json!({}))], expect![[r#"
         ResourceMutation: create configmaps shop/a: configmaps "a" is forbidden: unable to create new content in namespace shop because it is being terminated (Forbidden) [403]
@@ -1382,15 +1407,15 @@ async fn cached_reads_see_the_latest_write() {
     let cluster = Cluster::new().await;
     let cached = |verb, name| KubernetesRequest {
         cached: true,
-        ..map(verb, name)
+        ..config_map(verb, name)
     };
     for value in ["1", "2"] {
-        let apply = map(Apply, "a").body(json!({"data": {"k": value}}));
-        cluster.made(apply).await;
-        assert_eq!(cluster.made(cached(Get, "a")).await["data"]["k"], value);
-        assert_eq!(cluster.made(cached(List, "")).await["data"]["k"], value);
+        let apply = config_map(Apply, "a").body(json!({"data": {"k": value}}));
+        cluster.send_ok(apply).await;
+        assert_eq!(cluster.send_ok(cached(Get, "a")).await["data"]["k"], value);
+        assert_eq!(cluster.send_ok(cached(List, "")).await["data"]["k"], value);
     }
-    cluster.send(map(Delete, "a")).await.unwrap();
+    cluster.send(config_map(Delete, "a")).await.unwrap();
     cluster
         .check(
             [cached(Get, "a"), cached(List, "")],
@@ -1449,20 +1474,20 @@ async fn every_http_status_is_classified_with_its_message_and_retry_delay() {
         (507, "", "null"),
     ] {
         for verb in [Get, Apply] {
-            let api = MadeUpApi::new(move |_| {
-                let mut answer = Response::builder().status(status);
+            let api = MockApi::new(move |_| {
+                let mut response = Response::builder().status(status);
                 if !header.is_empty() {
-                    answer = answer.header("retry-after", header);
+                    response = response.header("retry-after", header);
                 }
-                answer.body(whole(body)).unwrap()
+                response.body(full_body(body)).unwrap()
             });
             let fault = api
                 .cluster
-                .send(map(verb, "a").body(json!({})))
+                .send(config_map(verb, "a").body(json!({})))
                 .await
                 .unwrap_err();
             assert_eq!(fault.status, Some(status));
-            table += &fault_shown(&fault);
+            table += &render_fault(&fault);
         }
     }
     expect![[r#"
@@ -1506,7 +1531,7 @@ async fn every_http_status_is_classified_with_its_message_and_retry_delay() {
 
 #[tokio::test]
 async fn a_truncated_or_non_object_response_is_reported() {
-    let broken = MadeUpApi::new(|_| {
+    let broken = MockApi::new(|_| {
         let frames = [
             Ok(Frame::data("{\"a\": ".into())),
             Err(std::io::Error::other("the connection was reset")),
@@ -1517,14 +1542,14 @@ async fn a_truncated_or_non_object_response_is_reported() {
     broken
         .cluster
         .check(
-            [map(Get, "a"), map(Apply, "a").body(json!({}))],
+            [config_map(Get, "a"), config_map(Apply, "a").body(json!({}))],
             expect![[r#"
                 ApiServerUnavailable: get configmaps default/a: the response was interrupted: ServiceError: the connection was reset
                 ApiServerUnavailable: apply configmaps default/a: the response was interrupted: ServiceError: the connection was reset
             "#]],
         )
         .await;
-    for (answer, expected) in [
+    for (payload, expected) in [
         (
             &b"hello"[..],
             expect![[r#"
@@ -1547,9 +1572,15 @@ async fn a_truncated_or_non_object_response_is_reported() {
             "#]],
         ),
     ] {
-        let api = MadeUpApi::new(move |_| Response::new(whole(answer)));
+        let api = MockApi::new(move |_| Response::new(full_body(payload)));
         api.cluster
-            .check([map(Get, "a"), everywhere(map(List, ""))], expected)
+            .check(
+                [
+                    config_map(Get, "a"),
+                    without_namespace(config_map(List, "")),
+                ],
+                expected,
+            )
             .await;
     }
 }
@@ -1559,12 +1590,16 @@ async fn a_server_that_cannot_be_reached_is_an_outage() {
     let service = tower::service_fn(|_: Request<Body>| {
         let error =
             std::io::Error::new(std::io::ErrorKind::ConnectionRefused, "connection refused");
-        std::future::ready(Err::<Response<MadeUp>, _>(error))
+        std::future::ready(Err::<Response<MockBody>, _>(error))
     });
     let cluster = Cluster::of(Client::new(service, "default"));
     cluster
         .check(
-            [map(Get, "a"), everywhere(map(List, "")), map(Delete, "a")],
+            [
+                config_map(Get, "a"),
+                without_namespace(config_map(List, "")),
+                config_map(Delete, "a"),
+            ],
             expect![[r#"
                 ApiServerUnavailable: get configmaps default/a: ServiceError: connection refused
                 ApiServerUnavailable: list configmaps: ServiceError: connection refused
@@ -1576,13 +1611,13 @@ async fn a_server_that_cannot_be_reached_is_an_outage() {
     expect![[r#"
         ApiServerUnavailable: get /version: ServiceError: connection refused
     "#]]
-    .assert_eq(&fault_shown(&fault));
+    .assert_eq(&render_fault(&fault));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_that_does_not_answer_in_time_is_an_outage() {
+async fn a_server_that_does_not_respond_in_time_is_an_outage() {
     let service = tower::service_fn(|_: Request<Body>| {
-        std::future::pending::<Result<Response<MadeUp>, std::convert::Infallible>>()
+        std::future::pending::<Result<Response<MockBody>, std::convert::Infallible>>()
     });
     let sink = KubernetesSink::new(&Client::new(service, "default").into());
     let mut actual = String::new();
@@ -1591,10 +1626,10 @@ async fn a_server_that_does_not_answer_in_time_is_an_outage() {
             timeout,
             ..Scope::default()
         };
-        let operation = Operation::Kubernetes(everywhere(map(List, "")));
-        actual += &fault_shown(&execute(&sink, &operation, &scope).await.unwrap_err());
+        let operation = Operation::Kubernetes(without_namespace(config_map(List, "")));
+        actual += &render_fault(&execute(&sink, &operation, &scope).await.unwrap_err());
     }
-    actual += &fault_shown(&sink.probe().await.unwrap_err());
+    actual += &render_fault(&sink.probe().await.unwrap_err());
     expect![[r#"
         ApiServerUnavailable: list configmaps: no answer within 30s
         ApiServerUnavailable: list configmaps: no answer within 1.5s
@@ -1618,6 +1653,6 @@ async fn an_operation_for_another_sink_is_refused_and_a_probe_asks_for_the_versi
     expect![[r#"
         UnsupportedResourceOperation: a request for the http sink came to the kubernetes sink
     "#]]
-    .assert_eq(&fault_shown(&fault));
+    .assert_eq(&render_fault(&fault));
     cluster.sink.probe().await.unwrap();
 }

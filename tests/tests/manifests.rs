@@ -23,7 +23,7 @@ use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetStatus};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::guests;
-use configurator_tests::world::{Place, SCENE, Servers, World, manifest};
+use configurator_tests::world::{SCENE, Servers, StoreLocation, World, manifest};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use k8s_openapi::api::core::v1::{Event, Namespace, Pod};
@@ -35,7 +35,7 @@ use kube::api::{
 use serde_json::{Value, json};
 
 /// The longest wait for a set of a hundred objects.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The lease duration of a host.
 const LEASE: Duration = Duration::from_secs(15);
@@ -57,7 +57,7 @@ struct Scene {
 
 impl Scene {
     async fn embedded(name: &'static str, namespace: &'static str) -> Result<Self> {
-        Self::start(Place::default().open().await?, name, namespace).await
+        Self::start(StoreLocation::default().open().await?, name, namespace).await
     }
 
     async fn real(name: &'static str, namespace: &'static str) -> Result<Self> {
@@ -167,7 +167,7 @@ impl Scene {
     }
 
     /// Acts as the scheduler and, on the embedded API, also as the workload controllers.
-    async fn control(&self) -> Result<()> {
+    async fn act_as_controllers(&self) -> Result<()> {
         if self.has_controllers {
             return self.schedule().await;
         }
@@ -198,19 +198,19 @@ impl Scene {
         Ok(())
     }
 
-    /// Acts as the controllers until `holds` returns true.
-    async fn until<F>(&self, what: &str, mut holds: impl FnMut() -> F) -> Result<()>
+    /// Acts as the controllers until `condition` returns true.
+    async fn until<F>(&self, description: &str, mut condition: impl FnMut() -> F) -> Result<()>
     where
         F: Future<Output = Result<bool>>,
     {
         let waiting = async {
-            while !holds().await? {
-                self.control().await?;
+            while !condition().await? {
+                self.act_as_controllers().await?;
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
             anyhow::Ok(())
         };
-        match tokio::time::timeout(PATIENCE, waiting).await {
+        match tokio::time::timeout(TIMEOUT, waiting).await {
             Ok(waited) => waited,
             Err(_) => {
                 let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
@@ -220,7 +220,9 @@ impl Scene {
                     .status
                     .map(|status| status.failures);
                 let status = self.status().await?;
-                anyhow::bail!("timed out waiting for: {what}: the set is {status:#?}, failures: {failures:#?}")
+                anyhow::bail!(
+                    "timed out waiting for: {description}: the set is {status:#?}, failures: {failures:#?}"
+                )
             }
         }
     }
@@ -240,13 +242,13 @@ impl Scene {
         let sum = |metric: &str| self.world.metric_sum(metric, "");
         let calls = sum("configurator_calls_total");
         let requests = sum("configurator_requests_total");
-        let is_at_rest = calls == sum("configurator_calls_total") && calls.is_multiple_of(2);
+        let is_idle = calls == sum("configurator_calls_total") && calls.is_multiple_of(2);
         // Each run of the Application calls two handlers and lists the ConfigMaps once.
-        is_at_rest.then(|| requests - calls / 2)
+        is_idle.then(|| requests - calls / 2)
     }
 
     /// Waits until no run is in progress, and returns the number of member requests that the host has sent.
-    async fn requests_at_rest(&self) -> Result<u64> {
+    async fn requests_when_idle(&self) -> Result<u64> {
         let mut requests = None;
         self.until("no run is in progress", || {
             requests = self.requests();
@@ -269,7 +271,7 @@ impl Scene {
         let client = with_retries(&self.world.client);
         let found = objects::preferred_kind(&client, &member.group, &member.kind).await?;
         let (resource, _) = found.with_context(|| member.kind.clone())?;
-        Ok(objects::of(client, &resource, &member.namespace))
+        Ok(objects::api_for(client, &resource, &member.namespace))
     }
 
     /// Adds another client's finalizer to members, or removes their finalizers.
@@ -362,7 +364,7 @@ impl Scene {
     async fn remove(&self, mut check: impl AsyncFnMut(&Self) -> Result<()>) -> Result<()> {
         let api = self.applications().await?;
         api.delete(self.name, &DeleteParams::default()).await?;
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         while api.get_opt(self.name).await?.is_some() {
             check(self).await?;
             if tokio::time::Instant::now() > deadline {
@@ -393,7 +395,10 @@ fn packed(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
             size = 0;
         }
         size += text.len();
-        let name = file.file_name().context("the path has no file name")?.to_string_lossy();
+        let name = file
+            .file_name()
+            .context("the path has no file name")?
+            .to_string_lossy();
         if let Some(part) = parts.last_mut() {
             part.insert(format!("{name}.gz"), text);
         }
@@ -431,7 +436,7 @@ const CALLS: [(&str, &[&str]); 5] = [
     ("cartservice", &["redis-cart"]),
 ];
 
-async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
+async fn check_shop_starts_in_order(scene: Scene) -> Result<()> {
     let Some(file) = guests::shared_data("online-boutique.yaml") else {
         return Ok(());
     };
@@ -443,12 +448,12 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
     scene
         .until("an Event names the Service that is missing", || async {
             let events = events.list(&ListParams::default()).await?;
-            let names_it = |event: Event| {
+            let names_service = |event: Event| {
                 event
                     .message
                     .is_some_and(|message| message.contains("shoppingassistantservice"))
             };
-            Ok(events.items.into_iter().any(names_it))
+            Ok(events.items.into_iter().any(names_service))
         })
         .await?;
 
@@ -466,7 +471,11 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
                 available >= Some(1)
             });
             seen_ready.extend(ready.map(DynamicObject::name_any));
-            let exists = |name: &str| deployments.iter().any(|there| there.name_any() == name);
+            let exists = |name: &str| {
+                deployments
+                    .iter()
+                    .any(|existing| existing.name_any() == name)
+            };
             for (name, called) in CALLS.iter().filter(|(name, _)| exists(name)) {
                 let is_ready = |name: &&str| seen_ready.contains(*name);
                 assert!(called.iter().all(is_ready), "{name}: {seen_ready:?}");
@@ -478,7 +487,7 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
     assert_eq!((status.objects, status.ready), (35, 35));
 
     let before = scene.versions().await?;
-    let sent = scene.requests_at_rest().await?;
+    let sent = scene.requests_when_idle().await?;
     scene.release("2", &files, spec).await?;
     scene.until_ready(3).await?;
     assert_eq!(scene.versions().await?, before);
@@ -488,10 +497,13 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
         .remove(async |scene| {
             let deployments = scene.workloads("Deployment").await?;
             let names: Vec<String> = deployments.iter().map(DynamicObject::name_any).collect();
-            let has = |name: &str| names.iter().any(|there| there == name);
+            let has = |name: &str| names.iter().any(|existing| existing == name);
             for (name, called) in CALLS {
                 for called in called {
-                    assert!(!has(name) || has(called), "{called} was deleted before {name}");
+                    assert!(
+                        !has(name) || has(called),
+                        "{called} was deleted before {name}"
+                    );
                 }
             }
             Ok(())
@@ -501,7 +513,7 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 
-async fn a_monitoring_stack_comes_and_goes(scene: Scene) -> Result<()> {
+async fn check_monitoring_stack_lifecycle(scene: Scene) -> Result<()> {
     let Some(folder) = guests::shared_data("kube-prometheus/manifests") else {
         return Ok(());
     };
@@ -518,7 +530,7 @@ async fn a_monitoring_stack_comes_and_goes(scene: Scene) -> Result<()> {
     let status = scene.until_ready(1).await?;
     assert_eq!((status.objects, status.ready), (131, 131));
 
-    let sent = scene.requests_at_rest().await?;
+    let sent = scene.requests_when_idle().await?;
     scene.release("2", &files, spec).await?;
     scene.until_ready(2).await?;
     scene.until_requests(sent).await?;
@@ -556,20 +568,20 @@ async fn a_monitoring_stack_comes_and_goes(scene: Scene) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_comes_up_in_order_embedded() -> Result<()> {
-    a_shop_comes_up_in_order(Scene::embedded("shop", "shop").await?).await
+    check_shop_starts_in_order(Scene::embedded("shop", "shop").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_comes_up_in_order_real() -> Result<()> {
-    a_shop_comes_up_in_order(Scene::real("shop", "shop").await?).await
+    check_shop_starts_in_order(Scene::real("shop", "shop").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_monitoring_stack_is_created_and_deleted_embedded() -> Result<()> {
-    a_monitoring_stack_comes_and_goes(Scene::embedded("stack", "monitoring").await?).await
+    check_monitoring_stack_lifecycle(Scene::embedded("stack", "monitoring").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_monitoring_stack_is_created_and_deleted_real() -> Result<()> {
-    a_monitoring_stack_comes_and_goes(Scene::real("stack", "monitoring").await?).await
+    check_monitoring_stack_lifecycle(Scene::real("stack", "monitoring").await?).await
 }

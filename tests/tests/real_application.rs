@@ -15,7 +15,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_apiserver::ServeOptions;
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use tokio_util::sync::CancellationToken;
 
 /// Runs kubectl, and returns what it printed.
@@ -42,14 +42,14 @@ async fn every_deployment_is_configured_and_applying_twice_changes_nothing() -> 
     };
     let manifest = manifest.display().to_string();
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
     for flags in [
         &["apply", "-f", &manifest][..],
         &["apply", "--server-side", "-f", &manifest][..],
     ] {
-        let world = World::start_at(&place, |builder| builder).await?;
+        let world = World::start_at(&location, |builder| builder).await?;
         let stop = CancellationToken::new();
         let options = ServeOptions {
             addr: "127.0.0.1:0".parse()?,
@@ -132,7 +132,7 @@ async fn every_deployment_is_configured_and_applying_twice_changes_nothing() -> 
         })?
     };
     let before = stored()?;
-    let world = World::start_at(&place, |builder| builder).await?;
+    let world = World::start_at(&location, |builder| builder).await?;
     world.settled(&["workload-config"]).await?;
     world.stop().await?;
     let after = stored()?;

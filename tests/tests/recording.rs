@@ -21,13 +21,13 @@ use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::{
-    DEFAULT_RECORDINGS, Exactness, MODULES, Recorder, Recording, Replayed, module_path,
+    DEFAULT_RECORDINGS_SIZE, Exactness, MODULES, Recorder, Recording, ReplayOutcome, module_path,
 };
 use configurator_tests::configurator;
 use configurator_tests::guests;
 use configurator_tests::machine::{Machine, definition};
 use configurator_tests::program::Program;
-use configurator_tests::world::{Place, Servers, World, apply};
+use configurator_tests::world::{Servers, StoreLocation, World, apply};
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -61,27 +61,27 @@ fn configurator(record: Option<bool>) -> Value {
 }
 
 /// Starts a host that records the runs of two objects in `folder`.
-async fn recorded(folder: &Path, record: Option<bool>, records_all: bool) -> Result<World> {
-    recorded_of(folder, &configurator(record), records_all).await
+async fn record_runs(folder: &Path, record: Option<bool>, records_all: bool) -> Result<World> {
+    record_with(folder, &configurator(record), records_all).await
 }
 
 /// Like [`record_runs`], with this Configurator.
-async fn recorded_of(folder: &Path, configurator: &Value, records_all: bool) -> Result<World> {
-    let servers = Place::default().open().await?;
-    recorded_on(servers, folder, configurator, records_all).await
+async fn record_with(folder: &Path, configurator: &Value, records_all: bool) -> Result<World> {
+    let servers = StoreLocation::default().open().await?;
+    record_on(servers, folder, configurator, records_all).await
 }
 
 /// Like [`record_with`], on these servers.
-async fn recorded_on(
+async fn record_on(
     servers: Servers,
     folder: &Path,
     configurator: &Value,
     records_all: bool,
 ) -> Result<World> {
-    let recorder = Recorder::new(folder, DEFAULT_RECORDINGS)?;
+    let recorder = Recorder::new(folder, DEFAULT_RECORDINGS_SIZE)?;
     let recorder = match records_all {
         true => recorder,
-        false => recorder.where_asked(),
+        false => recorder.opt_in_only(),
     };
     let world = World::start_on(servers, |builder| builder.recorder(recorder)).await?;
     world
@@ -130,12 +130,12 @@ async fn a_parameter_from_a_secret_is_not_recorded() -> Result<()> {
     let secret =
         json!({"namespace": "vault", "name": "login", "key": "password", "parameter": "parameter"});
     spec["parametersFrom"] = json!([{"secret": secret}]);
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "vault"}});
     apply(&servers.cluster.client, &namespace).await?;
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "vault", "name": "login"}, "stringData": {"password": SECRET}});
     apply(&servers.cluster.client, &secret).await?;
-    let world = recorded_on(servers, folder.path(), &configurator, true).await?;
+    let world = record_on(servers, folder.path(), &configurator, true).await?;
     let written = world.keys().await?;
     assert!(!written.is_empty(), "nothing is written");
     assert!(
@@ -155,7 +155,7 @@ async fn a_parameter_from_a_secret_is_not_recorded() -> Result<()> {
 #[tokio::test]
 async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
     let folder = TempDir::new()?;
-    let world = recorded(folder.path(), None, true).await?;
+    let world = record_runs(folder.path(), None, true).await?;
     let written = world.keys().await?;
     assert!(
         written.iter().all(|(_, value)| value.contains(SECRET)),
@@ -187,7 +187,7 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
         assert!(recording.calls.iter().all(|call| call.has_stand_ins));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
         let replayed = recording.replay(&guest, &module, Exactness::Bytes);
-        assert_eq!(replayed, Replayed::default());
+        assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(())
 }
@@ -200,7 +200,7 @@ async fn a_configurator_can_opt_in_to_or_out_of_recording() -> Result<()> {
         (Some(false), true, 0),
     ] {
         let folder = TempDir::new()?;
-        recorded(folder.path(), record, records_all)
+        record_runs(folder.path(), record, records_all)
             .await?
             .stop()
             .await?;
@@ -216,7 +216,7 @@ async fn a_configurator_can_opt_in_to_or_out_of_recording() -> Result<()> {
 #[tokio::test]
 async fn the_program_reports_how_another_module_differs() -> Result<()> {
     let folder = TempDir::new()?;
-    recorded(folder.path(), None, true).await?.stop().await?;
+    record_runs(folder.path(), None, true).await?.stop().await?;
     let replay = || Program::new("replay").arg(folder.path());
     let same = replay().output()?;
     let text = String::from_utf8(same.stdout)?;
@@ -242,9 +242,9 @@ async fn the_program_reports_how_another_module_differs() -> Result<()> {
     let text = String::from_utf8(empty.stderr)?;
     assert!(text.contains("there are no recordings in"), "{text}");
     fs::write(none.path().join("a.json"), "{}")?;
-    let strange = Program::new("replay").arg(none.path()).output()?;
-    assert_eq!(strange.status.code(), Some(1));
-    let text = String::from_utf8(strange.stdout)?;
+    let invalid = Program::new("replay").arg(none.path()).output()?;
+    assert_eq!(invalid.status.code(), Some(1));
+    let text = String::from_utf8(invalid.stdout)?;
     assert!(text.contains("it is not a recording"), "{text}");
     Ok(())
 }
@@ -259,7 +259,7 @@ fn change(path: &Path, change: impl FnOnce(&mut Value)) -> Result<()> {
 #[tokio::test]
 async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     let folder = TempDir::new()?;
-    recorded(folder.path(), None, true).await?.stop().await?;
+    record_runs(folder.path(), None, true).await?.stop().await?;
     let found = Recording::find(folder.path())?;
     assert!(folder.path().join(MODULES).is_dir());
     let replay = || -> Result<(Option<i32>, String)> {
@@ -309,7 +309,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
 #[tokio::test]
 async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
-    recorded(folder.path(), None, true).await?.stop().await?;
+    record_runs(folder.path(), None, true).await?.stop().await?;
     let mut recording = Recording::read(&Recording::find(folder.path())?[0])?;
     recording.limits.deadline = std::time::Duration::from_millis(50);
     let guest = runtime();
@@ -351,7 +351,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     let recordings: Vec<Recording> = recordings.collect::<Result<_, _>>()?;
     for recording in &recordings {
         let replayed = recording.replay(&guest, &module, Exactness::Bytes);
-        assert_eq!(replayed, Replayed::default());
+        assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(recordings)
 }
@@ -363,7 +363,7 @@ async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
     let mut counting = configurator(None);
     counting["spec"]["instancePolicy"] = "Reuse".into();
     counting["spec"]["parameters"]["write"]["requests"][0]["put"]["key"] = "seen-{calls}".into();
-    let world = recorded_of(folder.path(), &counting, true).await?;
+    let world = record_with(folder.path(), &counting, true).await?;
     let keys: Vec<String> = world
         .keys()
         .await?
@@ -388,8 +388,11 @@ async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_of_a_machine_can_be_replayed() -> Result<()> {
     let folder = TempDir::new()?;
-    let recorder = Recorder::new(folder.path(), DEFAULT_RECORDINGS)?;
-    let world = World::start_at(&Place::default(), |builder| builder.recorder(recorder)).await?;
+    let recorder = Recorder::new(folder.path(), DEFAULT_RECORDINGS_SIZE)?;
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.recorder(recorder)
+    })
+    .await?;
     let value = Document::parse(json!({"password": SECRET}).to_string())?;
     world.secrets.create("login", value).await.unwrap();
     world.apply(&definition("Thing")).await?;
@@ -473,7 +476,7 @@ async fn a_pipeline_is_recorded_without_secrets_and_can_be_replayed() -> Result<
         {"name": "last", "handler": "root"},
     ]}]);
     let folder = TempDir::new()?;
-    let world = recorded_of(folder.path(), &configurator, true).await?;
+    let world = record_with(folder.path(), &configurator, true).await?;
     world.stop().await?;
     let recordings = check_replays(folder.path(), "scripted.wasm")?;
     assert_eq!(recordings[0].calls.len(), 3);
@@ -491,7 +494,7 @@ async fn a_run_with_too_many_calls_succeeds_without_a_recording() -> Result<()> 
         .unwrap();
     phases.extend(["a", "b"].map(|name| json!({"name": name, "pipeline": steps})));
     let folder = TempDir::new()?;
-    let world = recorded_of(folder.path(), &configurator, true).await?;
+    let world = record_with(folder.path(), &configurator, true).await?;
     let succeeded = || world.metric_sum("configurator_runs_total", "succeeded");
     world
         .until("both runs succeed", || async { Ok(succeeded() >= 2) })
@@ -504,7 +507,7 @@ async fn a_run_with_too_many_calls_succeeds_without_a_recording() -> Result<()> 
 /// Converts a recorded run of this Configurator to a scenario, and runs it.
 async fn check_scenario(configurator: &Value) -> Result<()> {
     let folder = TempDir::new()?;
-    recorded_of(folder.path(), configurator, true)
+    record_with(folder.path(), configurator, true)
         .await?
         .stop()
         .await?;
@@ -515,7 +518,7 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         configurator.to_string(),
     )?;
     let scenario = scenarios.path().join("seen.yaml");
-    let made = Program::new("recordings")
+    let converted = Program::new("recordings")
         .arg("to-scenario")
         .arg(&found[0])
         .arg("-o")
@@ -523,9 +526,9 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         .args("--configurator configurator.yaml")
         .output()?;
     assert!(
-        made.status.success(),
+        converted.status.success(),
         "{}",
-        String::from_utf8_lossy(&made.stderr)
+        String::from_utf8_lossy(&converted.stderr)
     );
     let simulate = |update: bool| {
         let program = Program::new("simulate")
@@ -551,7 +554,7 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         panic!("the second phase puts a key");
     };
     // The handler writes the same value as in the recording, with the stand-in for the secret.
-    let letters = |text: &str| text.replace(|one: char| !one.is_alphanumeric(), "");
+    let letters = |text: &str| text.replace(|character: char| !character.is_alphanumeric(), "");
     let written = letters(put.operations[0].value().unwrap());
     let (_, stand_in) = written.split_once("password").unwrap();
     let (stand_in, _) = stand_in.split_once("version").unwrap();

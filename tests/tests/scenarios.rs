@@ -37,26 +37,26 @@ fn read(file: &Path) -> Result<Scenario> {
 #[test]
 fn every_scenario_matches_its_golden_file() -> Result<()> {
     let simulator = simulator()?;
-    let mut wrong = Vec::new();
-    for (folder, at_least) in [("configurators", 16), ("tests/scenarios", 18)] {
+    let mut failures = Vec::new();
+    for (folder, min_count) in [("configurators", 16), ("tests/scenarios", 18)] {
         let files = Scenario::files(&guests::workspace().join(folder))?;
-        assert!(files.len() >= at_least, "{folder} has lost scenarios");
+        assert!(files.len() >= min_count, "{folder} has lost scenarios");
         for file in files {
             let scenario = read(&file)?;
-            for mistake in simulator.play(&scenario)?.mistakes(&scenario)? {
-                wrong.push(format!("{}: {mistake}", scenario.name()));
+            for problem in simulator.play(&scenario)?.problems(&scenario)? {
+                failures.push(format!("{}: {problem}", scenario.name()));
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
     Ok(())
 }
 
 #[test]
-fn a_scenario_plays_the_same_each_time() -> Result<()> {
+fn a_scenario_is_deterministic() -> Result<()> {
     let simulator = simulator()?;
     let file = guests::workspace()
-        .join("tests/scenarios/a-failed-phase-is-resent-without-what-went-through.yaml");
+        .join("tests/scenarios/a-failed-phase-is-resent-without-its-successful-requests.yaml");
     let scenario = read(&file)?;
     let first = simulator.play(&scenario)?.golden()?;
     for _ in 0..5 {
@@ -84,13 +84,16 @@ objects:
 "#;
 
 /// Runs the small scenario with a change, against the golden file of the unchanged one.
-fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
+fn problems(change: impl FnOnce(String) -> String) -> Result<String> {
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("small.yaml");
     let simulator = simulator()?;
     std::fs::write(&file, SMALL)?;
     let scenario = read(&file)?;
-    assert!(simulator.play(&scenario)?.accept(&scenario)?, "the golden file is new");
+    assert!(
+        simulator.play(&scenario)?.accept(&scenario)?,
+        "the golden file is new"
+    );
     assert!(
         !simulator.play(&scenario)?.accept(&scenario)?,
         "nothing is written when nothing changed"
@@ -105,7 +108,7 @@ fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
         }
     };
     let output = match simulator.play(&scenario) {
-        Ok(outcome) => outcome.mistakes(&scenario)?.join("\n"),
+        Ok(outcome) => outcome.problems(&scenario)?.join("\n"),
         Err(error) => error.to_string(),
     };
     let folder = folder.path().display().to_string();
@@ -114,7 +117,7 @@ fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
 
 #[track_caller]
 fn check(change: impl FnOnce(String) -> String, expected: Expect) {
-    expected.assert_eq(&mistakes(change).unwrap());
+    expected.assert_eq(&problems(change).unwrap());
 }
 
 #[test]
@@ -315,8 +318,8 @@ fn with_workloads_the_seed_decides_which_of_two_runs_writes_last() -> Result<()>
 }
 
 #[test]
-fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> {
-    let output = mistakes(|text| {
+fn an_http_request_without_a_scripted_response_fails_the_scenario() -> Result<()> {
+    let output = problems(|text| {
         text.replace(
             r#"put: {key: "made-{name}", value: "1"}"#,
             r#"http: {method: GET, url: "https://api.example/sites"}"#,

@@ -71,13 +71,13 @@ async fn secret_stores(
 
 /// Returns a Vault store with a prefix that is unique to this folder.
 async fn vault(folder: &std::path::Path) -> Result<VaultSecretStore> {
-    let about = ControlPlane::shared().await?;
-    let auth = VaultAuth::token(about.vault.token);
+    let info = ControlPlane::shared().await?;
+    let auth = VaultAuth::token(info.vault.token);
     let prefix = folder.file_name().unwrap().to_string_lossy();
     Ok(VaultSecretStore::new(VaultOptions {
         prefix: format!("conformance/{prefix}"),
-        ca: Some(about.ca),
-        ..VaultOptions::new(vec![about.vault.url], auth)
+        ca: Some(info.ca),
+        ..VaultOptions::new(vec![info.vault.url], auth)
     })?)
 }
 
@@ -111,7 +111,7 @@ fn basic(verb: ConfigVerb, value: Option<&str>) -> ConfigOperation {
     })
 }
 
-fn two(verb: ConfigVerb, third: &str, value: Option<&str>) -> ConfigOperation {
+fn two_layers(verb: ConfigVerb, third: &str, value: Option<&str>) -> ConfigOperation {
     ConfigOperation::TwoLayers(ConfigTwoLayers {
         verb,
         second_path: "index".into(),
@@ -134,13 +134,16 @@ async fn check(transactions: &[Vec<ConfigOperation>], expected: Expect) -> Resul
                 partition: None,
             };
             text += &match execute(&sink, &Operation::Config(request), &scope).await {
-                Ok(answer) => {
-                    let objects: Vec<_> =
-                        answer.query_objects.iter().map(Document::as_str).collect();
+                Ok(response) => {
+                    let objects: Vec<_> = response
+                        .query_objects
+                        .iter()
+                        .map(Document::as_str)
+                        .collect();
                     format!(
                         "{}{}\n",
                         objects.join(" "),
-                        if answer.changed { " (changed)" } else { "" }
+                        if response.changed { " (changed)" } else { "" }
                     )
                 }
                 Err(fault) => format!("{fault}\n"),
@@ -159,10 +162,10 @@ async fn check(transactions: &[Vec<ConfigOperation>], expected: Expect) -> Resul
 async fn a_transaction_writes_all_or_nothing() -> Result<()> {
     check(
         &[
-            vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1")), two(Create, "web", Some("{}"))],
+            vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1")), two_layers(Create, "web", Some("{}"))],
             vec![basic(Update, Some("y")), pod(Get, "u2", None)],
             vec![basic(Get, None)],
-            vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1")), two(Create, "web", Some("{}"))],
+            vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1")), two_layers(Create, "web", Some("{}"))],
         ],
         expect![[r#"
             {"key":"resources/pod/shop/web","uid":"u1","value":"x"} {"key":"appconf/shop/web/k","value":"1"} {"key":"two/index/web","value":"{}"} (changed)
@@ -202,9 +205,9 @@ async fn a_new_uid_replaces_the_entry_and_its_dependent_keys() -> Result<()> {
 async fn layers_are_created_and_deleted_with_their_leaves() -> Result<()> {
     check(
         &[
-            vec![conf(Create, "k", Some("1")), two(Create, "a", Some("1")), two(Create, "b", Some("2"))],
-            vec![conf(Delete, "k", None), two(Delete, "a", None), two(Delete, "b", None)],
-            vec![conf(Delete, "k", None), two(Delete, "a", None)],
+            vec![conf(Create, "k", Some("1")), two_layers(Create, "a", Some("1")), two_layers(Create, "b", Some("2"))],
+            vec![conf(Delete, "k", None), two_layers(Delete, "a", None), two_layers(Delete, "b", None)],
+            vec![conf(Delete, "k", None), two_layers(Delete, "a", None)],
         ],
         expect![[r#"
             {"key":"appconf/shop/web/k","value":"1"} {"key":"two/index/a","value":"1"} {"key":"two/index/b","value":"2"} (changed)
@@ -249,11 +252,11 @@ async fn keys_are_written_only_where_every_condition_holds() -> Result<()> {
         let absent = [Condition::is_absent("a/1")];
         assert!(store.write_if(put("1"), &absent, &[]).await?, "{name}");
         assert!(!store.write_if(put("2"), &absent, &[]).await?, "{name}");
-        let is_two = [Condition::is("a/1", "2")];
+        let is_two = [Condition::equals("a/1", "2")];
         let remove = || vec![Write::Delete("a/1".into())];
         assert!(!store.write_if(remove(), &is_two, &[]).await?, "{name}");
-        let one = Condition::is("a/1", "1");
-        let both = [one.clone(), Condition::is("a/2", "1")];
+        let one = Condition::equals("a/1", "1");
+        let both = [one.clone(), Condition::equals("a/2", "1")];
         assert!(!store.write_if(remove(), &both, &[]).await?, "{name}");
         let current = CurrentFence::read(store.as_ref(), "ring/1").await?;
         let fence = [current.next("one", 9)];
@@ -283,7 +286,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
                 ..Scope::default()
             };
             match execute(&sink, &request, &scope).await {
-                Ok(answer) => format!("changed: {}", answer.changed),
+                Ok(response) => format!("changed: {}", response.changed),
                 Err(fault) => fault.to_string(),
             }
         };
@@ -300,14 +303,14 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
             send(basic(Create, Some("y")), create(is_absent())).await,
             send(
                 basic(Create, Some("y")),
-                create(Condition::is("members/a", "1")),
+                create(Condition::equals("members/a", "1")),
             )
             .await,
             send(
                 basic(Update, Some("x")),
                 Companion {
                     writes: vec![put("1")],
-                    conditions: vec![Condition::is("members/a", "1")],
+                    conditions: vec![Condition::equals("members/a", "1")],
                     ..Companion::default()
                 },
             )
@@ -323,7 +326,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
             send(
                 basic(Delete, None),
                 Companion {
-                    conditions: vec![Condition::is("members/a", "1")],
+                    conditions: vec![Condition::equals("members/a", "1")],
                     writes: vec![Write::Delete("members/a".into())],
                     ..Companion::default()
                 },
@@ -356,7 +359,7 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
     for (name, store) in config_stores(folder.path()).await? {
         let write = async |fence: &Fence, value: &str| {
             let fences = std::slice::from_ref(fence);
-            let leaf = two(Create, "leaf", Some(value));
+            let leaf = two_layers(Create, "leaf", Some(value));
             let transacted = store
                 .transact(transaction(&[leaf]).fences(fences))
                 .await
@@ -414,7 +417,7 @@ fn transaction(operations: &[ConfigOperation]) -> ConfigTransaction {
 }
 
 /// Runs `writers` concurrent writes, each in its own task, and returns their results.
-async fn at_once<T, F>(writers: usize, write: impl Fn(usize) -> F) -> Result<Vec<T>, Fault>
+async fn concurrently<T, F>(writers: usize, write: impl Fn(usize) -> F) -> Result<Vec<T>, Fault>
 where
     F: Future<Output = Result<T, Fault>> + Send + 'static,
     T: Send + 'static,
@@ -427,15 +430,15 @@ where
 async fn many_writers_of_one_layer_lose_nothing() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
-        at_once(50, |number| {
+        concurrently(50, |number| {
             let store = store.clone();
             async move {
                 let leaf = format!("leaf-{number}");
                 store
-                    .transact(transaction(&[two(Create, &leaf, Some("1"))]))
+                    .transact(transaction(&[two_layers(Create, &leaf, Some("1"))]))
                     .await?;
                 store
-                    .transact(transaction(&[two(Delete, &leaf, None)]))
+                    .transact(transaction(&[two_layers(Delete, &leaf, None)]))
                     .await?;
                 store
                     .transact(transaction(&[conf(Update, &leaf, Some("1"))]))
@@ -468,7 +471,7 @@ async fn many_writers_of_one_layer_lose_nothing() -> Result<()> {
 async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
-        let written = at_once(50, |number| {
+        let written = concurrently(50, |number| {
             let store = store.clone();
             async move {
                 let pod = |uid: &str| {
@@ -495,14 +498,14 @@ async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()
         .await?;
         assert_eq!(written, vec![[true, false, true]; 50], "{name}");
         let stored = store.scan("").await?;
-        let of = |prefix: &str, value: &str| {
+        let count = |prefix: &str, value: &str| {
             let is_right =
                 |(key, found): &&(String, String)| key.starts_with(prefix) && found == value;
             stored.iter().filter(is_right).count()
         };
-        let pods = of("resources/pod/shop/web-", r#"{"uid":"u2","value":"u2"}"#);
+        let pods = count("resources/pod/shop/web-", r#"{"uid":"u2","value":"u2"}"#);
         assert_eq!(
-            (pods, of("ledger/", "{}"), stored.len()),
+            (pods, count("ledger/", "{}"), stored.len()),
             (50, 50, 100),
             "{name}"
         );
@@ -512,9 +515,9 @@ async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()
 
 #[tokio::test]
 async fn concurrent_writes_to_etcd_are_batched_into_few_requests() -> Result<()> {
-    let about = ControlPlane::shared().await?;
+    let info = ControlPlane::shared().await?;
     let prefix = format!("tests/{}/together/", std::process::id());
-    let store = EtcdConfigStore::new(about.etcd_options(&prefix));
+    let store = EtcdConfigStore::new(info.etcd_options(&prefix));
     let writes = (0..100).map(|number| {
         let record = Write::Put(format!("ledger/{number}"), "{}".into());
         store.write(vec![record], &[])
@@ -523,7 +526,7 @@ async fn concurrent_writes_to_etcd_are_batched_into_few_requests() -> Result<()>
         written?;
     }
     let everything = GetOptions::new().with_prefix();
-    let mut etcd = about.etcd(&about.store.endpoints).await?;
+    let mut etcd = info.etcd(&info.store.endpoints).await?;
     let stored = etcd.get(prefix, Some(everything)).await?;
     let revisions: BTreeSet<i64> = stored
         .kvs()
@@ -546,7 +549,7 @@ async fn partitions_are_isolated() -> Result<()> {
     ];
     let operations = |verb: ConfigVerb, value: Option<&str>| {
         [
-            two(verb, "leaf", value),
+            two_layers(verb, "leaf", value),
             pod(verb, "uid", value),
             conf(verb, "key", value),
         ]
@@ -558,18 +561,21 @@ async fn partitions_are_isolated() -> Result<()> {
             store.transact(written.partition(partition.clone())).await?;
         }
         let gone = &partitions[1];
-        let deleted = transaction(&[two(Delete, "leaf", None), pod(Delete, "uid", None)]);
+        let deleted = transaction(&[two_layers(Delete, "leaf", None), pod(Delete, "uid", None)]);
         store.transact(deleted.partition(gone.clone())).await?;
         assert_eq!(store.scan(gone.prefix()).await?, [], "{name}");
         for (number, partition) in partitions.iter().enumerate() {
-            let read = transaction(&[two(Get, "leaf", None)]).partition(partition.clone());
-            let answer = store.transact(read).await;
-            match (number, answer) {
-                (1, answer) => assert!(answer.is_err(), "{name}: {answer:?}"),
-                (_, answer) => {
-                    let answer = answer?.answers[0].to_value();
-                    assert_eq!(answer["value"], number.to_string(), "{name}");
-                    assert!(!answer["key"].as_str().unwrap().contains("uid-"), "{name}");
+            let read = transaction(&[two_layers(Get, "leaf", None)]).partition(partition.clone());
+            let response = store.transact(read).await;
+            match (number, response) {
+                (1, response) => assert!(response.is_err(), "{name}: {response:?}"),
+                (_, response) => {
+                    let response = response?.responses[0].to_value();
+                    assert_eq!(response["value"], number.to_string(), "{name}");
+                    assert!(
+                        !response["key"].as_str().unwrap().contains("uid-"),
+                        "{name}"
+                    );
                 }
             }
         }
@@ -599,14 +605,14 @@ async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
         assert_eq!(store.folders("none/").await?, BTreeSet::new(), "{name}");
         store.delete_all("f/a/1/").await?;
         store.delete_all("none/").await?;
-        let mut left = Vec::new();
+        let mut remaining = Vec::new();
         for secret in all {
             if store.get(secret).await?.is_some() {
-                left.push(secret);
+                remaining.push(secret);
             }
         }
-        assert_eq!(left, ["f/a/12/x", "f/b/1/x", "f/b", "f"], "{name}");
-        for secret in left {
+        assert_eq!(remaining, ["f/a/12/x", "f/b/1/x", "f/b", "f"], "{name}");
+        for secret in remaining {
             store.delete(secret).await?;
         }
     }
@@ -658,12 +664,16 @@ async fn send_secret(
         partition: None,
     });
     match execute(sink, &operation, &Scope::default()).await {
-        Ok(answer) => {
-            let objects: Vec<_> = answer.query_objects.iter().map(Document::as_str).collect();
+        Ok(response) => {
+            let objects: Vec<_> = response
+                .query_objects
+                .iter()
+                .map(Document::as_str)
+                .collect();
             format!(
                 "{}{}",
                 objects.join(" "),
-                if answer.changed { " (changed)" } else { "" }
+                if response.changed { " (changed)" } else { "" }
             )
         }
         Err(fault) => fault.to_string(),
@@ -722,15 +732,15 @@ async fn only_one_of_two_updates_of_a_version_succeeds() -> Result<()> {
             let value = Document::of(&value).unwrap();
             send_secret(&sink, "race", SecretVerb::Update, Some(value), Some(1)).await
         };
-        let answers = join_all((1..=8).map(update)).await;
-        let changed = answers
+        let responses = join_all((1..=8).map(update)).await;
+        let changed = responses
             .iter()
-            .filter(|answer| answer.ends_with("(changed)"));
-        assert_eq!(changed.count(), 1, "{answers:?}");
-        let refused = answers
+            .filter(|response| response.ends_with("(changed)"));
+        assert_eq!(changed.count(), 1, "{responses:?}");
+        let refused = responses
             .iter()
-            .filter(|answer| answer.starts_with("ResourceConflict"));
-        assert_eq!(refused.count(), 7, "{answers:?}");
+            .filter(|response| response.starts_with("ResourceConflict"));
+        assert_eq!(refused.count(), 7, "{responses:?}");
     }
     Ok(())
 }
@@ -793,11 +803,11 @@ async fn a_value_is_read_back_unchanged() -> Result<()> {
         .enumerate()
         {
             let name = format!("value-{number}");
-            let (made, is_new) = store.create(&name, Document::parse(text)?).await?;
+            let (created, is_new) = store.create(&name, Document::parse(text)?).await?;
             assert!(is_new, "{store_name}: {text}");
             let got = store.get(&name).await?.unwrap();
             assert_eq!(got.value.as_str(), text, "{store_name}");
-            assert!(got == made && got.version == 1, "{store_name}: {text}");
+            assert!(got == created && got.version == 1, "{store_name}: {text}");
         }
     }
     Ok(())
@@ -858,10 +868,10 @@ async fn distinct_secret_names_never_collide() -> Result<()> {
             let found = store.get(name).await?.map(|secret| secret.value);
             assert_eq!(found, Some(value(name)), "{store_name}: {name:?}");
         }
-        for (at, name) in names.into_iter().enumerate() {
+        for (index, name) in names.into_iter().enumerate() {
             assert!(store.delete(name).await?, "{store_name}: {name:?}");
             assert_eq!(store.get(name).await?, None, "{store_name}: {name:?}");
-            if let Some(next) = names.get(at + 1) {
+            if let Some(next) = names.get(index + 1) {
                 assert!(store.get(next).await?.is_some(), "{store_name}: {next:?}");
             }
         }
@@ -875,7 +885,7 @@ async fn concurrent_creates_of_a_secret_all_get_the_same_value() -> Result<()> {
     for (name, store) in secret_stores(folder.path()).await? {
         // The second round follows a deletion.
         for version in 1..=2 {
-            let created = at_once(20, |number| {
+            let created = concurrently(20, |number| {
                 let store = store.clone();
                 async move { store.create("a", Document::of(&number).unwrap()).await }
             })

@@ -26,7 +26,7 @@ use bytes::Bytes;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
-use configurator_core::result::{Answer, HttpResponse};
+use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_core::run::{Finish, Run};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::Clock;
@@ -37,7 +37,7 @@ use configurator_host::sinks::{Scope, Sink};
 use configurator_store::testing::Disk;
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::fake_module_source::FakeModuleSource;
-use configurator_tests::world::{Servers, World, own_guest};
+use configurator_tests::world::{Servers, World, new_guest};
 use configurator_tests::{configurator, guests};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use http::{Request, Response};
@@ -59,22 +59,22 @@ const REPLACED: usize = 100;
 /// More than the resync interval.
 const HALF_A_DAY: Duration = Duration::from_hours(12);
 /// The number of memory samples per day, and their interval. On a slow machine, work between runs can span a few samples.
-const MOMENTS: usize = 12;
-const MOMENT: Duration = Duration::from_secs(5);
+const MEMORY_SAMPLES: usize = 12;
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
 /// The number of concurrent requests from the test.
-const AT_ONCE: usize = 50;
+const CONCURRENCY: usize = 50;
 /// The limits for memory and file size, as a percentage of their values in the first days. Tables grow in steps, and a file needs room for
 /// concurrent writes.
 const MEMORY_PERCENT: i64 = 105;
 const FILES_PERCENT: i64 = 120;
 
 /// An allocator that counts the live bytes.
-struct Counting;
+struct CountingAllocator;
 
 static ALLOCATED: AtomicI64 = AtomicI64::new(0);
 
 // SAFETY: every call is forwarded unchanged.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         ALLOCATED.fetch_add(layout.size() as i64, Ordering::Relaxed);
         // SAFETY: the inner allocator has the same contract, which the caller upholds.
@@ -89,13 +89,13 @@ unsafe impl GlobalAlloc for Counting {
 }
 
 #[global_allocator]
-static ALLOCATOR: Counting = Counting;
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 /// A fast clock that the test can also advance.
 #[derive(Clone)]
-struct SetClock(watch::Sender<Timestamp>);
+struct ManualClock(watch::Sender<Timestamp>);
 
-impl SetClock {
+impl ManualClock {
     /// Advances the clock at a hundred times real speed.
     fn run(&self) {
         let clock = self.clone();
@@ -114,7 +114,7 @@ impl SetClock {
 }
 
 #[async_trait]
-impl Clock for SetClock {
+impl Clock for ManualClock {
     fn now(&self) -> Timestamp {
         *self.0.borrow()
     }
@@ -141,7 +141,7 @@ impl Runs {
 }
 
 impl RunObserver for Runs {
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if matches!(end, RunEnd::Finished(Finish::Succeeded)) {
             let module = run.module().digest().to_owned();
             *self.by_module().entry(module).or_default() += 1;
@@ -154,15 +154,15 @@ struct Endpoint;
 
 #[async_trait]
 impl Sink for Endpoint {
-    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
-        let answer = HttpResponse {
+    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<SinkResponse, Fault> {
+        let response = HttpResponse {
             status: 200,
             headers: Vec::new(),
             body: Vec::new(),
         };
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: Vec::new(),
-            http_response: Some(answer),
+            http_response: Some(response),
             changed: true,
         })
     }
@@ -213,7 +213,7 @@ fn module_of_day(module: &[u8], day: usize) -> Vec<u8> {
 /// Puts all modules of the month into the cache on disk. An engine keeps about 50 MB of buffers once it has compiled, so the first
 /// module that an earlier run has not left in the cache would look like a leak.
 fn precompile(module: &[u8]) -> Result<()> {
-    let engine = own_guest()?;
+    let engine = new_guest()?;
     let days = (0..DAYS).map(|day| module_of_day(module, day));
     for bytes in days.chain([module.to_vec()]) {
         engine.load_blocking(bytes, "scripted.wasm")?;
@@ -236,7 +236,7 @@ struct Month {
     disks: [Disk; 3],
     stores: [Store; 3],
     config: EmbeddedConfigStore,
-    clock: SetClock,
+    clock: ManualClock,
     days: watch::Sender<usize>,
     lists: Arc<AtomicU64>,
     runs: Runs,
@@ -247,17 +247,17 @@ struct Month {
 }
 
 impl Month {
-    async fn begin() -> Result<Self> {
+    async fn start() -> Result<Self> {
         let disks = [Disk::default(), Disk::default(), Disk::default()];
-        let open = |at: usize| disks[at].store_with(StoreOptions::default());
+        let open = |index: usize| disks[index].store_with(StoreOptions::default());
         let stores = [open(0)?, open(1)?, open(2)?];
-        let clock = SetClock(watch::Sender::new(Timestamp::from_millis(
+        let clock = ManualClock(watch::Sender::new(Timestamp::from_millis(
             1_700_000_000_000,
         )));
         clock.run();
-        let of_server = clock.clone();
+        let server_clock = clock.clone();
         let mut options = ApiServerOptions::new(move || {
-            jiff::Timestamp::from_millisecond(of_server.now().as_millis()).unwrap()
+            jiff::Timestamp::from_millisecond(server_clock.now().as_millis()).unwrap()
         });
         // Small enough to fill up in the first days, even for the Configurator, whose status changes about ten times a day.
         options.history_events = 10 * FIRST_DAYS;
@@ -265,23 +265,23 @@ impl Month {
         options.events = FIRST_DAYS / 2;
         let server = ApiServer::open(stores[0].clone(), options).await?;
         let key = SealingKey::random()?;
-        let config = EmbeddedConfigStore::on(stores[1].clone());
+        let config = EmbeddedConfigStore::from_store(stores[1].clone());
         let days = watch::Sender::new(0);
         let lists = Arc::<AtomicU64>::default();
         let servers = Servers {
             cluster: client(server.clone(), days.subscribe(), lists.clone()).into(),
             server: Some(server),
             config: Arc::new(config.clone()),
-            secrets: Arc::new(EmbeddedSecretStore::on(stores[2].clone(), &key).await?),
+            secrets: Arc::new(EmbeddedSecretStore::from_store(stores[2].clone(), &key).await?),
         };
         let runs = Runs::default();
         let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
         precompile(&module)?;
         let module_source = FakeModuleSource::with(module.clone());
-        let (of_host, observer, modules) = (clock.clone(), runs.clone(), module_source.clone());
+        let (host_clock, observer, modules) = (clock.clone(), runs.clone(), module_source.clone());
         let world = World::start_on(servers, |builder| {
             builder
-                .clock(of_host)
+                .clock(host_clock)
                 .observer(observer)
                 .modules(modules)
                 .http_sink(Endpoint)
@@ -334,7 +334,7 @@ impl Month {
         self.world.apply(&object).await
     }
 
-    async fn make(&self, name: &str) -> Result<()> {
+    async fn create(&self, name: &str) -> Result<()> {
         let object = json!({
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": {"name": name, "namespace": "default", "labels": {"handled": "yes"}},
@@ -349,14 +349,15 @@ impl Month {
     }
 
     /// Replaces the objects of an earlier day with new ones.
-    async fn replace(&self, gone: &[String], come: &[String]) -> Result<()> {
-        let made = stream::iter(come).map(|name| self.make(name));
-        made.buffer_unordered(AT_ONCE)
+    async fn replace(&self, removed: &[String], added: &[String]) -> Result<()> {
+        let created = stream::iter(added).map(|name| self.create(name));
+        created
+            .buffer_unordered(CONCURRENCY)
             .try_collect::<Vec<()>>()
             .await?;
-        let deleted = stream::iter(gone).map(|name| self.delete(name));
+        let deleted = stream::iter(removed).map(|name| self.delete(name));
         deleted
-            .buffer_unordered(AT_ONCE)
+            .buffer_unordered(CONCURRENCY)
             .try_collect::<Vec<()>>()
             .await?;
         self.world
@@ -375,10 +376,10 @@ impl Month {
         self.world
             .until("a run of each object with the new module", || async {
                 let runs = self.runs.by_module();
-                let mut of_new = runs
+                let mut new_modules = runs
                     .iter()
                     .filter(|(module, _)| !known.contains_key(*module));
-                Ok(of_new.any(|(_, runs)| *runs >= OBJECTS))
+                Ok(new_modules.any(|(_, runs)| *runs >= OBJECTS))
             })
             .await?;
         self.world.settled(&["month"]).await
@@ -422,8 +423,8 @@ impl Month {
             })
             .await?;
         let mut size = size.get().context("no size")?;
-        for _ in 1..MOMENTS {
-            self.clock.sleep(MOMENT).await;
+        for _ in 1..MEMORY_SAMPLES {
+            self.clock.sleep(SAMPLE_INTERVAL).await;
             size.memory = size.memory.min(self.measure()?.memory);
         }
         Ok(size)
@@ -437,7 +438,7 @@ impl Month {
         let files = self.disks.iter().map(|disk| disk.allocated() as i64);
         Ok(Size {
             keys,
-            files: [0, 1, 2].map(|at| self.disks[at].file_length()),
+            files: [0, 1, 2].map(|index| self.disks[index].file_length()),
             memory: ALLOCATED.load(Ordering::Relaxed) - files.sum::<i64>(),
         })
     }
@@ -445,7 +446,7 @@ impl Month {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_month_of_churn_leaves_nothing_behind() -> Result<()> {
-    let month = Month::begin().await?;
+    let month = Month::start().await?;
     month.declare().await?;
     let mut names: Vec<String> = (0..OBJECTS)
         .map(|number| format!("first-{number}"))
@@ -453,12 +454,12 @@ async fn a_month_of_churn_leaves_nothing_behind() -> Result<()> {
     month.replace(&[], &names).await?;
     let mut sizes = Vec::new();
     for day in 0..DAYS {
-        let gone: Vec<String> = names.drain(..REPLACED).collect();
-        let come: Vec<String> = (0..REPLACED)
+        let removed: Vec<String> = names.drain(..REPLACED).collect();
+        let added: Vec<String> = (0..REPLACED)
             .map(|number| format!("day-{day}-{number}"))
             .collect();
-        month.replace(&gone, &come).await?;
-        names.extend(come);
+        month.replace(&removed, &added).await?;
+        names.extend(added);
         month.swap(day).await?;
         month.relist(day).await?;
         let size = month.size().await?;
@@ -466,13 +467,13 @@ async fn a_month_of_churn_leaves_nothing_behind() -> Result<()> {
         sizes.push(size);
     }
     let (first, rest) = sizes.split_at(FIRST_DAYS);
-    let most = |part: fn(&Size) -> i64| first.iter().map(part).max().unwrap();
+    let max_of = |part: fn(&Size) -> i64| first.iter().map(part).max().unwrap();
     for size in rest {
         assert_eq!(size.keys, first[FIRST_DAYS - 1].keys);
         let files = |size: &Size| size.files.iter().sum::<usize>() as i64;
-        let allowed = most(files) * FILES_PERCENT / 100;
+        let allowed = max_of(files) * FILES_PERCENT / 100;
         assert!(files(size) <= allowed, "{size:?}");
-        let memory = most(|size| size.memory) * MEMORY_PERCENT / 100;
+        let memory = max_of(|size| size.memory) * MEMORY_PERCENT / 100;
         assert!(size.memory <= memory, "{size:?}");
     }
     month.world.stop().await

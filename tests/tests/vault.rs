@@ -24,7 +24,7 @@ use configurator_tests::controlplane::{
 };
 use configurator_tests::guests::workspace;
 use configurator_tests::operator::Operator;
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_vault::{VaultAuth, VaultError, VaultOptions, VaultSecretStore};
 use expect_test::{Expect, expect};
 use k8s_openapi::api::authentication::v1::TokenRequest;
@@ -41,21 +41,21 @@ use tokio::net::{TcpListener, TcpStream};
 /// One test's part of Vault: its policies, roles and secrets are under its name.
 struct Tenant {
     operator: Operator,
-    about: ConnectionInfo,
+    info: ConnectionInfo,
     name: String,
     folder: tempfile::TempDir,
 }
 
 impl Tenant {
     /// Creates a tenant on the shared servers.
-    async fn of_shared(name: &str) -> Result<Self> {
+    async fn on_shared(name: &str) -> Result<Self> {
         Self::new(ControlPlane::shared().await?, name)
     }
 
-    fn new(about: ConnectionInfo, name: &str) -> Result<Self> {
+    fn new(info: ConnectionInfo, name: &str) -> Result<Self> {
         Ok(Self {
-            operator: Operator::new(&about)?,
-            about,
+            operator: Operator::new(&info)?,
+            info,
             name: name.into(),
             folder: tempfile::tempdir()?,
         })
@@ -78,14 +78,14 @@ impl Tenant {
             .map(drop)
     }
 
-    /// Creates an AppRole with only that policy. `more` adds fields to it.
-    async fn approle(&self, more: Value) -> Result<(String, String)> {
+    /// Creates an AppRole with only that policy. `extra` adds fields to it.
+    async fn approle(&self, extra: Value) -> Result<(String, String)> {
         self.policy().await?;
         let role = format!("auth/approle/role/{}", self.name);
         let mut body = json!({
             "token_policies": [&self.name], "token_no_default_policy": true, "token_ttl": "1h"
         });
-        for (key, value) in more.as_object().unwrap() {
+        for (key, value) in extra.as_object().unwrap() {
             body[key] = value.clone();
         }
         self.operator.write(&role, body).await?;
@@ -101,11 +101,11 @@ impl Tenant {
         ))
     }
 
-    /// Creates a token with only that policy. `more` adds fields to it.
-    async fn token(&self, more: Value) -> Result<String> {
+    /// Creates a token with only that policy. `extra` adds fields to it.
+    async fn token(&self, extra: Value) -> Result<String> {
         self.policy().await?;
         let mut body = json!({"policies": [&self.name], "no_default_policy": true, "ttl": "1h"});
-        for (key, value) in more.as_object().unwrap() {
+        for (key, value) in extra.as_object().unwrap() {
             body[key] = value.clone();
         }
         self.operator.token(body).await
@@ -114,8 +114,8 @@ impl Tenant {
     fn options(&self, auth: VaultAuth) -> VaultOptions {
         VaultOptions {
             prefix: self.name.clone(),
-            ca: Some(self.about.ca.clone()),
-            ..VaultOptions::new(vec![self.about.vault.url.clone()], auth)
+            ca: Some(self.info.ca.clone()),
+            ..VaultOptions::new(vec![self.info.vault.url.clone()], auth)
         }
     }
 
@@ -130,18 +130,18 @@ impl Tenant {
     }
 
     /// Returns the matching responses from Vault's audit log.
-    fn answers(&self, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
-        let record = std::fs::read_to_string(&self.about.vault.audit).unwrap_or_default();
-        record
+    fn responses(&self, matches: impl Fn(&Value) -> bool) -> Vec<Value> {
+        let audit_log = std::fs::read_to_string(&self.info.vault.audit).unwrap_or_default();
+        audit_log
             .lines()
             .filter_map(|line| serde_json::from_str::<Value>(line).ok())
-            .filter(|event| event["type"] == "response" && is_meant(event))
+            .filter(|event| event["type"] == "response" && matches(event))
             .collect()
     }
 
     /// Returns the accessors of the tokens issued to this role, in order.
     fn logins(&self, role_id: &str) -> Vec<String> {
-        self.answers(|event| {
+        self.responses(|event| {
             event["request"]["path"] == "auth/approle/login"
                 && event["request"]["data"]["role_id"] == role_id
         })
@@ -153,7 +153,7 @@ impl Tenant {
 
     /// Returns how often the token with this accessor was renewed.
     fn renewals(&self, accessor: &str) -> usize {
-        self.answers(|event| {
+        self.responses(|event| {
             event["request"]["path"] == "auth/token/renew-self"
                 && event["request"]["client_token_accessor"] == accessor
                 && event["response"]["auth"].is_object()
@@ -163,8 +163,8 @@ impl Tenant {
 
     async fn accessor(&self, token: &str) -> Result<String> {
         let body = json!({ "token": token });
-        let answer = self.operator.write("auth/token/lookup", body).await?;
-        Ok(answer["data"]["accessor"].as_str().unwrap().to_owned())
+        let response = self.operator.write("auth/token/lookup", body).await?;
+        Ok(response["data"]["accessor"].as_str().unwrap().to_owned())
     }
 
     async fn revoke(&self, accessor: &str) -> Result<()> {
@@ -177,27 +177,27 @@ impl Tenant {
     }
 }
 
-/// Waits until `holds` returns true.
-async fn until(what: &str, mut holds: impl FnMut() -> bool) -> Result<()> {
+/// Waits until `condition` returns true.
+async fn until(description: &str, mut condition: impl FnMut() -> bool) -> Result<()> {
     let waiting = async {
-        while !holds() {
+        while !condition() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, waiting)
+    tokio::time::timeout(WAIT_TIMEOUT, waiting)
         .await
-        .with_context(|| format!("timed out waiting for: {what}"))
+        .with_context(|| format!("timed out waiting for: {description}"))
 }
 
 /// Waits until the store is usable. Until then, it must report that it is unavailable.
-async fn until_back(store: &VaultSecretStore) -> Result<()> {
+async fn until_available(store: &VaultSecretStore) -> Result<()> {
     let waiting = async {
         while let Err(fault) = store.probe().await {
             assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable, "{fault}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, waiting)
+    tokio::time::timeout(WAIT_TIMEOUT, waiting)
         .await
         .context("the store did not come back")
 }
@@ -225,7 +225,7 @@ async fn check_use(store: &VaultSecretStore) -> Result<()> {
 }
 
 /// Renders a fault as one line, with placeholders for the parts that differ between runs.
-fn shown(fault: &Fault, names: &[(&str, &str)]) -> String {
+fn render(fault: &Fault, names: &[(&str, &str)]) -> String {
     let mut text = format!("{fault}\n");
     for (part, name) in names {
         text = text.replace(part, name);
@@ -237,7 +237,7 @@ fn shown(fault: &Fault, names: &[(&str, &str)]) -> String {
 
 #[tokio::test]
 async fn a_token_of_the_documented_policy_suffices() -> Result<()> {
-    let vault = Tenant::of_shared("by-token").await?;
+    let vault = Tenant::on_shared("by-token").await?;
     let token = vault.token(json!({})).await?;
     check_use(&*vault.store(VaultAuth::token(&token))?).await?;
     // Include the trailing newline that an editor adds.
@@ -251,7 +251,7 @@ async fn a_token_of_the_documented_policy_suffices() -> Result<()> {
 
 #[tokio::test]
 async fn the_store_logs_in_with_an_approle() -> Result<()> {
-    let vault = Tenant::of_shared("by-approle").await?;
+    let vault = Tenant::on_shared("by-approle").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     check_use(&*vault.store(VaultAuth::approle(&role_id, &secret_id))?).await?;
     let file = vault.file("secret-id", &secret_id)?;
@@ -266,9 +266,9 @@ async fn the_store_logs_in_with_an_approle() -> Result<()> {
 
 #[tokio::test]
 async fn a_service_account_logs_in() -> Result<()> {
-    let vault = Tenant::of_shared("by-kubernetes").await?;
+    let vault = Tenant::on_shared("by-kubernetes").await?;
     vault.policy().await?;
-    let client = vault.about.client().await?;
+    let client = vault.info.client().await?;
     let accounts: Api<ServiceAccount> = Api::namespaced(client.clone(), "default");
     let named = |name: &str| -> Result<ServiceAccount> {
         Ok(serde_json::from_value(json!({"metadata": {"name": name}}))?)
@@ -279,10 +279,10 @@ async fn a_service_account_logs_in() -> Result<()> {
             .await?;
         let request: TokenRequest =
             serde_json::from_value(json!({"metadata": {}, "spec": {"audiences": []}}))?;
-        let answer = accounts
+        let response = accounts
             .create_token_request(name, &PostParams::default(), &request)
             .await?;
-        answer
+        response
             .status
             .and_then(|status| status.token)
             .context("no token")
@@ -301,8 +301,8 @@ async fn a_service_account_logs_in() -> Result<()> {
         .write(
             "auth/kubernetes/config",
             json!({
-                "kubernetes_host": vault.about.kubernetes.url,
-                "kubernetes_ca_cert": std::fs::read_to_string(&vault.about.ca)?,
+                "kubernetes_host": vault.info.kubernetes.url,
+                "kubernetes_ca_cert": std::fs::read_to_string(&vault.info.ca)?,
                 "token_reviewer_jwt": reviewer,
                 "disable_local_ca_jwt": true,
             }),
@@ -340,13 +340,13 @@ async fn a_service_account_logs_in() -> Result<()> {
     assert!(!fault.message.contains(&jwt), "{fault}");
     expect![[r#"
         SecretstoreUnavailable: the login at Vault's auth/kubernetes: Vault at URL answers 403: service account name not authorized; check the role, its credential, and where the login is mounted
-    "#]].assert_eq(&shown(&fault, &[(&vault.about.vault.url, "URL")]));
+    "#]].assert_eq(&render(&fault, &[(&vault.info.vault.url, "URL")]));
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_requests_share_one_login_even_after_a_revocation() -> Result<()> {
-    let vault = Tenant::of_shared("single-flight").await?;
+    let vault = Tenant::on_shared("single-flight").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let store = vault.store(VaultAuth::approle(&role_id, secret_id))?;
     for logins in 1..=3 {
@@ -358,9 +358,9 @@ async fn concurrent_requests_share_one_login_even_after_a_revocation() -> Result
         while let Some(read) = readers.join_next().await {
             read??;
         }
-        let made = vault.logins(&role_id);
-        assert_eq!(made.len(), logins);
-        vault.revoke(made.last().unwrap()).await?;
+        let created = vault.logins(&role_id);
+        assert_eq!(created.len(), logins);
+        vault.revoke(created.last().unwrap()).await?;
     }
     // A write is resent exactly once after the login.
     let (secret, is_new) = store.create("a", document("1")).await?;
@@ -370,7 +370,7 @@ async fn concurrent_requests_share_one_login_even_after_a_revocation() -> Result
 
 #[tokio::test]
 async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> Result<()> {
-    let vault = Tenant::of_shared("renewal").await?;
+    let vault = Tenant::on_shared("renewal").await?;
     let (role_id, secret_id) = vault
         .approle(json!({"token_ttl": "3s", "token_max_ttl": "9s"}))
         .await?;
@@ -388,9 +388,9 @@ async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> R
         }
         anyhow::Ok(())
     };
-    tokio::time::timeout(PATIENCE, waiting).await??;
+    tokio::time::timeout(WAIT_TIMEOUT, waiting).await??;
     // Vault reports whole seconds, so one renewal may come after the maximum TTL. No further renewal follows it.
-    let refused = vault.answers(|event| {
+    let refused = vault.responses(|event| {
         event["request"]["path"] == "auth/token/renew-self"
             && event["request"]["client_token_accessor"] == first
             && event["error"].is_string()
@@ -403,14 +403,14 @@ async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> R
     .await?;
     // Dropping the store stops the renewals, so the token expires.
     drop(store);
-    let look = async {
+    let expiry = async {
         loop {
             let body = json!({ "accessor": second });
-            let url = &vault.about.vault.url;
+            let url = &vault.info.vault.url;
             let path = "auth/token/lookup-accessor";
             if vault
                 .operator
-                .ask_at(url, Method::POST, path, body)
+                .request_at(url, Method::POST, path, body)
                 .await?
                 .0
                 >= 400
@@ -420,13 +420,13 @@ async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> R
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, look).await??;
+    tokio::time::timeout(WAIT_TIMEOUT, expiry).await??;
     Ok(())
 }
 
 #[tokio::test]
 async fn an_externally_supplied_token_is_also_renewed() -> Result<()> {
-    let vault = Tenant::of_shared("periodic").await?;
+    let vault = Tenant::on_shared("periodic").await?;
     let token = vault.token(json!({"period": "2s"})).await?;
     let store = vault.store(VaultAuth::token(&token))?;
     store.create("a", document("1")).await?;
@@ -438,7 +438,7 @@ async fn an_externally_supplied_token_is_also_renewed() -> Result<()> {
 
 #[tokio::test]
 async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
-    let vault = Tenant::of_shared("healing").await?;
+    let vault = Tenant::on_shared("healing").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let missing = vault.folder.path().join("secret-id");
     let store = vault.store(VaultAuth::AppRole {
@@ -448,27 +448,27 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
         secret_id_file: Some(missing.clone()),
     })?;
     let path = missing.display().to_string();
-    let names = [(vault.about.vault.url.as_str(), "URL"), (&path, "FILE")];
-    let mut actual = shown(&store.get("a").await.unwrap_err(), &names);
+    let names = [(vault.info.vault.url.as_str(), "URL"), (&path, "FILE")];
+    let mut actual = render(&store.get("a").await.unwrap_err(), &names);
     vault.file("secret-id", "\n")?;
-    actual += &shown(&store.get("a").await.unwrap_err(), &names);
+    actual += &render(&store.get("a").await.unwrap_err(), &names);
     vault.file("secret-id", "0-1-2-3")?;
-    actual += &shown(&store.get("a").await.unwrap_err(), &names);
-    actual += &shown(&store.probe().await.unwrap_err(), &names);
+    actual += &render(&store.get("a").await.unwrap_err(), &names);
+    actual += &render(&store.probe().await.unwrap_err(), &names);
     let elsewhere = vault.store(VaultAuth::AppRole {
         mount: "elsewhere".into(),
         role_id,
         secret_id: Some("0-1-2-3".to_owned().into()),
         secret_id_file: None,
     })?;
-    actual += &shown(&elsewhere.get("a").await.unwrap_err(), &names);
+    actual += &render(&elsewhere.get("a").await.unwrap_err(), &names);
 
     let token = vault.token(json!({})).await?;
     let by_token = vault.store(VaultAuth::token(&token))?;
     by_token.get("a").await?;
     vault.revoke(&vault.accessor(&token).await?).await?;
-    actual += &shown(&by_token.get("a").await.unwrap_err(), &names);
-    actual += &shown(&by_token.probe().await.unwrap_err(), &names);
+    actual += &render(&by_token.get("a").await.unwrap_err(), &names);
+    actual += &render(&by_token.probe().await.unwrap_err(), &names);
     expect![[r#"
         SecretstoreUnavailable: the credential for Vault in FILE cannot be read: No such file or directory (os error 2)
         SecretstoreUnavailable: the credential for Vault in FILE is empty
@@ -492,7 +492,7 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
 
 #[tokio::test]
 async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
-    let vault = Tenant::of_shared("refusals").await?;
+    let vault = Tenant::on_shared("refusals").await?;
     let token = vault.token(json!({})).await?;
     vault
         .operator
@@ -505,14 +505,14 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
                 path "auth/token/lookup-self" { capabilities = ["read"] }"#}),
         )
         .await?;
-    let answer = vault
+    let response = vault
         .operator
         .write(
             "auth/token/create",
             json!({"policies": ["refusals-wide"], "no_default_policy": true}),
         )
         .await?;
-    let wide = answer["auth"]["client_token"].as_str().unwrap();
+    let wide = response["auth"]["client_token"].as_str().unwrap();
     let mut actual = String::new();
     for (token, mount) in [
         (&*token, "secret"),
@@ -521,12 +521,12 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         (&*token, "nothing"),
         (wide, "old"),
         (&*token, "old"),
-        (&vault.about.vault.token, "nothing"),
-        (&vault.about.vault.token, "secret/within"),
-        (&vault.about.vault.token, "cubbyhole"),
+        (&vault.info.vault.token, "nothing"),
+        (&vault.info.vault.token, "secret/within"),
+        (&vault.info.vault.token, "cubbyhole"),
     ] {
-        let whose = match token {
-            _ if token == vault.about.vault.token => "root",
+        let token_name = match token {
+            _ if token == vault.info.vault.token => "root",
             _ if token == wide => "wide",
             _ => "documented",
         };
@@ -535,10 +535,10 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
             ..vault.options(VaultAuth::token(token))
         })?;
         // The probe checks the login and the mount, regardless of the token's permissions.
-        actual += &format!("{mount}, {whose}: ");
+        actual += &format!("{mount}, {token_name}: ");
         actual += &match store.probe().await {
             Ok(()) => "available\n".to_owned(),
-            Err(fault) => shown(&fault, &[(&vault.about.vault.url, "URL")]),
+            Err(fault) => render(&fault, &[(&vault.info.vault.url, "URL")]),
         };
         for (name, verb) in [("read", "get"), ("read", "create"), ("other", "get")] {
             let result = match verb {
@@ -546,12 +546,12 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
                 _ => store
                     .create(name, document("1"))
                     .await
-                    .map(|made| format!("{made:?}")),
+                    .map(|created| format!("{created:?}")),
             };
-            actual += &format!("{mount}, {whose}: ");
+            actual += &format!("{mount}, {token_name}: ");
             actual += &match result {
                 Ok(result) => format!("{verb} {name}: {result}\n"),
-                Err(fault) => shown(&fault, &[(&vault.about.vault.url, "URL")]),
+                Err(fault) => render(&fault, &[(&vault.info.vault.url, "URL")]),
             };
         }
     }
@@ -596,8 +596,8 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
     // In version 1 nothing was written.
     let (status, _) = vault
         .operator
-        .ask_at(
-            &vault.about.vault.url,
+        .request_at(
+            &vault.info.vault.url,
             Method::GET,
             "old/data/refusals/read",
             Value::Null,
@@ -609,7 +609,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
 
 #[tokio::test]
 async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
-    let vault = Tenant::of_shared("options").await?;
+    let vault = Tenant::on_shared("options").await?;
     let check = |change: &dyn Fn(&mut VaultOptions), expected: Expect| {
         let mut options = vault.options(VaultAuth::token("x"));
         change(&mut options);
@@ -678,14 +678,14 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
 
 #[tokio::test]
 async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()> {
-    let vault = Tenant::of_shared("authority").await?;
+    let vault = Tenant::on_shared("authority").await?;
     let key = rcgen_ca()?;
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
     options.ca = Some(vault.file("other.pem", &key)?);
     let store = VaultSecretStore::new(options)?;
-    let names = [(vault.about.vault.url.as_str(), "URL")];
-    let mut actual = shown(&store.get("a").await.unwrap_err(), &names);
-    actual += &shown(&store.probe().await.unwrap_err(), &names);
+    let names = [(vault.info.vault.url.as_str(), "URL")];
+    let mut actual = render(&store.get("a").await.unwrap_err(), &names);
+    actual += &render(&store.probe().await.unwrap_err(), &names);
     // The system's CAs do not trust the test's certificate either.
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
     options.ca = None;
@@ -695,8 +695,9 @@ async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()>
         SecretstoreUnavailable: the token for Vault: Vault at URL cannot be reached: error sending request: client error (Connect): invalid peer certificate: UnknownIssuer
         SecretstoreUnavailable: the secret store: Vault at URL cannot be reached: error sending request: client error (Connect): invalid peer certificate: UnknownIssuer
     "#]].assert_eq(&actual);
-    let answered = vault.answers(|event| event["request"]["client_token"] == "hvs.never-sent");
-    assert!(answered.is_empty());
+    let logged_responses =
+        vault.responses(|event| event["request"]["client_token"] == "hvs.never-sent");
+    assert!(logged_responses.is_empty());
     Ok(())
 }
 
@@ -710,7 +711,7 @@ fn rcgen_ca() -> Result<String> {
 
 #[tokio::test]
 async fn a_quota_is_respected() -> Result<()> {
-    let vault = Tenant::of_shared("quota").await?;
+    let vault = Tenant::on_shared("quota").await?;
     vault
         .operator
         .write(
@@ -734,7 +735,7 @@ async fn a_quota_is_respected() -> Result<()> {
         .await?;
     let store = VaultSecretStore::new(VaultOptions {
         mount: "limited".into(),
-        ..vault.options(VaultAuth::token(&vault.about.vault.token))
+        ..vault.options(VaultAuth::token(&vault.info.vault.token))
     })?;
     let waiting = async {
         loop {
@@ -750,12 +751,12 @@ async fn a_quota_is_respected() -> Result<()> {
             }
         }
     };
-    let fault = tokio::time::timeout(PATIENCE, waiting).await?;
+    let fault = tokio::time::timeout(WAIT_TIMEOUT, waiting).await?;
     let wait = fault.retry_after.unwrap();
     assert!(wait > Duration::from_secs(1) && wait <= Duration::from_secs(60));
     expect![[r#"
         SecretstoreUnavailable: get secret "a": Vault at URL answers 429: request path "limited/data/quota/a": rate limit quota exceeded
-    "#]].assert_eq(&shown(&fault, &[(&vault.about.vault.url, "URL")]));
+    "#]].assert_eq(&render(&fault, &[(&vault.info.vault.url, "URL")]));
     Ok(())
 }
 
@@ -763,7 +764,7 @@ async fn a_quota_is_respected() -> Result<()> {
 
 #[tokio::test]
 async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Result<()> {
-    let vault = Tenant::of_shared("others").await?;
+    let vault = Tenant::on_shared("others").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
     let mut actual = String::new();
     for fields in [
@@ -790,7 +791,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
         .operator
         .write("secret/data/others/a", json!({"data": {"deep": deep}}))
         .await?;
-    actual += &shown(&store.get("a").await.unwrap_err(), &[]);
+    actual += &render(&store.get("a").await.unwrap_err(), &[]);
     expect![[r#"
         {"n":1.5,"password":"y","user":"x"} → 1 {"n":1.5,"password":"y","user":"x"}
         {"value":"{}"} → 2 {"value":"{}"}
@@ -807,7 +808,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
 
 #[tokio::test]
 async fn secrets_that_an_operator_restores_destroys_or_removes_are_handled() -> Result<()> {
-    let vault = Tenant::of_shared("restores").await?;
+    let vault = Tenant::on_shared("restores").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
     store.create("a", document("1")).await?;
     store.delete("a").await?;
@@ -824,10 +825,10 @@ async fn secrets_that_an_operator_restores_destroys_or_removes_are_handled() -> 
     assert_eq!(store.get("a").await?, None);
     assert!(!store.delete("a").await?);
     assert_eq!(store.create("a", document("2")).await?.0.version, 2);
-    let url = &vault.about.vault.url;
+    let url = &vault.info.vault.url;
     vault
         .operator
-        .ask_at(
+        .request_at(
             url,
             Method::DELETE,
             "secret/metadata/restores/a",
@@ -841,16 +842,16 @@ async fn secrets_that_an_operator_restores_destroys_or_removes_are_handled() -> 
 
 #[tokio::test]
 async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Result<()> {
-    let vault = Tenant::of_shared("lost").await?;
+    let vault = Tenant::on_shared("lost").await?;
     let token = vault.token(json!({})).await?;
-    let is_write = |seen: &Seen| seen.line.starts_with("POST /v1/secret/");
-    let door = VaultProxy::to(&vault, move |seen| match is_write(seen) {
-        true => Act::Lose,
-        false => Act::Forward,
+    let is_write = |seen: &SeenRequest| seen.line.starts_with("POST /v1/secret/");
+    let proxy = VaultProxy::in_front_of(&vault, move |seen| match is_write(seen) {
+        true => ProxyAction::DropResponse,
+        false => ProxyAction::Forward,
     })
     .await?;
     let options = VaultOptions {
-        addresses: vec![door.url.clone()],
+        addresses: vec![proxy.url.clone()],
         ..vault.options(VaultAuth::token(&token))
     };
     let store = VaultSecretStore::new(options)?;
@@ -858,9 +859,9 @@ async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Re
     assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable);
     expect![[r#"
         SecretstoreUnavailable: create secret "a": Vault at URL closed the connection: error sending request: client error (SendRequest): connection closed before message completed
-    "#]].assert_eq(&shown(&fault, &[(&door.url, "URL")]));
+    "#]].assert_eq(&render(&fault, &[(&proxy.url, "URL")]));
     // The write was sent once and executed, so every client now gets its value.
-    assert_eq!(door.seen().iter().filter(|seen| is_write(seen)).count(), 1);
+    assert_eq!(proxy.seen().iter().filter(|seen| is_write(seen)).count(), 1);
     let (secret, is_new) = store.create("a", document("2")).await?;
     assert_eq!(
         (secret.version, secret.value.as_str(), is_new),
@@ -875,24 +876,24 @@ async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Re
 // ---- Outages ----
 
 #[tokio::test]
-async fn outages_park_and_end() -> Result<()> {
+async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
     let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
         ..ControlPlaneOptions::default()
     })
     .await?;
-    let vault = Tenant::new(plane.about().clone(), "outages")?;
+    let vault = Tenant::new(plane.info().clone(), "outages")?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let mut options = vault.options(VaultAuth::approle(&role_id, secret_id));
     options.timeout_seconds = 1;
     let store = VaultSecretStore::new(options)?;
     store.create("a", document("1")).await?;
     // This tenant's tokens expire during the outages.
-    let other = Tenant::new(plane.about().clone(), "outages-short")?;
+    let other = Tenant::new(plane.info().clone(), "outages-short")?;
     let (role_id, secret_id) = other.approle(json!({"token_ttl": "1s"})).await?;
     let short = other.store(VaultAuth::approle(&role_id, secret_id))?;
     short.create("a", document("1")).await?;
-    let names = [(vault.about.vault.url.as_str(), "URL")];
+    let names = [(vault.info.vault.url.as_str(), "URL")];
     let mut actual = String::new();
     let outage_faults = async || {
         // A process may still respond once after the stop signal.
@@ -904,7 +905,7 @@ async fn outages_park_and_end() -> Result<()> {
             store.probe().await.unwrap_err(),
         ] {
             assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable);
-            actual += &shown(&fault, &names);
+            actual += &render(&fault, &names);
         }
         actual
     };
@@ -913,7 +914,7 @@ async fn outages_park_and_end() -> Result<()> {
     actual += &outage_faults().await;
     plane.unseal().await?;
     for store in [&store, &*short] {
-        until_back(store).await?;
+        until_available(store).await?;
         assert!(store.get("a").await?.is_some());
     }
 
@@ -921,7 +922,7 @@ async fn outages_park_and_end() -> Result<()> {
     actual += &outage_faults().await;
     plane.command(ServerAction::Resume, "vault").await?;
     for store in [&store, &*short] {
-        until_back(store).await?;
+        until_available(store).await?;
         assert!(store.get("a").await?.is_some());
     }
 
@@ -930,7 +931,7 @@ async fn outages_park_and_end() -> Result<()> {
     plane.command(ServerAction::Start, "vault").await?;
     plane.unseal().await?;
     for store in [&store, &*short] {
-        until_back(store).await?;
+        until_available(store).await?;
         assert!(store.get("a").await?.is_some());
     }
     assert!(store.create("b", document("1")).await?.1);
@@ -956,10 +957,10 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
         ..ControlPlaneOptions::default()
     })
     .await?;
-    let vault = Tenant::new(plane.about().clone(), "standby")?;
+    let vault = Tenant::new(plane.info().clone(), "standby")?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let auth = VaultAuth::approle(&role_id, secret_id);
-    let standby = vault.about.vault.standby.clone().unwrap();
+    let standby = vault.info.vault.standby.clone().unwrap();
     let store_at = |addresses: Vec<String>| {
         VaultSecretStore::new(VaultOptions {
             addresses,
@@ -972,19 +973,19 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     assert!(store.create("a b@c/ü/..", document("1")).await?.1);
 
     // The store follows no redirect from a node that has presented no certificate.
-    let door = VaultProxy::new({
+    let proxy = VaultProxy::new({
         let standby = standby.clone();
-        move |_| Act::Respond(307, vec![("location", format!("{standby}/v1/secret"))], "")
+        move |_| ProxyAction::Respond(307, vec![("location", format!("{standby}/v1/secret"))], "")
     })
     .await?;
-    let refused = store_at(vec![door.url.clone()])?;
+    let refused = store_at(vec![proxy.url.clone()])?;
     let fault = refused.get("a").await.unwrap_err();
-    let names = [(&*door.url, "PROXY"), (&*standby, "STANDBY")];
-    let mut actual = shown(&fault, &names);
-    let door = VaultProxy::new({
+    let names = [(&*proxy.url, "PROXY"), (&*standby, "STANDBY")];
+    let mut actual = render(&fault, &names);
+    let proxy = VaultProxy::new({
         let standby = standby.clone();
         move |seen| {
-            Act::Respond(
+            ProxyAction::Respond(
                 307,
                 vec![("location", format!("{standby}{}", seen.path()))],
                 "",
@@ -992,19 +993,19 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
         }
     })
     .await?;
-    let refused = store_at(vec![door.url.clone()])?;
-    let names = [(&*door.url, "PROXY"), (&*standby, "STANDBY")];
-    actual += &shown(&refused.get("a").await.unwrap_err(), &names);
+    let refused = store_at(vec![proxy.url.clone()])?;
+    let names = [(&*proxy.url, "PROXY"), (&*standby, "STANDBY")];
+    actual += &render(&refused.get("a").await.unwrap_err(), &names);
     // The exception is a redirect to a node that the operator has listed.
-    let store_by_door = store_at(vec![door.url.clone(), standby.clone()])?;
-    check_use(&store_by_door).await?;
+    let proxied_store = store_at(vec![proxy.url.clone(), standby.clone()])?;
+    check_use(&proxied_store).await?;
     expect![[r#"
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY redirects requests, but not to an active node
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
     "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.
-    let both = store_at(vec![vault.about.vault.url.clone(), standby.clone()])?;
+    let both = store_at(vec![vault.info.vault.url.clone(), standby.clone()])?;
     for store in [&store, &both] {
         store.get("a").await?;
     }
@@ -1021,24 +1022,25 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        let found = tokio::time::timeout(PATIENCE, waiting).await?;
+        let found = tokio::time::timeout(WAIT_TIMEOUT, waiting).await?;
         assert_eq!(found.unwrap().value.as_str(), "1");
     }
-    until_back(&both).await
+    until_available(&both).await
 }
 
 #[tokio::test]
 async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
-    let vault = Tenant::of_shared("several").await?;
+    let vault = Tenant::on_shared("several").await?;
     let token = vault.token(json!({})).await?;
     let closed_address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
     let sealed =
-        VaultProxy::new(|_| Act::Respond(503, vec![], r#"{"errors":["Vault is sealed"]}"#)).await?;
+        VaultProxy::new(|_| ProxyAction::Respond(503, vec![], r#"{"errors":["Vault is sealed"]}"#))
+            .await?;
     let store = VaultSecretStore::new(VaultOptions {
         addresses: vec![
             format!("https://{closed_address}"),
             sealed.url.clone(),
-            vault.about.vault.url.clone(),
+            vault.info.vault.url.clone(),
         ],
         ..vault.options(VaultAuth::token(&token))
     })?;
@@ -1057,7 +1059,7 @@ async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
 
 /// Checks the fault for each state that a node reports.
 #[tokio::test]
-async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Result<()> {
+async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Result<()> {
     let mut actual = String::new();
     for (status, body) in [
         (503, r#"{"initialized":true,"sealed":true,"standby":true}"#),
@@ -1071,11 +1073,12 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
         ),
         (404, "<html>Not Found</html>"),
     ] {
-        let door =
-            VaultProxy::new(move |_| Act::Respond(status, vec![("retry-after", "7".into())], body))
-                .await?;
+        let proxy = VaultProxy::new(move |_| {
+            ProxyAction::Respond(status, vec![("retry-after", "7".into())], body)
+        })
+        .await?;
         let store = VaultSecretStore::new(VaultOptions::new(
-            vec![door.url.clone()],
+            vec![proxy.url.clone()],
             VaultAuth::token("x"),
         ))?;
         for fault in [
@@ -1083,12 +1086,12 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
             store.get("a").await.unwrap_err(),
         ] {
             // A repeated request gets the remaining delay.
-            let left = fault.retry_after.unwrap();
+            let remaining = fault.retry_after.unwrap();
             assert!(
-                left.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),
+                remaining.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),
                 "{fault}"
             );
-            actual += &shown(&fault, &[(&door.url, "URL")]);
+            actual += &render(&fault, &[(&proxy.url, "URL")]);
         }
     }
     expect![[r#"
@@ -1109,17 +1112,17 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
     "#]].assert_eq(&actual);
 
     // After the login, a 404 that does not come from Vault does not mean that the secret is absent.
-    let is_data = |seen: &Seen| seen.line.contains("/v1/secret/data/");
-    let vault = Tenant::of_shared("strangers").await?;
+    let is_data = |seen: &SeenRequest| seen.line.contains("/v1/secret/data/");
+    let vault = Tenant::on_shared("strangers").await?;
     let token = vault.token(json!({})).await?;
     for body in ["<html>Not Found</html>", r#"{"message":"no route"}"#] {
-        let door = VaultProxy::to(&vault, move |seen| match is_data(seen) {
-            true => Act::Respond(404, vec![], body),
-            false => Act::Forward,
+        let proxy = VaultProxy::in_front_of(&vault, move |seen| match is_data(seen) {
+            true => ProxyAction::Respond(404, vec![], body),
+            false => ProxyAction::Forward,
         })
         .await?;
         let store = VaultSecretStore::new(VaultOptions {
-            addresses: vec![door.url.clone()],
+            addresses: vec![proxy.url.clone()],
             ..vault.options(VaultAuth::token(&token))
         })?;
         let fault = store.get("a").await.unwrap_err();
@@ -1129,17 +1132,17 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
 }
 
 #[tokio::test]
-async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
-    let vault = Tenant::of_shared("namespaces").await?;
+async fn the_namespace_is_sent_with_every_request_except_the_health_check() -> Result<()> {
+    let vault = Tenant::on_shared("namespaces").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
-    let door = VaultProxy::to(&vault, |_| Act::Forward).await?;
+    let proxy = VaultProxy::in_front_of(&vault, |_| ProxyAction::Forward).await?;
     let store = VaultSecretStore::new(VaultOptions {
-        addresses: vec![door.url.clone()],
+        addresses: vec![proxy.url.clone()],
         namespace: Some("teams/one".into()),
         ..vault.options(VaultAuth::approle(role_id, secret_id))
     })?;
     check_use(&store).await?;
-    let actual: BTreeSet<String> = door
+    let actual: BTreeSet<String> = proxy
         .seen()
         .iter()
         .map(|seen| {
@@ -1170,9 +1173,9 @@ async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
 
 /// A buffer that captures log output.
 #[derive(Clone, Default)]
-struct Page(Arc<Mutex<Vec<u8>>>);
+struct LogBuffer(Arc<Mutex<Vec<u8>>>);
 
-impl io::Write for Page {
+impl io::Write for LogBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.lock().unwrap().extend_from_slice(bytes);
         Ok(bytes.len())
@@ -1185,8 +1188,8 @@ impl io::Write for Page {
 
 #[tokio::test]
 async fn secrets_are_never_revealed() -> Result<()> {
-    let page = Page::default();
-    let writer = page.clone();
+    let logs = LogBuffer::default();
+    let writer = logs.clone();
     let subscriber = tracing_subscriber::fmt()
         .with_max_level(tracing::Level::TRACE)
         .with_writer(move || writer.clone())
@@ -1194,7 +1197,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     // Set the subscriber globally, because the first thread to reach a call site decides whether it is logged.
     tracing::subscriber::set_global_default(subscriber)?;
 
-    let vault = Tenant::of_shared("silence").await?;
+    let vault = Tenant::on_shared("silence").await?;
     let (role_id, secret_id) = vault.approle(json!({"token_ttl": "2s"})).await?;
     let options = vault.options(VaultAuth::approle(&role_id, &secret_id));
     let mut actual = format!("{options:?}");
@@ -1208,33 +1211,35 @@ async fn secrets_are_never_revealed() -> Result<()> {
     vault.revoke(&accessor).await?;
     store.get("a").await?;
     // A server that echoes the request.
-    let door = VaultProxy::new(|seen| {
+    let proxy = VaultProxy::new(|seen| {
         let error_body = json!({"errors": [format!("{seen:?}")]}).to_string();
-        Act::Respond(400, vec![], Box::leak(error_body.into_boxed_str()))
+        ProxyAction::Respond(400, vec![], Box::leak(error_body.into_boxed_str()))
     })
     .await?;
-    let by_door = VaultSecretStore::new(VaultOptions {
-        addresses: vec![door.url.clone()],
+    let proxied = VaultSecretStore::new(VaultOptions {
+        addresses: vec![proxy.url.clone()],
         ..vault.options(VaultAuth::approle(&role_id, &secret_id))
     })?;
-    actual += &by_door.get("a").await.unwrap_err().to_string();
+    actual += &proxied.get("a").await.unwrap_err().to_string();
     let token = vault.token(json!({})).await?;
-    let by_door = VaultSecretStore::new(VaultOptions {
-        addresses: vec![door.url.clone()],
+    let proxied = VaultSecretStore::new(VaultOptions {
+        addresses: vec![proxy.url.clone()],
         ..vault.options(VaultAuth::token(&token))
     })?;
-    actual += &by_door.get("a").await.unwrap_err().to_string();
+    actual += &proxied.get("a").await.unwrap_err().to_string();
 
-    let logged = String::from_utf8(page.0.lock().unwrap().clone())?;
+    let logged = String::from_utf8(logs.0.lock().unwrap().clone())?;
     assert!(logged.contains("logged in to Vault"));
     actual += &logged;
     // Vault writes a token in two formats.
     let accessors = vault.logins(&role_id);
     assert_eq!(accessors.len(), 2);
     let tokens: BTreeSet<String> = vault
-        .answers(|event| {
-            let whose = event["request"]["client_token_accessor"].as_str();
-            whose.is_some_and(|whose| accessors.iter().any(|accessor| accessor == whose))
+        .responses(|event| {
+            let token_accessor = event["request"]["client_token_accessor"].as_str();
+            token_accessor.is_some_and(|token_accessor| {
+                accessors.iter().any(|accessor| accessor == token_accessor)
+            })
         })
         .iter()
         .flat_map(|event| {
@@ -1260,18 +1265,18 @@ async fn secrets_are_never_revealed() -> Result<()> {
 
 /// A request that a [`VaultProxy`] received.
 #[derive(Debug, Clone)]
-struct Seen {
+struct SeenRequest {
     line: String,
     headers: Vec<(String, String)>,
     body: Vec<u8>,
 }
 
 /// The action that a [`VaultProxy`] takes for a request.
-enum Act {
+enum ProxyAction {
     /// Forwards the request and returns the response.
     Forward,
     /// Forwards the request and closes the connection.
-    Lose,
+    DropResponse,
     /// Responds without forwarding.
     Respond(u16, Vec<(&'static str, String)>, &'static str),
 }
@@ -1279,10 +1284,10 @@ enum Act {
 /// A server that proxies or replaces another server.
 struct VaultProxy {
     url: String,
-    seen: Arc<Mutex<Vec<Seen>>>,
+    seen: Arc<Mutex<Vec<SeenRequest>>>,
 }
 
-impl Seen {
+impl SeenRequest {
     fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(known, _)| known == name)?;
         Some(&found.1)
@@ -1294,57 +1299,61 @@ impl Seen {
 }
 
 impl VaultProxy {
-    async fn new(act: impl Fn(&Seen) -> Act + Send + Sync + 'static) -> Result<Self> {
-        Self::before(None, act).await
-    }
-
-    async fn to(
-        vault: &Tenant,
-        act: impl Fn(&Seen) -> Act + Send + Sync + 'static,
+    async fn new(
+        action: impl Fn(&SeenRequest) -> ProxyAction + Send + Sync + 'static,
     ) -> Result<Self> {
-        let target = (vault.operator.http().clone(), vault.about.vault.url.clone());
-        Self::before(Some(target), act).await
+        Self::start(None, action).await
     }
 
-    async fn before(
+    async fn in_front_of(
+        vault: &Tenant,
+        action: impl Fn(&SeenRequest) -> ProxyAction + Send + Sync + 'static,
+    ) -> Result<Self> {
+        let target = (vault.operator.http().clone(), vault.info.vault.url.clone());
+        Self::start(Some(target), action).await
+    }
+
+    async fn start(
         target: Option<(reqwest::Client, String)>,
-        act: impl Fn(&Seen) -> Act + Send + Sync + 'static,
+        action: impl Fn(&SeenRequest) -> ProxyAction + Send + Sync + 'static,
     ) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("http://{}", listener.local_addr()?);
-        let seen: Arc<Mutex<Vec<Seen>>> = Arc::default();
-        let keeps = seen.clone();
-        let act = Arc::new(act);
+        let seen: Arc<Mutex<Vec<SeenRequest>>> = Arc::default();
+        let recorded = seen.clone();
+        let action = Arc::new(action);
         tokio::spawn(async move {
             while let Ok((connection, _)) = listener.accept().await {
-                let (act, keeps, target) = (act.clone(), keeps.clone(), target.clone());
+                let (action, recorded, target) = (action.clone(), recorded.clone(), target.clone());
                 tokio::spawn(async move {
-                    pass(connection, target, &*act, &keeps).await.unwrap();
+                    serve(connection, target, &*action, &recorded)
+                        .await
+                        .unwrap();
                 });
             }
         });
         Ok(Self { url, seen })
     }
 
-    fn seen(&self) -> Vec<Seen> {
+    fn seen(&self) -> Vec<SeenRequest> {
         self.seen.lock().unwrap().clone()
     }
 }
 
-async fn pass(
+async fn serve(
     mut connection: TcpStream,
     target: Option<(reqwest::Client, String)>,
-    act: &(impl Fn(&Seen) -> Act + Send + Sync),
-    keeps: &Mutex<Vec<Seen>>,
+    action: &(impl Fn(&SeenRequest) -> ProxyAction + Send + Sync),
+    recorded: &Mutex<Vec<SeenRequest>>,
 ) -> Result<()> {
     let Some(seen) = receive(&mut connection).await? else {
         return Ok(());
     };
-    keeps.lock().unwrap().push(seen.clone());
-    let act = act(&seen);
-    let (status, headers, body) = match act {
-        Act::Respond(status, headers, body) => (status, headers, body.as_bytes().to_vec()),
-        Act::Forward | Act::Lose => {
+    recorded.lock().unwrap().push(seen.clone());
+    let action = action(&seen);
+    let (status, headers, body) = match action {
+        ProxyAction::Respond(status, headers, body) => (status, headers, body.as_bytes().to_vec()),
+        ProxyAction::Forward | ProxyAction::DropResponse => {
             let (http, url) = target.context("this proxy has no backend")?;
             let method = seen.line.split(' ').next().unwrap().parse()?;
             let mut request = http.request(method, format!("{url}{}", seen.path()));
@@ -1353,30 +1362,30 @@ async fn pass(
                     request = request.header(name, value);
                 }
             }
-            let answer = request.body(seen.body.clone()).send().await?;
-            let status = answer.status().as_u16();
-            let body = answer.bytes().await?.to_vec();
-            if matches!(act, Act::Lose) {
+            let response = request.body(seen.body.clone()).send().await?;
+            let status = response.status().as_u16();
+            let body = response.bytes().await?.to_vec();
+            if matches!(action, ProxyAction::DropResponse) {
                 return Ok(());
             }
             (status, Vec::new(), body)
         }
     };
-    let mut answer = format!(
+    let mut response = format!(
         "HTTP/1.1 {status} Said\r\nconnection: close\r\ncontent-length: {}\r\n",
         body.len()
     );
     for (name, value) in headers {
-        answer += &format!("{name}: {value}\r\n");
+        response += &format!("{name}: {value}\r\n");
     }
-    answer += "\r\n";
-    connection.write_all(answer.as_bytes()).await?;
+    response += "\r\n";
+    connection.write_all(response.as_bytes()).await?;
     connection.write_all(&body).await?;
     connection.shutdown().await?;
     Ok(())
 }
 
-async fn receive(connection: &mut TcpStream) -> Result<Option<Seen>> {
+async fn receive(connection: &mut TcpStream) -> Result<Option<SeenRequest>> {
     let mut bytes = Vec::new();
     let mut buffer = [0; 4096];
     loop {
@@ -1388,7 +1397,7 @@ async fn receive(connection: &mut TcpStream) -> Result<Option<Seen>> {
                 .filter_map(|line| line.split_once(": "))
                 .map(|(name, value)| (name.to_ascii_lowercase(), value.to_owned()))
                 .collect();
-            let mut seen = Seen {
+            let mut seen = SeenRequest {
                 line,
                 headers,
                 body: Vec::new(),

@@ -96,7 +96,7 @@ impl Bench {
             Benchmark::Modules { mut files } => {
                 guests::build(&["workload-config"])?;
                 cargo::run(&["build", "--package", "configurator-cli"])?;
-                guests::build_others(&languages::tools()?)?;
+                guests::build_non_rust(&languages::tools()?)?;
                 files.push(languages::starlingmonkey()?);
                 let mut parts = vec!["modules".to_owned()];
                 for file in files {

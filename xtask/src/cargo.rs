@@ -54,7 +54,7 @@ pub fn run(arguments: &[&str]) -> Result<()> {
 pub fn run_with(arguments: &[&str], variables: &[(&str, &str)]) -> Result<()> {
     let line = format!("cargo {}", arguments.join(" "));
     eprintln!("xtask: {line}");
-    let since = Instant::now();
+    let started_at = Instant::now();
     let status = command()
         .args(arguments)
         .current_dir(workspace())
@@ -62,7 +62,7 @@ pub fn run_with(arguments: &[&str], variables: &[(&str, &str)]) -> Result<()> {
         .envs(variables.iter().copied())
         .status()
         .with_context(|| format!("cannot run {line}"))?;
-    eprintln!("xtask: {line}: {:.0?}", since.elapsed());
+    eprintln!("xtask: {line}: {:.0?}", started_at.elapsed());
     ensure!(status.success(), "{line} failed: see the output above");
     Ok(())
 }

@@ -18,9 +18,9 @@ use crate::{cache, cargo, java, kopf};
 /// The folder of the Go modules, relative to the workspace.
 const SOURCES: &str = "tests/servers";
 /// The version of Kubernetes in `tests/servers/controlplane/go.mod`. Clients compare their own version with it.
-const KUBERNETES: (&str, &str, &str) = ("1", "36", "v1.36.3");
+const KUBERNETES_VERSION: (&str, &str, &str) = ("1", "36", "v1.36.3");
 /// The number of compiled packages between two progress messages.
-const EVERY: usize = 200;
+const PROGRESS_INTERVAL: usize = 200;
 
 /// Starts etcd, a Kubernetes control plane and Vault on loopback, and stops them at the end.
 #[derive(clap::Args)]
@@ -54,19 +54,19 @@ impl Controlplane {
             return Ok(());
         }
         let running = servers.start(self.stores)?;
-        let about: About = serde_json::from_str(&running.description)?;
-        println!("export KUBECONFIG={}", about.kubernetes.kubeconfig);
+        let connections: Connections = serde_json::from_str(&running.description)?;
+        println!("export KUBECONFIG={}", connections.kubernetes.kubeconfig);
         println!(
             "export ETCDCTL_ENDPOINTS={}",
-            about.store.endpoints.join(",")
+            connections.store.endpoints.join(",")
         );
         println!(
             "export ETCDCTL_CACERT={} ETCDCTL_CERT={} ETCDCTL_KEY={}",
-            about.ca, about.store.cert, about.store.key
+            connections.ca, connections.store.cert, connections.store.key
         );
         println!(
             "export VAULT_ADDR={} VAULT_CACERT={} VAULT_TOKEN={}",
-            about.vault.url, about.ca, about.vault.token
+            connections.vault.url, connections.ca, connections.vault.token
         );
         eprintln!("controlplane: ready; press Ctrl-C to stop the servers and remove their files");
         running.until_interrupt()
@@ -74,13 +74,13 @@ impl Controlplane {
 }
 
 /// The running servers. Dropping this stops them and deletes their files.
-pub struct Running {
+pub struct RunningServers {
     /// The connection details, as one line of JSON.
     pub description: String,
     child: Child,
 }
 
-impl Running {
+impl RunningServers {
     /// Keeps the servers running until SIGINT, SIGTERM or SIGHUP, then returns when they have ended and removed their files.
     fn until_interrupt(mut self) -> Result<()> {
         // Servers stop when their input closes, and `Child::wait` closes it, so the input is held elsewhere.
@@ -96,7 +96,7 @@ impl Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for RunningServers {
     fn drop(&mut self) {
         // Closing their input stops the servers. They remove their files before they exit.
         drop(self.child.stdin.take());
@@ -109,7 +109,7 @@ impl Servers {
     ///
     /// # Errors
     /// Fails if a server does not start.
-    pub fn start(&self, stores: u8) -> Result<Running> {
+    pub fn start(&self, stores: u8) -> Result<RunningServers> {
         eprintln!("controlplane: starting etcd, a Kubernetes control plane and Vault");
         let mut child = Command::new(&self.controlplane)
             .args(["up", "-kwok", "-vault"])
@@ -129,12 +129,12 @@ impl Servers {
             !description.is_empty(),
             "the servers did not start: see the output above"
         );
-        Ok(Running { description, child })
+        Ok(RunningServers { description, child })
     }
 }
 
 #[derive(Deserialize)]
-struct About {
+struct Connections {
     ca: String,
     kubernetes: Kubernetes,
     store: Store,
@@ -166,7 +166,11 @@ struct Vault {
 pub fn build() -> Result<Servers> {
     let sources = cargo::workspace().join(SOURCES);
     let folder = folder()?;
-    let [major, minor, version] = [KUBERNETES.0, KUBERNETES.1, KUBERNETES.2];
+    let [major, minor, version] = [
+        KUBERNETES_VERSION.0,
+        KUBERNETES_VERSION.1,
+        KUBERNETES_VERSION.2,
+    ];
     let flags = [
         "-s -w".to_owned(),
         format!("-X k8s.io/component-base/version.gitVersion={version}"),
@@ -232,16 +236,16 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     if path.is_file() && fs::read_to_string(&stamp).is_ok_and(|old| old == digest) {
         return Ok(path);
     }
-    let since = Instant::now();
+    let started_at = Instant::now();
     eprintln!("controlplane: building {name} with Go; the first build takes a few minutes");
-    let aside = folder.join(format!(".{name}.{}", std::process::id()));
+    let temporary = folder.join(format!(".{name}.{}", std::process::id()));
     let mut go = Command::new("go")
         .args(["build", "-v", "-trimpath", "-buildvcs=false", "-mod=readonly"])
         // The linker would discard the debug information.
         .arg("-gcflags=all=-dwarf=false")
         .arg(format!("-ldflags={flags}"))
         .arg("-o")
-        .arg(&aside)
+        .arg(&temporary)
         .arg(".")
         .current_dir(source)
         .env("CGO_ENABLED", "0")
@@ -264,10 +268,10 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
             continue;
         }
         compiled += 1;
-        if compiled % EVERY == 0 {
+        if compiled % PROGRESS_INTERVAL == 0 {
             eprintln!(
                 "controlplane: {name}: {compiled} packages compiled ({:.0?})",
-                since.elapsed()
+                started_at.elapsed()
             );
         }
     }
@@ -275,9 +279,9 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
         go.wait()?.success(),
         "go could not build {name}: see the output above"
     );
-    fs::rename(&aside, &path).with_context(|| format!("cannot write {}", path.display()))?;
+    fs::rename(&temporary, &path).with_context(|| format!("cannot write {}", path.display()))?;
     fs::write(&stamp, digest)?;
-    eprintln!("controlplane: built {name} ({:.0?})", since.elapsed());
+    eprintln!("controlplane: built {name} ({:.0?})", started_at.elapsed());
     Ok(path)
 }
 

@@ -8,15 +8,15 @@ use anyhow::{Context as _, Result, ensure};
 /// Installs packages, if this system has apt and the user is root.
 ///
 /// # Errors
-/// Fails if apt is missing or fails, or the user is not root. The error includes the manual instructions in `by_hand`.
-pub fn install(packages: &[&str], by_hand: &str) -> Result<()> {
+/// Fails if apt is missing or fails, or the user is not root. The error includes the manual instructions in `instructions`.
+pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
     let is_root = Command::new("id")
         .arg("-u")
         .output()
         .is_ok_and(|output| output.stdout.trim_ascii() == b"0");
     ensure!(
         is_root && Path::new("/usr/bin/apt-get").exists(),
-        "{} cannot be installed here.\n{by_hand}",
+        "{} cannot be installed here.\n{instructions}",
         packages.join(" ")
     );
     eprintln!("xtask: installing {}", packages.join(" "));
@@ -35,7 +35,7 @@ pub fn install(packages: &[&str], by_hand: &str) -> Result<()> {
             .context("cannot run apt-get")?;
         ensure!(
             status.success(),
-            "`apt-get {}` failed.\n{by_hand}",
+            "`apt-get {}` failed.\n{instructions}",
             arguments.join(" ")
         );
     }
@@ -46,19 +46,28 @@ pub fn install(packages: &[&str], by_hand: &str) -> Result<()> {
 ///
 /// # Errors
 /// As [`install`].
-pub fn provide(program: &str, arguments: &[&str], packages: &[&str], why: &str) -> Result<()> {
-    let is_there = || {
+pub fn ensure_installed(
+    program: &str,
+    arguments: &[&str],
+    packages: &[&str],
+    reason: &str,
+) -> Result<()> {
+    let is_installed = || {
         Command::new(program)
             .args(arguments)
             .output()
             .is_ok_and(|output| output.status.success())
     };
-    if is_there() {
+    if is_installed() {
         return Ok(());
     }
-    let by_hand = format!("Install {program} ({why}) and put it on the PATH, then run this again.");
-    install(packages, &by_hand)?;
-    ensure!(is_there(), "{program} still cannot be run.\n{by_hand}");
+    let instructions =
+        format!("Install {program} ({reason}) and put it on the PATH, then run this again.");
+    install(packages, &instructions)?;
+    ensure!(
+        is_installed(),
+        "{program} still cannot be run.\n{instructions}"
+    );
     Ok(())
 }
 
@@ -72,9 +81,9 @@ pub fn protoc() -> Result<()> {
         return Ok(());
     }
     let packages = ["protobuf-compiler", "libprotobuf-dev"];
-    let why = "it generates the etcd client";
+    let reason = "it generates the etcd client";
     if Path::new("/usr/bin/protoc").exists() && !includes.exists() {
         return install(&packages, "Install the protobuf include files.");
     }
-    provide("protoc", &["--version"], &packages, why)
+    ensure_installed("protoc", &["--version"], &packages, reason)
 }

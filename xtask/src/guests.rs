@@ -41,7 +41,7 @@ impl Guests {
         let mut paths = build(&names)?;
         if names.is_empty() {
             cargo::run(&["build", "--package", "configurator-cli"])?;
-            paths.extend(build_others(&languages::tools()?)?);
+            paths.extend(build_non_rust(&languages::tools()?)?);
         }
         for path in paths {
             println!("{}", path.display());
@@ -58,14 +58,14 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     let folder = folder()?;
     let toolchain = || -> Result<Toolchain> {
         let start = Instant::now();
-        let toolchain = toolchain::provide()?;
-        step(&format!("toolchain: {toolchain}"), start);
+        let toolchain = toolchain::find_or_install()?;
+        report_step(&format!("toolchain: {toolchain}"), start);
         Ok(toolchain)
     };
     if names == [RELEASED] {
         return build_released(&root, &toolchain()?, &folder);
     }
-    let guests = chosen(guests_of(Metadata::read()?, &root), names)?;
+    let guests = select(guests_of(Metadata::read()?, &root), names)?;
     if guests.is_empty() {
         return Ok(Vec::new());
     }
@@ -90,7 +90,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
         "cargo could not build {}: see the output above",
         packages.join(", ")
     );
-    step(&format!("built {}", packages.join(", ")), start);
+    report_step(&format!("built {}", packages.join(", ")), start);
 
     let target = target.join(configurator_build::rust_toolchain::TARGET);
     let cores = target.join(PROFILE);
@@ -121,7 +121,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
             .status()
             .with_context(|| format!("cannot run {:?}", command.get_program()))?;
         ensure!(status.success(), "cargo could not build {COMPAT}/{version}");
-        step(&format!("built {COMPAT}/{version}"), start);
+        report_step(&format!("built {COMPAT}/{version}"), start);
         let guest = Guest {
             package: format!("compat-{version}"),
             stem: format!("compat_{version}"),
@@ -139,11 +139,11 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
 ///
 /// # Errors
 /// Fails if the program is missing, or a guest does not compile.
-pub fn build_others(tools: &Tools) -> Result<Vec<PathBuf>> {
+pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
     let program = cache::target()?.join("debug/configurator");
     let folder = folder()?;
     let mut paths = Vec::new();
-    for (source, language) in others(&cargo::workspace())? {
+    for (source, language) in non_rust_guests(&cargo::workspace())? {
         let start = Instant::now();
         let name = source.strip_prefix(cargo::workspace()).unwrap_or(&source);
         let output = folder.join(language.name());
@@ -161,7 +161,7 @@ pub fn build_others(tools: &Tools) -> Result<Vec<PathBuf>> {
             .status()
             .with_context(|| format!("cannot run {}", program.display()))?;
         ensure!(built.success(), "cannot build {}", name.display());
-        step(&format!("built {}", name.display()), start);
+        report_step(&format!("built {}", name.display()), start);
         paths.push(output);
     }
     paths.dedup();
@@ -196,7 +196,7 @@ fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
     };
     let path = folder.join(format!("{}.wasm", guest.stem));
     component::write(&path, &bytes)?;
-    step(
+    report_step(
         &format!("{}: {} kB", guest.package, bytes.len().div_ceil(1000)),
         start,
     );
@@ -204,7 +204,7 @@ fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
 }
 
 /// Returns the sorted folders of guests in languages other than Rust.
-fn others(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
+fn non_rust_guests(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
     let mut found = Vec::new();
     for folder in FOLDERS.map(|folder| root.join(folder)) {
         for inner in folders(&folder)? {
@@ -262,7 +262,7 @@ fn guests_of(metadata: Metadata, root: &Path) -> Vec<Guest> {
     guests
 }
 
-fn chosen(known: Vec<Guest>, names: &[&str]) -> Result<Vec<Guest>> {
+fn select(known: Vec<Guest>, names: &[&str]) -> Result<Vec<Guest>> {
     if names.is_empty() {
         return Ok(known);
     }
@@ -282,8 +282,11 @@ fn chosen(known: Vec<Guest>, names: &[&str]) -> Result<Vec<Guest>> {
     names.iter().map(choose).collect()
 }
 
-fn step(what: &str, start: Instant) {
-    eprintln!("guests: {what} ({:.1} s)", start.elapsed().as_secs_f32());
+fn report_step(description: &str, start: Instant) {
+    eprintln!(
+        "guests: {description} ({:.1} s)",
+        start.elapsed().as_secs_f32()
+    );
 }
 
 #[cfg(test)]
@@ -311,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn guests_are_the_members_that_are_built_as_cdylib_in_the_folders_of_guests() {
+    fn guests_are_the_cdylib_members_of_the_guest_folders() {
         let guests = guests_of(metadata(), Path::new("/w"));
         let found: Vec<_> = guests
             .iter()
@@ -327,14 +330,14 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_name_is_answered_with_the_known_ones() {
+    fn the_error_for_an_unknown_name_lists_the_known_ones() {
         let guests = guests_of(metadata(), Path::new("/w"));
-        assert_eq!(chosen(guests.clone(), &[]).unwrap().len(), 2);
+        assert_eq!(select(guests.clone(), &[]).unwrap().len(), 2);
         assert_eq!(
-            chosen(guests.clone(), &["workload-config"]).unwrap().len(),
+            select(guests.clone(), &["workload-config"]).unwrap().len(),
             1
         );
-        let error = chosen(guests, &["workload"]).unwrap_err();
+        let error = select(guests, &["workload"]).unwrap_err();
         expect!["unknown guest `workload`; available guests: hostile, workload-config"]
             .assert_eq(&error.to_string());
     }

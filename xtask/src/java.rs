@@ -11,25 +11,25 @@ use crate::{cache, cargo, debian};
 /// The project whose dependencies are installed, below the workspace.
 const PROJECT: &str = "tests/servers/java/pom.xml";
 /// Copies the dependencies of a project. The version is pinned because each version of Maven has a different default.
-const COPY: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
+const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
 
 /// Installs the client and its dependencies into the cache folder, for a class path, unless they are there already.
 ///
 /// # Errors
 /// Fails if a JDK or Maven is missing and cannot be installed, or if Maven fails.
 pub fn install() -> Result<PathBuf> {
-    let why = "a test client is written in Java";
-    debian::provide("javac", &["-version"], &["default-jdk-headless"], why)?;
+    let reason = "a test client is written in Java";
+    debian::ensure_installed("javac", &["-version"], &["default-jdk-headless"], reason)?;
     let project = cargo::workspace().join(PROJECT);
     let files = [project.clone()];
     cache::install("java", &files, &[], |folder| {
-        debian::provide("mvn", &["--version"], &["maven"], why)?;
+        debian::ensure_installed("mvn", &["--version"], &["maven"], reason)?;
         let repository = cache::dir()?.join("maven");
         let mut maven = Command::new("mvn");
         maven
             .args(["--batch-mode", "--quiet", "--file"])
             .arg(&project)
-            .arg(COPY)
+            .arg(COPY_GOAL)
             .arg("-DincludeScope=runtime")
             .arg(format!("-DoutputDirectory={}", folder.display()))
             .arg(format!("-Dmaven.repo.local={}", repository.display()));

@@ -16,7 +16,7 @@ const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
 /// # Errors
 /// Fails if Python with pip is unavailable, or if pip fails.
 pub fn install() -> Result<PathBuf> {
-    debian::provide(
+    debian::ensure_installed(
         "python3",
         &["-m", "pip", "--version"],
         &["python3", "python3-pip"],

@@ -25,18 +25,18 @@ pub struct Tools {
 /// # Errors
 /// Fails if Node.js, Python or Go is missing and cannot be installed, or if a package cannot be installed.
 pub fn tools() -> Result<Tools> {
-    let why = "modules in JavaScript are built with it";
-    debian::provide("node", &["--version"], &["nodejs", "npm"], why)?;
-    debian::provide("npm", &["--version"], &["npm"], why)?;
-    let why = "modules in Python are built with it";
-    debian::provide(
+    let reason = "modules in JavaScript are built with it";
+    debian::ensure_installed("node", &["--version"], &["nodejs", "npm"], reason)?;
+    debian::ensure_installed("npm", &["--version"], &["npm"], reason)?;
+    let reason = "modules in Python are built with it";
+    debian::ensure_installed(
         "python3",
         &["-m", "venv", "--help"],
         &["python3", "python3-venv"],
-        why,
+        reason,
     )?;
-    let why = "modules in Go are built with it";
-    debian::provide("go", &["version"], &["golang"], why)?;
+    let reason = "modules in Go are built with it";
+    debian::ensure_installed("go", &["version"], &["golang"], reason)?;
     Ok(Tools {
         node_modules: packages("npm", SOURCES)?,
         python_venv: python_venv()?,
@@ -136,8 +136,8 @@ pub fn test(tools: &Tools) -> Result<()> {
             };
             eprintln!("xtask: testing {folder}");
             for mut command in commands {
-                let tested = run(command.current_dir(&path));
-                tested.with_context(|| format!("the tests of {folder} failed"))?;
+                let result = run(command.current_dir(&path));
+                result.with_context(|| format!("the tests of {folder} failed"))?;
             }
         }
     }
@@ -190,8 +190,8 @@ fn javascript(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Comm
 /// Returns the test files, such as `index.test.ts`, in the folder and in its `test` subfolder.
 fn tests_in(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut tests = Vec::new();
-    for place in [folder.to_owned(), folder.join("test")] {
-        let entries = place.read_dir().into_iter().flatten().flatten();
+    for directory in [folder.to_owned(), folder.join("test")] {
+        let entries = directory.read_dir().into_iter().flatten().flatten();
         let is_test = |path: &PathBuf| {
             let stem = path.file_stem().unwrap_or_default();
             stem.to_string_lossy().ends_with(".test")

@@ -55,7 +55,7 @@ enum Task {
 }
 
 fn main() -> ExitCode {
-    let done = match Cli::parse().task {
+    let result = match Cli::parse().task {
         Task::Demo(demo) => demo.run(),
         Task::Install(install) => install.run(),
         Task::Test(test) => test.run(),
@@ -66,7 +66,7 @@ fn main() -> ExitCode {
         Task::Controlplane(controlplane) => controlplane.run(),
         Task::Guests(guests) => guests.run(),
     };
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("error: {error:#}");

@@ -26,12 +26,12 @@ pub fn check(tools: &Tools) -> Result<()> {
 pub fn files() -> Result<[PathBuf; 3]> {
     let version = env!("CARGO_PKG_VERSION");
     let rust = format!("package/configurator-sdk-{version}.crate");
-    holds(&cache::target()?, &rust)?;
+    require_file(&cache::target()?, &rust)?;
     let folder = cache::dir()?.join("packages");
     Ok([
         cache::target()?.join(rust),
-        packed(&folder.join("npm"), "tgz")?,
-        packed(&folder.join("python"), "whl")?,
+        find_package(&folder.join("npm"), "tgz")?,
+        find_package(&folder.join("python"), "whl")?,
     ])
 }
 
@@ -46,14 +46,14 @@ fn rust() -> Result<()> {
         .output()?;
     let listed = String::from_utf8_lossy(&listed.stdout);
     for file in ["LICENSE", "README.md", "wit/handler.wit"] {
-        let is_there = listed.lines().any(|line| line == file);
-        ensure!(is_there, "{file} is missing from the package");
+        let is_listed = listed.lines().any(|line| line == file);
+        ensure!(is_listed, "{file} is missing from the package");
     }
     Ok(())
 }
 
 fn javascript() -> Result<()> {
-    let folder = empty("npm")?;
+    let folder = empty_folder("npm")?;
     let sources = cargo::workspace().join("guest-sdk/javascript");
     eprintln!("xtask: packing guest-sdk/javascript");
     let mut pack = Command::new("npm");
@@ -66,15 +66,15 @@ fn javascript() -> Result<()> {
     install
         .args(["install", "--offline", "--no-package-lock", "--no-audit"])
         .args(["--no-fund", "--loglevel=error"])
-        .arg(packed(&folder, "tgz")?)
+        .arg(find_package(&folder, "tgz")?)
         .current_dir(&folder);
     run(&mut install)?;
     let package = folder.join("node_modules/configurator-sdk");
-    holds(&package, "LICENSE")?;
+    require_file(&package, "LICENSE")?;
     for source in sources.join("src").read_dir()?.flatten() {
-        holds(&package.join("src"), source.file_name())?;
+        require_file(&package.join("src"), source.file_name())?;
     }
-    let uses = "
+    let script = "
         import { handlers, Input, Output, request } from 'configurator-sdk';
         import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
         import 'configurator-sdk/configstore';
@@ -83,13 +83,13 @@ fn javascript() -> Result<()> {
         import 'configurator-sdk/extension';
     ";
     let mut node = Command::new("node");
-    node.args(["--input-type=module", "--eval", uses])
+    node.args(["--input-type=module", "--eval", script])
         .current_dir(&folder);
     run(&mut node)
 }
 
 fn python(tools: &Tools) -> Result<()> {
-    let folder = empty("python")?;
+    let folder = empty_folder("python")?;
     eprintln!("xtask: packing guest-sdk/python");
     // The build writes beside its sources.
     let sources = folder.join("sources");
@@ -110,23 +110,23 @@ fn python(tools: &Tools) -> Result<()> {
     run(pip()
         .args(["install", "--no-deps", "--no-index", "--target"])
         .arg(&site)
-        .arg(packed(&folder, "whl")?))?;
+        .arg(find_package(&folder, "whl")?))?;
     let version = env!("CARGO_PKG_VERSION");
-    let about = site.join(format!("configurator_sdk-{version}.dist-info"));
-    holds(&about, "licenses/LICENSE")?;
-    let uses = "
+    let dist_info = site.join(format!("configurator_sdk-{version}.dist-info"));
+    require_file(&dist_info, "licenses/LICENSE")?;
+    let script = "
 import importlib.resources
 from configurator_sdk import Input, Output, handler, request
 from configurator_sdk.kubernetes import CONFIG_MAP
 assert importlib.resources.files('configurator_sdk').joinpath('py.typed').is_file()
 ";
     run(Command::new(&python)
-        .args(["-c", uses])
+        .args(["-c", script])
         .env("PYTHONPATH", &site)
         .current_dir(&folder))
 }
 
-fn holds(folder: &Path, file: impl AsRef<Path>) -> Result<()> {
+fn require_file(folder: &Path, file: impl AsRef<Path>) -> Result<()> {
     let path = folder.join(file);
     ensure!(
         path.is_file(),
@@ -137,7 +137,7 @@ fn holds(folder: &Path, file: impl AsRef<Path>) -> Result<()> {
 }
 
 /// Returns an empty folder in the cache.
-fn empty(name: &str) -> Result<PathBuf> {
+fn empty_folder(name: &str) -> Result<PathBuf> {
     let folder = cache::dir()?.join("packages").join(name);
     if folder.exists() {
         fs::remove_dir_all(&folder)
@@ -161,9 +161,10 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
-fn packed(folder: &Path, extension: &str) -> Result<PathBuf> {
+fn find_package(folder: &Path, extension: &str) -> Result<PathBuf> {
     let entries = folder.read_dir()?.flatten().map(|entry| entry.path());
-    let mut found = entries.filter(|path| path.extension().is_some_and(|is| is == extension));
+    let mut found =
+        entries.filter(|path| path.extension().is_some_and(|actual| actual == extension));
     let package = found.next();
     package.with_context(|| format!("no .{extension} file found in {}", folder.display()))
 }
@@ -177,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn every_package_brings_the_licence() {
+    fn every_package_includes_the_license() {
         for language in ["c", "go", "javascript", "python", "rust"] {
             let file = format!("guest-sdk/{language}/LICENSE");
             assert_eq!(read(&file), read("LICENSE"), "{file}");

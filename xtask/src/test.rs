@@ -30,7 +30,7 @@ impl Test {
     /// Runs the tests.
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
-        debian::provide(
+        debian::ensure_installed(
             "kubectl",
             &["version", "--client"],
             &["kubernetes-client"],
@@ -55,7 +55,7 @@ fn build_workspace(tools: &Tools) -> Result<()> {
     // The program builds modules in languages other than Rust.
     cargo::run(&["test", "--workspace", "--no-run"])?;
     guests::build(&[])?;
-    guests::build_others(tools)?;
+    guests::build_non_rust(tools)?;
     languages::test(tools)?;
     packages::check(tools)
 }

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use configurator_build::rust_toolchain::{TARGET, Toolchain, debian_misses};
+use configurator_build::rust_toolchain::{TARGET, Toolchain, missing_debian_files};
 
 use crate::{cargo, debian};
 
@@ -11,7 +11,7 @@ use crate::{cargo, debian};
 ///
 /// Prefers an installed toolchain: the default one if it has the target, or else Debian's. If neither is complete, adds the target with
 /// rustup. If that fails, installs the Debian packages.
-pub fn provide() -> Result<Toolchain> {
+pub fn find_or_install() -> Result<Toolchain> {
     if let Ok(found) = Toolchain::find(&cargo::workspace()) {
         return Ok(found);
     }
@@ -24,16 +24,16 @@ pub fn provide() -> Result<Toolchain> {
         return Ok(found);
     }
     let packages = Toolchain::DEBIAN_PACKAGES.join(" ");
-    let by_hand = format!(
+    let instructions = format!(
         "To build modules, run one of these, then this task again:\n  \
          rustup target add {TARGET}\n  \
          sudo apt-get update && sudo apt-get install --yes {packages}"
     );
-    debian::install(&Toolchain::DEBIAN_PACKAGES, &by_hand)?;
-    let misses = debian_misses();
+    debian::install(&Toolchain::DEBIAN_PACKAGES, &instructions)?;
+    let missing = missing_debian_files();
     ensure!(
-        misses.is_empty(),
-        "the packages {packages} are installed, but {misses:?} is still missing.\n{by_hand}"
+        missing.is_empty(),
+        "the packages {packages} are installed, but {missing:?} is still missing.\n{instructions}"
     );
     Ok(Toolchain::find(&cargo::workspace())?)
 }

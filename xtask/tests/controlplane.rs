@@ -18,7 +18,7 @@ use configurator_tests::program::Running;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 /// The timeout for starting or stopping the servers, which are built beforehand.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the output of kubectl in a shell that has run the printed `export` lines.
 fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
@@ -28,10 +28,10 @@ fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
         .env("HOME", home)
         .stdin(Stdio::null())
         .output()?;
-    let complaint = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(
         output.status.success(),
-        "kubectl {arguments}: {complaint}; `cargo xtask test` installs it"
+        "kubectl {arguments}: {stderr}; `cargo xtask test` installs it"
     );
     Ok(String::from_utf8(output.stdout)?)
 }
@@ -46,7 +46,7 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
         .stdin(Stdio::null())
         .process_group(0);
     let mut controlplane = Running::start(command)?;
-    controlplane.until_stderr_within("controlplane: ready", PATIENCE)?;
+    controlplane.until_stderr_within("controlplane: ready", TIMEOUT)?;
     let exports = controlplane.until_printed("VAULT_TOKEN=")?;
     let kubeconfig = exports
         .lines()
@@ -60,11 +60,11 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
         kubectl("get configmap hello --output jsonpath={.data.greeting}")?,
         "hi"
     );
-    assert!(!controlplane.has_ended()?, "{}", controlplane.stderr());
+    assert!(!controlplane.has_exited()?, "{}", controlplane.stderr());
 
     let group = Pid::from_raw(controlplane.id().try_into()?).context("a process has an id")?;
     kill_process_group(group, Signal::INT)?;
-    let status = controlplane.ended_within(PATIENCE)?;
+    let status = controlplane.wait_for_exit_within(TIMEOUT)?;
     assert!(status.success(), "{status}: {}", controlplane.stderr());
     assert!(!Path::new(kubeconfig).exists(), "{kubeconfig} still exists");
     Ok(())

@@ -65,7 +65,7 @@ pub fn is_first_call(input: &Input) -> bool {
 }
 
 /// Returns the result of a read of the step's previous call.
-pub fn answer<'a>(input: &'a Input, name: &str) -> Result<&'a RequestResult, HandlerError> {
+pub fn read_result<'a>(input: &'a Input, name: &str) -> Result<&'a RequestResult, HandlerError> {
     let missing = || {
         HandlerError::fatal(format!(
             "the read {name:?} has no result; call this handler in a pipeline of a chain"

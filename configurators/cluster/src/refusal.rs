@@ -20,7 +20,7 @@ pub fn unavailable(message: String) -> HandlerError {
 }
 
 /// Runs a step. If it fails, the conditions of the Cluster show the error, and the rest of the status stays.
-pub fn reported(
+pub fn run_and_report(
     input: &Input,
     step: fn(&Input, &Cluster) -> Result<Output, HandlerError>,
 ) -> Result<Output, HandlerError> {

@@ -37,8 +37,8 @@ impl Definitions {
         }
         let running = current.and_then(|current| current.service_version.as_ref());
         let highest = candidates.iter().map(|(_, version)| *version).max();
-        let wanted = spec.service_version.as_ref().or(running).or(highest);
-        candidates.retain(|(_, version)| Some(*version) == wanted);
+        let desired = spec.service_version.as_ref().or(running).or(highest);
+        candidates.retain(|(_, version)| Some(*version) == desired);
         candidates.dedup_by_key(|(definition, _)| definition.metadata.name.clone());
         let in_use = current.map(|current| &current.component_def);
         let kept = candidates
@@ -49,7 +49,7 @@ impl Definitions {
             (None, [(first, _), (second, _), ..]) => Err(ambiguous(pattern, first, second)),
             (None, []) => Err(missing(format!(
                 "no ComponentDefinition that matches {pattern:?} has the version {}; add it to a ComponentVersion, or set another serviceVersion",
-                wanted.map(Version::to_string).unwrap_or_default()
+                desired.map(Version::to_string).unwrap_or_default()
             ))),
         }
     }

@@ -21,7 +21,7 @@ fn cluster(spec: &str) -> Value {
 }
 
 /// Answers a read with all objects of its kind.
-fn answer(read: &Request, objects: &[Value]) -> RequestResult {
+fn respond(read: &Request, objects: &[Value]) -> RequestResult {
     let not_found = || {
         RequestResult::failed(
             &read.request_name,
@@ -43,20 +43,20 @@ fn answer(read: &Request, objects: &[Value]) -> RequestResult {
     }
 }
 
-fn groups(cluster: &Value, more: &[&str]) -> Result<Value, String> {
-    run(cluster, more).map(|(groups, _)| groups)
+fn groups(cluster: &Value, extra_objects: &[&str]) -> Result<Value, String> {
+    run(cluster, extra_objects).map(|(groups, _)| groups)
 }
 
 /// Returns the argument `groups` after the last step and the names of all entries, or the error of the first step that fails.
-fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
-    reconcile(&mut cluster.clone(), more)
+fn run(cluster: &Value, extra_objects: &[&str]) -> Result<(Value, Vec<String>), String> {
+    reconcile(&mut cluster.clone(), extra_objects)
 }
 
 /// Works like [`run`], and writes the status to the Cluster.
-fn reconcile(cluster: &mut Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
+fn reconcile(cluster: &mut Value, extra_objects: &[&str]) -> Result<(Value, Vec<String>), String> {
     let mut objects: Vec<Value> =
         serde_saphyr::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
-    objects.extend(more.iter().map(|text| yaml(text)));
+    objects.extend(extra_objects.iter().map(|text| yaml(text)));
     let declared = yaml(include_str!("../configurator.yaml"));
     let mut args: BTreeMap<String, String> = BTreeMap::new();
     let mut entries = Vec::new();
@@ -76,8 +76,8 @@ fn reconcile(cluster: &mut Value, more: &[&str]) -> Result<(Value, Vec<String>),
         };
         let mut output = call(builder().build());
         if !output.reads.is_empty() {
-            let answers = output.reads.iter().map(|read| answer(read, &objects));
-            output = call(builder().after(&output, answers).build());
+            let results = output.reads.iter().map(|read| respond(read, &objects));
+            output = call(builder().after(&output, results).build());
         }
         if let Some(update) = output.statuses.last() {
             cluster["status"] = serde_json::from_str(&update.status).unwrap();
@@ -98,8 +98,8 @@ fn reconcile(cluster: &mut Value, more: &[&str]) -> Result<(Value, Vec<String>),
 
 /// Checks the spec of the first group, or the error.
 #[track_caller]
-fn check(spec: &str, more: &[&str], expected: Expect) {
-    let groups = groups(&cluster(spec), more);
+fn check(spec: &str, extra_objects: &[&str], expected: Expect) {
+    let groups = groups(&cluster(spec), extra_objects);
     expected.assert_eq(&groups.map_or_else(|error| error, |groups| groups[0]["spec"].to_string()));
 }
 
@@ -141,7 +141,7 @@ fn an_existing_component_changes_its_version_only_on_request() {
 }
 
 #[test]
-fn a_secret_of_the_user_replaces_a_generated_account() {
+fn a_user_provided_secret_replaces_a_generated_account() {
     check(
         SHARDED,
         &[],
@@ -350,11 +350,11 @@ fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
     .assert_eq(&groups(&cluster, &[]).unwrap_err());
     expect!["restore: ReferenceMissing: the Backup night is not completed"]
         .assert_eq(&groups(&cluster, &["{kind: Backup, status: {phase: Running}}"]).unwrap_err());
-    let more = [
+    let extra_objects = [
         "{kind: Backup, status: {phase: Completed, targets: [a, b]}}",
         "{kind: Component, metadata: {name: shop-data-0}}",
     ];
-    expect![[r#"[{"annotations":{},"name":"shop-data-0"},{"annotations":{"clusters.configurator.dev/restore-target":"night/b"},"name":"shop-data-1"}]"#]].assert_eq(&groups(&cluster, &more).unwrap()[0]["components"].to_string());
+    expect![[r#"[{"annotations":{},"name":"shop-data-0"},{"annotations":{"clusters.configurator.dev/restore-target":"night/b"},"name":"shop-data-1"}]"#]].assert_eq(&groups(&cluster, &extra_objects).unwrap()[0]["components"].to_string());
 }
 
 #[test]
@@ -493,14 +493,14 @@ fn a_deletion_keeps_the_condition_provisioning_started() {
 }
 
 /// Returns a definition named `held` in its second generation.
-fn held(kind: &str, spec: &str, status: &str) -> String {
+fn held_definition(kind: &str, spec: &str, status: &str) -> String {
     format!(
         "{{kind: {kind}, metadata: {{name: held, generation: 2}}, spec: {{{spec}}}, status: {{{status}}}}}"
     )
 }
 
 #[test]
-fn an_unavailable_definition_holds_only_the_clusters_that_use_it() {
+fn an_unavailable_definition_blocks_only_the_clusters_that_use_it() {
     let definitions = [
         ("ClusterDefinition", "topologies: []"),
         ("ComponentDefinition", "serviceVersion: 1.0.0"),
@@ -510,32 +510,32 @@ fn an_unavailable_definition_holds_only_the_clusters_that_use_it() {
         ),
         ("ShardingDefinition", "componentDef: store-7"),
     ]
-    .map(|(kind, spec)| held(kind, spec, "phase: Unavailable, message: withdrawn"));
-    let more = definitions.each_ref().map(String::as_str);
+    .map(|(kind, spec)| held_definition(kind, spec, "phase: Unavailable, message: withdrawn"));
+    let extra_objects = definitions.each_ref().map(String::as_str);
     check(
         "clusterDef: held",
-        &more,
+        &extra_objects,
         expect![
             "load-references: ReferenceUnavailable: the ClusterDefinition held is unavailable: withdrawn"
         ],
     );
     check(
         "componentSpecs: [{name: a, componentDef: held}]",
-        &more,
+        &extra_objects,
         expect![
             "normalization: ReferenceUnavailable: the ComponentDefinition held is unavailable: withdrawn"
         ],
     );
     check(
         "componentSpecs: [{name: a, componentDef: proxy}]",
-        &more,
+        &extra_objects,
         expect![
             "normalization: ReferenceUnavailable: the ComponentVersion held is unavailable: withdrawn"
         ],
     );
     check(
         "shardings: [{name: a, shardingDef: held}]",
-        &more,
+        &extra_objects,
         expect![
             "normalization: ReferenceUnavailable: the ShardingDefinition held is unavailable: withdrawn"
         ],
@@ -544,14 +544,14 @@ fn an_unavailable_definition_holds_only_the_clusters_that_use_it() {
         SHARDED,
         "componentSpecs: [{name: a, componentDef: proxy, serviceVersion: 1.0.0}]",
     ] {
-        groups(&cluster(unaffected), &more).unwrap();
+        groups(&cluster(unaffected), &extra_objects).unwrap();
     }
 }
 
 #[test]
-fn a_status_of_an_older_generation_holds_the_cluster() {
+fn a_status_of_an_older_generation_blocks_the_cluster() {
     let check_status = |status: &str, expected: Expect| {
-        let definition = held("ComponentDefinition", "serviceVersion: 1.0.0", status);
+        let definition = held_definition("ComponentDefinition", "serviceVersion: 1.0.0", status);
         check(
             "componentSpecs: [{name: a, componentDef: held}]",
             &[definition.as_str()],

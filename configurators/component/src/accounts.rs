@@ -30,12 +30,12 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             "components/{}/{name}",
             component.metadata.namespace
         ));
-        let Some(answer) = input.answer(account) else {
+        let Some(result) = input.answer(account) else {
             output = output.read(Request::new(account, stored.get()).catch_error());
             continue;
         };
         let mut data = BTreeMap::from([("username", STANDARD.encode(account))]);
-        if let Some(found) = answer.found()? {
+        if let Some(found) = result.found()? {
             data.insert(
                 "password",
                 STANDARD.encode(serde_json::from_str::<Password>(found)?.value),

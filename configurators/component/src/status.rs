@@ -12,7 +12,7 @@ use crate::phase::{self, Phase, Rollout};
 use crate::workload::HASH;
 
 /// The time between two reads during a rollout. A failing Pod does not change its StatefulSet.
-const POLL: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The reasons for which a Pod counts as failing.
 const FAILURES: [&str; 6] = [
     "CrashLoopBackOff",
@@ -105,7 +105,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         {
             rollout = Rollout::Complete;
         }
-        let is_own = |pod: &Pod| {
+        let is_owned = |pod: &Pod| {
             pod.metadata
                 .owner_references
                 .iter()
@@ -114,7 +114,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         for pod in pods
             .objects::<Pod>()?
             .iter()
-            .filter(|pod| is_own(pod) && pod.is_failing())
+            .filter(|pod| is_owned(pod) && pod.is_failing())
         {
             let Metadata { name, uid, .. } = &pod.metadata;
             match is_updated(pod) {
@@ -134,7 +134,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     );
     Ok(match rollout {
         Rollout::Complete => output,
-        Rollout::Progressing | Rollout::Failing => output.again_after(POLL),
+        Rollout::Progressing | Rollout::Failing => output.again_after(POLL_INTERVAL),
     })
 }
 

@@ -50,7 +50,7 @@ impl Phase for Running {
             self.record(spec, failure, context);
             let delay = spec.repeat.as_ref().map_or(0, |r| r.delay_between_rounds);
             self.next_round = context.clock().now() + seconds(delay).max(MIN_DELAY);
-            if self.is_over(spec) {
+            if self.is_finished(spec) {
                 return Poll::Ready(context.report_end(&self.conclusion()));
             }
         }
@@ -108,7 +108,7 @@ impl Running {
         }
     }
 
-    fn is_over(&self, spec: &Spec) -> bool {
+    fn is_finished(&self, spec: &Spec) -> bool {
         let passes = self.stats.total_rounds / spec.combinations().max(1);
         let is_invalid = (self.failure.as_ref()).is_some_and(|f| f.reason == "InvalidSpec");
         is_invalid

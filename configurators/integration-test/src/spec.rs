@@ -85,14 +85,14 @@ impl Spec {
                 )));
             }
             step.check()
-                .map_err(|mistake| Conclusion::invalid(mistake).at(&step.name))?;
+                .map_err(|error| Conclusion::invalid(error).at(&step.name))?;
         }
-        let mut late = self.catch.iter().chain(&self.teardown.finally);
-        if let Some(step) = late.find(|step| step.fault.is_some()) {
+        let mut cleanup_steps = self.catch.iter().chain(&self.teardown.finally);
+        if let Some(step) = cleanup_steps.find(|step| step.fault.is_some()) {
             return Err(Conclusion::invalid("faults end before catch and finally").at(&step.name));
         }
         let checked = self.expectations.check();
-        checked.map_err(|mistake| Conclusion::invalid(mistake).at("expectations"))
+        checked.map_err(|error| Conclusion::invalid(error).at("expectations"))
     }
 }
 
@@ -105,9 +105,9 @@ impl Phase for Pending {
 
     fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
         Poll::Ready(match (spec.check(), &spec.skip) {
-            (Err(mistake), _) => context.report_end(&mistake),
-            (Ok(()), Some(why)) => {
-                context.report_end(&Conclusion::new(Verdict::Skipped, "Skipped", why))
+            (Err(error), _) => context.report_end(&error),
+            (Ok(()), Some(reason)) => {
+                context.report_end(&Conclusion::new(Verdict::Skipped, "Skipped", reason))
             }
             (Ok(()), None) => "Running",
         })

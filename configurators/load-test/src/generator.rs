@@ -92,8 +92,8 @@ impl Generator {
                     self.batch = Some(batch);
                     return Poll::Pending;
                 }
-                Err(Stall::Refused(why)) => {
-                    self.conclusion = Some(Conclusion::new(Verdict::Error, "Forbidden", why))
+                Err(Stall::Refused(message)) => {
+                    self.conclusion = Some(Conclusion::new(Verdict::Error, "Forbidden", message))
                 }
                 Err(Stall::Unmet(conclusion) | Stall::Final(conclusion)) => {
                     self.conclusion = Some(conclusion)
@@ -158,12 +158,12 @@ impl Generator {
             });
         }
         let is_written = writes.is_empty() && spec.schedule.time_of(self.position).is_none();
-        let patience = if self.pending.is_empty() {
+        let settle_timeout = if self.pending.is_empty() {
             0
         } else {
             seconds(spec.settle_seconds)
         };
-        let is_last = is_written && time >= duration + patience;
+        let is_last = is_written && time >= duration + settle_timeout;
         let measures = is_last || time >= self.next_measurement;
         Batch {
             writes,
@@ -271,28 +271,29 @@ impl Generator {
     }
 
     fn conclude(&self, spec: &LoadSpec, measurements: &Value) -> Conclusion {
-        let void = |reason, message| Conclusion::new(Verdict::Inconclusive, reason, message);
+        let inconclusive =
+            |reason, message| Conclusion::new(Verdict::Inconclusive, reason, message);
         let (samples, skipped) = (self.statistics.latency.count(), self.skipped);
         let lag = self.statistics.lag.percentile(99).unwrap_or_default();
         if let Some(index) = self.pending.keys().next() {
-            let (count, prefix, patience) =
+            let (count, prefix, settle_seconds) =
                 (self.pending.len(), spec.prefix(), spec.settle_seconds);
             let message = format!(
-                "{count} objects, such as {prefix}-{index}, are not ready {patience} s after the last stage"
+                "{count} objects, such as {prefix}-{index}, are not ready {settle_seconds} s after the last stage"
             );
             Conclusion::new(Verdict::Failed, "NotSettled", message)
         } else if skipped > 0 {
-            void(
+            inconclusive(
                 "GeneratorSaturated",
                 format!("{skipped} writes found no ready object; raise load.objects"),
             )
         } else if lag > spec.max_lag_millis {
-            void(
+            inconclusive(
                 "GeneratorSaturated",
                 format!("writes began {lag} ms late (p99); lower the rate"),
             )
         } else if samples < spec.min_samples {
-            void(
+            inconclusive(
                 "TooFewSamples",
                 format!(
                     "there are {samples} samples, expected at least {}",

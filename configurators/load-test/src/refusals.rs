@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use testplane::{Clock, Context, Millis, Stall, backoff};
 
 /// The time for the permission to be granted.
-const PATIENCE: Millis = 300_000;
+const PERMISSION_TIMEOUT: Millis = 300_000;
 
 /// The refused checks of a test.
 #[derive(Default, Serialize, Deserialize)]
@@ -34,18 +34,18 @@ impl Refusals {
         if self.count == 0 {
             self.since = now;
         }
-        let deadline = self.since + PATIENCE;
+        let deadline = self.since + PERMISSION_TIMEOUT;
         match &outcome {
             Ok(()) if self.count > 0 => {
                 self.count = 0;
                 self.unobserved += now - self.since;
                 context.set_condition("Progressing", true, "Running", "");
             }
-            Err(Stall::Refused(why)) if now < deadline => {
+            Err(Stall::Refused(message)) if now < deadline => {
                 self.next_attempt = deadline.min(now + backoff(self.count));
                 self.count += 1;
                 context.clock().has_reached(self.next_attempt);
-                context.set_condition("Progressing", false, "Forbidden", why);
+                context.set_condition("Progressing", false, "Forbidden", message);
                 return Err(Stall::Pending);
             }
             Ok(()) | Err(_) => {}

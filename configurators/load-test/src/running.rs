@@ -40,7 +40,7 @@ impl Phase for Running {
             Some(conclusion) => conclusion,
             None => match self.run(spec, context) {
                 Stall::Pending => return Poll::Pending,
-                Stall::Refused(why) => Conclusion::new(Verdict::Error, "Forbidden", why),
+                Stall::Refused(message) => Conclusion::new(Verdict::Error, "Forbidden", message),
                 Stall::Unmet(conclusion) | Stall::Final(conclusion) => conclusion,
             },
         };
@@ -112,7 +112,7 @@ impl Running {
         let target = self
             .target
             .get_or_insert_with(|| Target::ready(&spec.target));
-        completed(target.advance(&spec.target, context))?;
+        require_success(target.advance(&spec.target, context))?;
         let resource = context.variables().render(&spec.target.resource);
         let subjects = resource.map_err(Stall::invalid)?.subjects();
         if self.since.is_none() {
@@ -144,7 +144,8 @@ impl Running {
                 resource: Some(with_values(resource, values)),
                 ..Step::default()
             };
-            let outcome = completed(run.advance(&format!("workload/{index}"), &step, context));
+            let outcome =
+                require_success(run.advance(&format!("workload/{index}"), &step, context));
             if let Err(Stall::Final(failure)) = outcome {
                 context.set_condition("WorkloadReady", false, &failure.reason, &failure.message);
                 context.warning("WorkloadApplyFailed", &failure.message);
@@ -168,7 +169,7 @@ fn with_values(resource: &Resource, values: &Values) -> Resource {
 }
 
 /// Converts a running or failed step into a stall.
-fn completed(outcome: Poll<Option<Conclusion>>) -> Result<(), Stall> {
+fn require_success(outcome: Poll<Option<Conclusion>>) -> Result<(), Stall> {
     match outcome {
         Poll::Pending => Err(Stall::Pending),
         Poll::Ready(failure) => failure.map_or(Ok(()), |failure| Err(Stall::Final(failure))),

@@ -32,18 +32,18 @@ pub struct Workload {
 
 impl Spec {
     fn check(&self) -> Result<(), Conclusion> {
-        let at = |place: &str, checked: Result<(), String>| {
-            checked.map_err(|mistake| Conclusion::invalid(mistake).at(place))
+        let locate = |location: &str, checked: Result<(), String>| {
+            checked.map_err(|error| Conclusion::invalid(error).at(location))
         };
-        at("target", self.target.step().check())?;
-        at(
+        locate("target", self.target.step().check())?;
+        locate(
             "workload",
             self.workload.resources.iter().try_for_each(Resource::check),
         )?;
-        at("load", self.load.iter().try_for_each(LoadSpec::check))?;
-        at("expectations", self.expectations.expectations.check())?;
+        locate("load", self.load.iter().try_for_each(LoadSpec::check))?;
+        locate("expectations", self.expectations.expectations.check())?;
         let mut finally = self.teardown.finally.iter();
-        finally.try_for_each(|step| at(&step.name, step.check()))
+        finally.try_for_each(|step| locate(&step.name, step.check()))
     }
 }
 
@@ -55,8 +55,8 @@ impl Phase for Pending {
     type Spec = Spec;
 
     fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
-        if let Err(mistake) = spec.check() {
-            return Poll::Ready(context.report_end(&mistake));
+        if let Err(error) = spec.check() {
+            return Poll::Ready(context.report_end(&error));
         }
         context.report_start();
         Poll::Ready("Initializing")

@@ -159,9 +159,9 @@ impl Statistics {
             let RequestClass { target, verb, resource, status } = class;
             json!({"target": target, "verb": verb, "resource": resource, "status": status, "count": count, "perObject": per_object(*count)})
         });
-        let mut whole = Point::default();
-        self.series.iter().for_each(|point| whole.merge(point));
-        let of_host = |value: Value| requests.as_ref().map(|_| value);
+        let mut overall = Point::default();
+        self.series.iter().for_each(|point| overall.merge(point));
+        let if_measured = |value: Value| requests.as_ref().map(|_| value);
         let series = self.series.iter().scan(0, |end, point| {
             let seconds = (point.windows * WINDOW / 1_000) as f64;
             *end += point.windows * WINDOW / 1_000;
@@ -169,9 +169,9 @@ impl Statistics {
                 "second": *end,
                 "throughput": rounded(point.settled as f64 / seconds),
                 "latencyMillis": (point.settled > 0).then_some(point.max_latency),
-                "queueDepth": of_host(json!(point.queue_depth)),
-                "cpuPercent": of_host(json!(rounded(point.cpu_millis as f64 / seconds / 10.0))),
-                "memoryBytes": of_host(json!(point.memory_bytes)),
+                "queueDepth": if_measured(json!(point.queue_depth)),
+                "cpuPercent": if_measured(json!(rounded(point.cpu_millis as f64 / seconds / 10.0))),
+                "memoryBytes": if_measured(json!(point.memory_bytes)),
             }))
         });
         json!({
@@ -183,9 +183,9 @@ impl Statistics {
             "requests": Vec::from_iter(classes),
             "requestsPerObject": total.and_then(per_object),
             "errorPercent": errors.zip(total).map(|(errors, total)| rounded(100.0 * errors as f64 / total.max(1) as f64)),
-            "queueDepth": of_host(json!(whole.queue_depth)),
-            "cpuSeconds": of_host(json!(whole.cpu_millis as f64 / 1_000.0)),
-            "memoryBytes": of_host(json!(whole.memory_bytes)),
+            "queueDepth": if_measured(json!(overall.queue_depth)),
+            "cpuSeconds": if_measured(json!(overall.cpu_millis as f64 / 1_000.0)),
+            "memoryBytes": if_measured(json!(overall.memory_bytes)),
             "series": Vec::from_iter(series),
         })
     }

@@ -33,13 +33,13 @@ pub struct Spec {
     pub config_maps: usize,
     /// The options of the objects.
     #[serde(flatten)]
-    pub treatment: Treatment,
+    pub treatment: ObjectOptions,
 }
 
 /// The options of objects, and their dependencies.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Treatment {
+pub struct ObjectOptions {
     /// The environment variables that dependencies are read from.
     pub addresses: Option<Addresses>,
     /// The rules. A later one overrides an earlier one.
@@ -102,13 +102,13 @@ pub struct Selector {
 impl Selector {
     /// Returns whether the object is selected.
     pub fn matches(&self, object: &Object) -> bool {
-        let is = |wanted: &Option<String>, text: &str| {
-            wanted.as_deref().is_none_or(|wanted| wanted == text)
+        let field_matches = |expected: &Option<String>, text: &str| {
+            expected.as_deref().is_none_or(|expected| expected == text)
         };
         self.kind == object.kind
-            && is(&self.group, &object.group)
-            && is(&self.namespace, &object.namespace)
-            && is(&self.name, &object.name)
+            && field_matches(&self.group, &object.group)
+            && field_matches(&self.namespace, &object.namespace)
+            && field_matches(&self.name, &object.name)
     }
 }
 

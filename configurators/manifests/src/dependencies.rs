@@ -39,10 +39,10 @@ impl Dependencies {
         let index = Index::of(objects);
         let mut dependencies = Self::default();
         for (from, object) in objects.iter().enumerate() {
-            dependencies.add(from, index.uses(object));
-            dependencies.add(from, index.calls(object));
+            dependencies.add(from, index.referenced_objects(object));
+            dependencies.add(from, index.services_called_by_api_server(object));
             if let Some(addresses) = addresses {
-                let called = index.called_by(object, addresses)?;
+                let called = index.services_called_by(object, addresses)?;
                 dependencies.add(from, called);
             }
         }
@@ -77,8 +77,8 @@ impl<'a> Index<'a> {
         for (index, object) in objects.iter().enumerate() {
             by_name.insert((&*object.kind, namespace_of(object), &*object.name), index);
             if let Some(workload) = Workload::of(object) {
-                let here = workloads.entry(&*object.namespace).or_default();
-                here.push((index, workload));
+                let in_namespace = workloads.entry(&*object.namespace).or_default();
+                in_namespace.push((index, workload));
             }
         }
         Self {
@@ -93,7 +93,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns the objects that an object refers to by name.
-    fn uses(&self, object: &Object) -> Vec<usize> {
+    fn referenced_objects(&self, object: &Object) -> Vec<usize> {
         let mut found = Vec::new();
         if let Some(workload) = Workload::of(object) {
             for (kind, name) in pod_spec::references(workload.pod_spec) {
@@ -114,7 +114,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns the Services that the API server calls for an object, and the workloads behind them.
-    fn calls(&self, object: &Object) -> BTreeSet<usize> {
+    fn services_called_by_api_server(&self, object: &Object) -> BTreeSet<usize> {
         let content = &object.content;
         let services: Vec<&Value> = match &*object.kind {
             "APIService" => content.pointer("/spec/service").into_iter().collect(),
@@ -133,14 +133,14 @@ impl<'a> Index<'a> {
             if let (Some(namespace), Some(name)) = (text("namespace"), text("name"))
                 && let Some(service) = self.find("Service", namespace, name)
             {
-                found.extend(self.behind(service));
+                found.extend(self.with_backends(service));
             }
         }
         found
     }
 
     /// Returns the Services that a workload has addresses of, and the workloads behind them.
-    fn called_by(
+    fn services_called_by(
         &self,
         object: &Object,
         addresses: &Addresses,
@@ -155,7 +155,7 @@ impl<'a> Index<'a> {
             };
             let service = self.find("Service", address.namespace, address.name);
             if let Some(service) = service {
-                found.extend(self.behind(service));
+                found.extend(self.with_backends(service));
             } else if address.is_in_cluster && !addresses.external.iter().any(|e| e == address.host)
             {
                 return Err(HandlerError::fatal(format!(
@@ -171,7 +171,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns a Service and the workloads that it selects. A Service of the type LoadBalancer is left out, because it may become ready late.
-    fn behind(&self, service: usize) -> Vec<usize> {
+    fn with_backends(&self, service: usize) -> Vec<usize> {
         let Some(object) = self.objects.get(service) else {
             return Vec::new();
         };
@@ -180,7 +180,7 @@ impl<'a> Index<'a> {
         let workloads = self.workloads.get(&*object.namespace);
         let workloads = workloads.into_iter().flatten();
         let mut found: Vec<usize> = workloads
-            .filter(|(_, workload)| selector.is_some_and(|selector| workload.has(selector)))
+            .filter(|(_, workload)| selector.is_some_and(|selector| workload.has_labels(selector)))
             .map(|(index, _)| *index)
             .collect();
         let kind = object.content.pointer("/spec/type");

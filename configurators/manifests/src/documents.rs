@@ -25,7 +25,7 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// starts with the location.
 pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> {
     let bytes = match bytes.starts_with(&GZIP) {
-        true => unpacked(&bytes, location)?,
+        true => decompress(&bytes, location)?,
         false => bytes,
     };
     let text = String::from_utf8(bytes)
@@ -50,7 +50,7 @@ pub fn parse(text: &str, location: &str) -> Result<Vec<Value>, HandlerError> {
         .map_err(|error| HandlerError::fatal(format!("{location}: invalid YAML: {error}")))
 }
 
-fn unpacked(bytes: &[u8], location: &str) -> Result<Vec<u8>, HandlerError> {
+fn decompress(bytes: &[u8], location: &str) -> Result<Vec<u8>, HandlerError> {
     let mut text = Vec::new();
     // Read one byte past the limit to detect oversized input.
     let mut decoder = MultiGzDecoder::new(bytes).take(MAX_TEXT as u64 + 1);

@@ -13,7 +13,7 @@ pub struct Object {
     /// The namespace in its metadata. Default: the owner's.
     pub namespace: String,
     /// True if the object's metadata specifies the namespace.
-    pub names_namespace: bool,
+    pub has_explicit_namespace: bool,
     /// The name.
     pub name: String,
     /// The object.
@@ -50,15 +50,15 @@ impl Object {
             ..
         } = self;
         let dot = if group.is_empty() { "" } else { "." };
-        match self.names_namespace {
+        match self.has_explicit_namespace {
             true => format!("{kind}{dot}{group} {namespace}/{name}"),
             false => format!("{kind}{dot}{group} {name}"),
         }
     }
 }
 
-fn text(of: &Value, pointer: &str) -> Option<String> {
-    let found = of.pointer(pointer).and_then(Value::as_str);
+fn text(value: &Value, pointer: &str) -> Option<String> {
+    let found = value.pointer(pointer).and_then(Value::as_str);
     found.filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
@@ -68,7 +68,9 @@ fn read_into(
     namespace: &str,
     location: String,
 ) -> Result<(), HandlerError> {
-    let missing = |what: &str| HandlerError::fatal(format!("{location}: the object has no {what}"));
+    let missing = |field_name: &str| {
+        HandlerError::fatal(format!("{location}: the object has no {field_name}"))
+    };
     if !document.is_object() {
         return Err(HandlerError::fatal(format!(
             "{location}: the document is not an object"
@@ -98,13 +100,13 @@ fn read_into(
         return Ok(());
     }
     let name = text(&document, "/metadata/name").ok_or_else(|| missing("metadata.name"))?;
-    let named = text(&document, "/metadata/namespace");
+    let explicit_namespace = text(&document, "/metadata/namespace");
     let (group, _) = api_version.split_once('/').unwrap_or_default();
     objects.push(Object {
         group: group.to_owned(),
         kind,
-        names_namespace: named.is_some(),
-        namespace: named.unwrap_or_else(|| namespace.to_owned()),
+        has_explicit_namespace: explicit_namespace.is_some(),
+        namespace: explicit_namespace.unwrap_or_else(|| namespace.to_owned()),
         name,
         content: document,
         location,

@@ -7,7 +7,7 @@ use configurator_sdk::{HandlerError, Input, Output, Request};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::application::{Application, Metadata, Treatment};
+use crate::application::{Application, Metadata, ObjectOptions};
 use crate::documents;
 use crate::object::Object;
 use crate::set;
@@ -17,7 +17,7 @@ use crate::source::{APPLICATION, ConfigMap, REVISION};
 pub const MANIFESTS: &str = "manifests";
 
 /// The wait for ConfigMaps that are missing.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Requests the ConfigMaps of an Application.
 ///
@@ -42,18 +42,18 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
 pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     let application: Application = input.object()?;
     let mut found: Vec<ConfigMap> = input.result(MANIFESTS)?.objects()?;
-    let wanted = application.spec.config_maps;
-    if found.len() < wanted {
+    let expected = application.spec.config_maps;
+    if found.len() < expected {
         let message = format!(
-            "revision {:?} has {} of {wanted} ConfigMaps; create the others",
+            "revision {:?} has {} of {expected} ConfigMaps; create the others",
             application.spec.revision,
             found.len()
         );
-        return Err(HandlerError::retry(message).after(PATIENCE));
+        return Err(HandlerError::retry(message).after(RETRY_DELAY));
     }
-    if found.len() > wanted {
+    if found.len() > expected {
         return Err(HandlerError::fatal(format!(
-            "revision {:?} has {} ConfigMaps, but spec.configMaps is {wanted}; correct one of them",
+            "revision {:?} has {} ConfigMaps, but spec.configMaps is {expected}; correct one of them",
             application.spec.revision,
             found.len()
         )));
@@ -72,7 +72,7 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
 struct Parameters {
     manifests: Manifests,
     #[serde(flatten)]
-    treatment: Treatment,
+    treatment: ObjectOptions,
 }
 
 #[derive(Debug, Deserialize)]

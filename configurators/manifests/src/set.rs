@@ -6,7 +6,7 @@ use std::time::Duration;
 use configurator_sdk::{DesiredEntry, DesiredSet, HandlerError, Readiness};
 
 use crate::application::{
-    OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector, Treatment,
+    ObjectOptions, OnConflict, OnDelete, OnExisting, OnImmutable, Rule, Selector,
 };
 use crate::dependencies::Dependencies;
 use crate::object::Object;
@@ -16,19 +16,19 @@ use crate::object::Object;
 /// # Errors
 /// Fails fatally if the list of objects is empty, two objects have the same name, a rule matches no object, or an address names a host that
 /// is neither among the objects nor external.
-pub fn of(objects: Vec<Object>, treatment: &Treatment) -> Result<DesiredSet, HandlerError> {
+pub fn of(objects: Vec<Object>, options: &ObjectOptions) -> Result<DesiredSet, HandlerError> {
     if objects.is_empty() {
         return Err(HandlerError::fatal("the manifests have no objects"));
     }
     let names: Vec<String> = objects.iter().map(Object::entry_name).collect();
     check_names(&names, &objects)?;
-    let mut dependencies = Dependencies::of(&objects, treatment.addresses.as_ref())?;
+    let mut dependencies = Dependencies::of(&objects, options.addresses.as_ref())?;
     let mut rules: Vec<Vec<&Rule>> = vec![Vec::new(); objects.len()];
-    for (number, rule) in treatment.rules.iter().enumerate() {
+    for (number, rule) in options.rules.iter().enumerate() {
         let matched = select(&objects, &rule.objects, || format!("rules[{number}].match"))?;
         for (index, selector) in rule.depends_on.iter().enumerate() {
-            let at = || format!("rules[{number}].dependsOn[{index}]");
-            let needed = select(&objects, selector, at)?;
+            let location = || format!("rules[{number}].dependsOn[{index}]");
+            let needed = select(&objects, selector, location)?;
             for object in &matched {
                 dependencies.add(*object, needed.iter().copied());
             }
@@ -48,7 +48,7 @@ pub fn of(objects: Vec<Object>, treatment: &Treatment) -> Result<DesiredSet, Han
                 entry = entry.depends_on(name);
             }
         }
-        set.push(rules.into_iter().fold(entry, treated));
+        set.push(rules.into_iter().fold(entry, apply_rule));
     }
     Ok(set)
 }
@@ -69,7 +69,7 @@ fn check_names(names: &[String], objects: &[Object]) -> Result<(), HandlerError>
 fn select(
     objects: &[Object],
     selector: &Selector,
-    at: impl FnOnce() -> String,
+    location: impl FnOnce() -> String,
 ) -> Result<BTreeSet<usize>, HandlerError> {
     let matches = |(_, object): &(usize, &Object)| selector.matches(object);
     let found = objects.iter().enumerate().filter(matches);
@@ -77,13 +77,13 @@ fn select(
     match found.is_empty() {
         true => Err(HandlerError::fatal(format!(
             "{} matches none of the objects",
-            at()
+            location()
         ))),
         false => Ok(found),
     }
 }
 
-fn treated(mut entry: DesiredEntry, rule: &Rule) -> DesiredEntry {
+fn apply_rule(mut entry: DesiredEntry, rule: &Rule) -> DesiredEntry {
     if let Some(ready_when) = &rule.ready_when {
         entry = entry.ready_when(match ready_when.as_str() {
             "Exists" => Readiness::Exists,

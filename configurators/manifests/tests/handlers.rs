@@ -46,7 +46,7 @@ fn apply(mut spec: Value, config_maps: &[Value]) -> Result<Output, String> {
     })
 }
 
-fn text(yaml: &str) -> Value {
+fn config_map_with(yaml: &str) -> Value {
     json!({"metadata": {"namespace": "apps", "name": "one"}, "data": {"all.yaml": yaml}})
 }
 
@@ -67,7 +67,7 @@ fn order(output: &Output) -> String {
 }
 
 fn check_order(yaml: &str, spec: Value, expected: Expect) {
-    expected.assert_eq(&order(&apply(spec, &[text(yaml)]).unwrap()));
+    expected.assert_eq(&order(&apply(spec, &[config_map_with(yaml)]).unwrap()));
 }
 
 fn check_error(spec: Value, config_maps: &[Value], expected: Expect) {
@@ -75,7 +75,7 @@ fn check_error(spec: Value, config_maps: &[Value], expected: Expect) {
 }
 
 #[test]
-fn the_config_maps_of_a_revision_are_asked_for() {
+fn the_config_maps_of_a_revision_are_requested() {
     let object = application(json!({"revision": "4d719f1d", "configMaps": 2}));
     let input = Input::builder().object(object).build();
     let output = HANDLERS.call("root", &input).unwrap();
@@ -87,18 +87,18 @@ fn the_config_maps_of_a_revision_are_asked_for() {
 
 #[test]
 fn objects_of_all_files_are_one_set() {
-    let packed = |text: &str| {
+    let compress = |text: &str| {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(text.as_bytes()).unwrap();
         STANDARD.encode(encoder.finish().unwrap())
     };
-    let two = json!({
+    let second_config_map = json!({
         "metadata": {"namespace": "apps", "name": "two"},
         "data": {"b.json": r#"{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b"}}"#},
-        "binaryData": {"a.yaml.gz": packed("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: shop}\n")},
+        "binaryData": {"a.yaml.gz": compress("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: shop}\n")},
     });
     let list = "---\n---\napiVersion: v1\nkind: ConfigMapList\nitems:\n- metadata: {name: c}\n- {apiVersion: v1, kind: ConfigMap, metadata: {name: d}}\n";
-    let output = apply(json!({}), &[two, text(list)]).unwrap();
+    let output = apply(json!({}), &[second_config_map, config_map_with(list)]).unwrap();
     expect![[r#"
         desired ConfigMap c: kubernetes {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c"}}
         desired ConfigMap d: kubernetes {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"d"}}
@@ -110,7 +110,7 @@ fn objects_of_all_files_are_one_set() {
 }
 
 #[test]
-fn a_workload_comes_after_what_its_pods_use() {
+fn a_workload_depends_on_the_objects_that_its_pods_use() {
     check_order(
         r"
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {template: {spec: {
@@ -154,7 +154,7 @@ fn a_workload_comes_after_what_its_pods_use() {
 }
 
 #[test]
-fn what_the_api_server_calls_comes_first() {
+fn services_that_the_api_server_calls_come_first() {
     check_order(
         r"
 {apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.m}, spec: {service: {namespace: apps, name: m}}}
@@ -211,10 +211,10 @@ fn addresses_are_dependencies() {
 }
 
 #[test]
-fn an_address_of_nothing_is_an_error() {
+fn an_address_of_an_undefined_service_is_an_error() {
     check_error(
         json!({"addresses": {"variables": ["*_ADDR"]}}),
-        &[text(CALLS)],
+        &[config_map_with(CALLS)],
         expect![[
             r#"Deployment.apps cart: STORE_ADDR has the address of the Service apps/redis, which the manifests lack; add it, or list "redis" in `addresses.external`"#
         ]],
@@ -222,7 +222,7 @@ fn an_address_of_nothing_is_an_error() {
 }
 
 #[test]
-fn rules_say_how_objects_are_treated() {
+fn rules_set_the_options_of_objects() {
     let yaml = "{apiVersion: v1, kind: Secret, metadata: {name: a}}\n---\n{apiVersion: apps/v1, kind: Deployment, metadata: {name: b}}\n---\n{apiVersion: v1, kind: Secret, metadata: {name: c}}\n";
     let rules = json!([
         {"match": {"kind": "Secret"}, "onDelete": "Retain", "onExisting": "Adopt"},
@@ -230,7 +230,7 @@ fn rules_say_how_objects_are_treated() {
         {"match": {"group": "apps", "kind": "Deployment"}, "readyWhen": "object.status.replicas == 1", "failedWhen": "false",
             "timeoutSeconds": 60, "onConflict": "Force", "ignoredPaths": [".spec.replicas"]},
     ]);
-    let output = apply(json!({"rules": rules}), &[text(yaml)]).unwrap();
+    let output = apply(json!({"rules": rules}), &[config_map_with(yaml)]).unwrap();
     expect![[r#"
         desired Secret a: kubernetes {"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"}}, on-existing adopt, on-delete retain
         desired Deployment.apps b: kubernetes {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"b"}}, ready-when object.status.replicas == 1, failed-when false, timeout 60000 ms, on-conflict force, ignores .spec.replicas
@@ -240,9 +240,9 @@ fn rules_say_how_objects_are_treated() {
 }
 
 #[test]
-fn mistakes_are_named_with_their_place() {
-    let one = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}";
-    let check = |yaml: &str, expected| check_error(json!({}), &[text(yaml)], expected);
+fn errors_include_their_location() {
+    let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}";
+    let check = |yaml: &str, expected| check_error(json!({}), &[config_map_with(yaml)], expected);
     check("", expect!["the manifests have no objects"]);
     check(
         "a: [",
@@ -266,7 +266,7 @@ fn mistakes_are_named_with_their_place() {
         expect!["ConfigMap apps/one, all.yaml, document 1: the object has no metadata.name"],
     );
     check(
-        &format!("{one}\n---\n{one}"),
+        &format!("{manifest}\n---\n{manifest}"),
         expect![
             "ConfigMap a is defined twice: ConfigMap apps/one, all.yaml, document 1; and ConfigMap apps/one, all.yaml, document 2"
         ],
@@ -274,23 +274,23 @@ fn mistakes_are_named_with_their_place() {
     let rule = json!({"rules": [{"match": {"kind": "ConfigMap", "name": "b"}}]});
     check_error(
         rule,
-        &[text(one)],
+        &[config_map_with(manifest)],
         expect!["rules[0].match matches none of the objects"],
     );
     let rule = json!({"rules": [{"match": {"kind": "ConfigMap"}, "dependsOn": [{"kind": "Secret", "name": "b"}]}]});
     check_error(
         rule,
-        &[text(one)],
+        &[config_map_with(manifest)],
         expect!["rules[0].dependsOn[0] matches none of the objects"],
     );
     check_error(
         json!({"configMaps": 2}),
-        &[text(one)],
+        &[config_map_with(manifest)],
         expect![[r#"retry: revision "1" has 1 of 2 ConfigMaps; create the others"#]],
     );
     check_error(
         json!({"configMaps": 1}),
-        &[text(one), text(one)],
+        &[config_map_with(manifest), config_map_with(manifest)],
         expect![[
             r#"revision "1" has 2 ConfigMaps, but spec.configMaps is 1; correct one of them"#
         ]],
@@ -304,7 +304,7 @@ fn mistakes_are_named_with_their_place() {
 }
 
 #[test]
-fn parameters_have_objects_for_any_owner() {
+fn parameters_provide_the_objects_for_any_owner() {
     let check = |manifests: Value, expected: Expect| {
         let input = Input::builder()
             .object(json!({"metadata": {"namespace": "apps", "name": "any"}}))
@@ -343,11 +343,11 @@ fn shared(name: &str) -> Option<PathBuf> {
 }
 
 #[test]
-fn a_real_application_tells_its_order() {
+fn dependencies_are_derived_for_a_real_application() {
     let Some(file) = shared("online-boutique.yaml") else {
         return;
     };
-    let config_map = text(&fs::read_to_string(file).unwrap());
+    let config_map = config_map_with(&fs::read_to_string(file).unwrap());
     let variables = json!(["*_ADDR"]);
     check_error(
         json!({"addresses": {"variables": variables}}),

@@ -1,4 +1,4 @@
-description: The key belongs to another account, so nothing is begun
+description: The key belongs to another account, so the move does not start
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

@@ -1,4 +1,4 @@
-description: The order for a public address has no answer, and is not sent again; a person looks, and has it go on
+description: The response to binding a public address is lost. The host does not resend the request, and a person checks and resumes the move
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

@@ -1,4 +1,4 @@
-description: An instance with a second interface and a public address is moved once a person has approved it, over a restart of the host
+description: An instance with a second interface and a public address moves after an approval, across a host restart
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

@@ -3,9 +3,9 @@
 use configurator_sdk::{Cause, HandlerError, Input, Output};
 use serde_json::json;
 
-use crate::cloud::{Cloud, Consulted};
+use crate::cloud::{Cloud, QueryOutcome};
 use crate::inventory::Instances;
-use crate::operations::{Carried, Job, Notes, carry_out};
+use crate::operations::{Job, Notes, StepOutcome, execute};
 use crate::plan::Plan;
 
 /// Binds each public address to its new interface. The address service does not deduplicate requests, so use this handler in a step marked
@@ -13,24 +13,24 @@ use crate::plan::Plan;
 /// bound.
 ///
 /// # Errors
-/// As [`carry_out`].
+/// As [`execute`].
 pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let cloud = Cloud::of(input)?;
     let ids: Vec<&str> = plan.moves.iter().map(|one| one.instance.as_str()).collect();
-    let question = [format!("/instances?ids={}", ids.join(","))];
+    let queries = [format!("/instances?ids={}", ids.join(","))];
     // Trust the notes only if this entry directly follows the handler's own requests.
-    let is_after = input.context.cause == Cause::Again;
-    let mut notes = if is_after {
+    let follows_own_requests = input.context.cause == Cause::Again;
+    let mut notes = if follows_own_requests {
         Notes::of(input)?
     } else {
         Notes::default()
     };
     let plan = match notes.plan.take() {
-        Some(left) => left,
-        None => match cloud.consult(&question)? {
-            Consulted::NotYet(asks) => return Ok(*asks),
-            Consulted::Answers([found]) => left_of(plan, &found.read()?),
+        Some(remaining) => remaining,
+        None => match cloud.query(&queries)? {
+            QueryOutcome::Pending(pending) => return Ok(*pending),
+            QueryOutcome::Ready([found]) => without_bound_addresses(plan, &found.read()?),
         },
     };
     let jobs = plan.public_addresses().map(|(address, interface)| Job {
@@ -40,14 +40,16 @@ pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     });
     let jobs: Vec<Job> = jobs.collect();
     notes.plan = Some(plan);
-    match carry_out(&cloud, notes, &jobs)? {
-        Carried::NotYet(output) => Ok(*output),
-        Carried::Done { output, .. } => Ok(output.status(Plan::of(input)?.reached("Moved"))),
+    match execute(&cloud, notes, &jobs)? {
+        StepOutcome::Pending(output) => Ok(*output),
+        StepOutcome::Done { output, .. } => {
+            Ok(output.status(Plan::of(input)?.status_with_state("Moved")))
+        }
     }
 }
 
 /// Returns the plan without the public addresses that are already bound to their new interfaces.
-fn left_of(mut plan: Plan, found: &Instances) -> Plan {
+fn without_bound_addresses(mut plan: Plan, found: &Instances) -> Plan {
     let is_bound = |address: &str, interface: &str| {
         let mut known = found
             .instances
@@ -55,10 +57,17 @@ fn left_of(mut plan: Plan, found: &Instances) -> Plan {
             .flat_map(|instance| &instance.interfaces);
         known.any(|known| known.id == interface && known.public_address.as_deref() == Some(address))
     };
-    for one in plan.moves.iter_mut().flat_map(|one| &mut one.interfaces) {
-        let pair = one.public_address.as_deref().zip(one.new.as_deref());
+    for replacement in plan
+        .moves
+        .iter_mut()
+        .flat_map(|replacement| &mut replacement.interfaces)
+    {
+        let pair = replacement
+            .public_address
+            .as_deref()
+            .zip(replacement.new.as_deref());
         if pair.is_some_and(|(address, interface)| is_bound(address, interface)) {
-            one.public_address = None;
+            replacement.public_address = None;
         }
     }
     plan

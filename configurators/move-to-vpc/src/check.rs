@@ -2,7 +2,7 @@
 
 use configurator_sdk::{HandlerError, Input, Output};
 
-use crate::cloud::{Answer, Cloud, Consulted};
+use crate::cloud::{Cloud, CloudResponse, QueryOutcome};
 use crate::resource::Spec;
 
 /// Sends the queries, and completes if the responses show no problem.
@@ -11,16 +11,16 @@ use crate::resource::Spec;
 /// Fails fatally with the problem that the check found. Also fails if the cloud refuses a query.
 pub fn check<const N: usize>(
     input: &Input,
-    questions: impl Fn(&Spec) -> [String; N],
-    wrong: impl Fn(&Spec, [Answer<'_>; N]) -> Result<Option<String>, HandlerError>,
+    queries: impl Fn(&Spec) -> [String; N],
+    problem: impl Fn(&Spec, [CloudResponse<'_>; N]) -> Result<Option<String>, HandlerError>,
 ) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
-    let answers = match cloud.consult(&questions(&cloud.spec))? {
-        Consulted::NotYet(output) => return Ok(*output),
-        Consulted::Answers(answers) => answers,
+    let responses = match cloud.query(&queries(&cloud.spec))? {
+        QueryOutcome::Pending(output) => return Ok(*output),
+        QueryOutcome::Ready(responses) => responses,
     };
-    match wrong(&cloud.spec, answers)? {
-        Some(wrong) => Err(HandlerError::fatal(wrong)),
+    match problem(&cloud.spec, responses)? {
+        Some(problem) => Err(HandlerError::fatal(problem)),
         None => Ok(Output::new()),
     }
 }

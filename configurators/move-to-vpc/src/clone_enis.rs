@@ -4,9 +4,9 @@ use configurator_sdk::{HandlerError, Input, Output};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::cloud::{Cloud, Consulted};
+use crate::cloud::{Cloud, QueryOutcome};
 use crate::inventory::{self, Instance, Instances, Vpc};
-use crate::operations::{Carried, Job, Notes, carry_out};
+use crate::operations::{Job, Notes, StepOutcome, execute};
 use crate::plan::{Move, Plan, Replacement};
 use crate::subnets::matching;
 
@@ -14,49 +14,50 @@ use crate::subnets::matching;
 /// step.
 ///
 /// # Errors
-/// Fails if the plan cannot be created. See also [`carry_out`].
+/// Fails if the plan cannot be created. See also [`execute`].
 pub fn clone_enis(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let mut notes = Notes::of(input)?;
     let plan = match notes.plan.take() {
         Some(plan) => plan,
-        None => match planned(&cloud)? {
+        None => match build_plan(&cloud)? {
             Ok(plan) => plan,
-            Err(asks) => return Ok(*asks),
+            Err(pending) => return Ok(*pending),
         },
     };
-    let jobs = plan.replacements().map(|one| Job {
-        object: one.old.clone(),
+    let jobs = plan.replacements().map(|item| Job {
+        object: item.old.clone(),
         path: "/interfaces".to_owned(),
-        body: json!({"subnetId": one.subnet, "ip": one.ip}),
+        body: json!({"subnetId": item.subnet, "ip": item.ip}),
     });
     let jobs: Vec<Job> = jobs.collect();
     notes.plan = Some(plan.clone());
-    let (made, output) = match carry_out(&cloud, notes, &jobs)? {
-        Carried::NotYet(output) => return Ok(*output),
-        Carried::Done { results, output } => (results, output),
+    let (created, output) = match execute(&cloud, notes, &jobs)? {
+        StepOutcome::Pending(output) => return Ok(*output),
+        StepOutcome::Done { results, output } => (results, output),
     };
     #[derive(Deserialize)]
-    struct Made {
+    struct CreatedInterface {
         id: String,
         ip: String,
     }
     let mut plan = plan;
-    let replacements = plan.moves.iter_mut().flat_map(|one| &mut one.interfaces);
-    for one in replacements {
-        let made = made.get(&one.old).cloned().unwrap_or_default();
-        let Made { id, ip } = serde_json::from_value(made)?;
-        one.new = Some(id);
-        one.ip = Some(ip);
+    let replacements = plan.moves.iter_mut().flat_map(|item| &mut item.interfaces);
+    for item in replacements {
+        let created = created.get(&item.old).cloned().unwrap_or_default();
+        let CreatedInterface { id, ip } = serde_json::from_value(created)?;
+        item.new = Some(id);
+        item.ip = Some(ip);
     }
-    let states = plan.moves.iter().map(|one| {
-        let interfaces = one.interfaces.iter().map(|one| {
-            let about = json!({"new": one.new, "ip": one.ip, "publicAddress": one.public_address});
-            (one.old.clone(), about)
+    let states = plan.moves.iter().map(|item| {
+        let interfaces = item.interfaces.iter().map(|item| {
+            let details =
+                json!({"new": item.new, "ip": item.ip, "publicAddress": item.public_address});
+            (item.old.clone(), details)
         });
         let interfaces: serde_json::Map<String, Value> = interfaces.collect();
         (
-            one.instance.clone(),
+            item.instance.clone(),
             json!({"state": "Cloned", "interfaces": interfaces}),
         )
     });
@@ -67,38 +68,34 @@ pub fn clone_enis(input: &Input) -> Result<Output, HandlerError> {
 }
 
 /// Returns the plan, or an output that requests the data needed for the plan.
-fn planned(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError> {
+fn build_plan(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError> {
     let spec = &cloud.spec;
-    let questions = [
+    let queries = [
         inventory::vpc(&spec.src_vpc_id),
         inventory::vpc(&spec.dst_vpc_id),
         inventory::instances(spec),
     ];
-    let [from, to, instances] = match cloud.consult(&questions)? {
-        Consulted::NotYet(asks) => return Ok(Err(asks)),
-        Consulted::Answers(answers) => answers,
+    let [from, to, instances] = match cloud.query(&queries)? {
+        QueryOutcome::Pending(output) => return Ok(Err(output)),
+        QueryOutcome::Ready(responses) => responses,
     };
     let (from, to): (Vpc, Vpc) = (from.read()?, to.read()?);
     let Instances { instances } = instances.read()?;
     let pairs = matching(&from, &to, spec.keep_ips);
-    let place = |subnet: &str| {
+    let target_subnet = |subnet: &str| {
         let new = pairs.get(subnet).copied().flatten();
-        new.map(str::to_owned).ok_or_else(|| {
-            HandlerError::fatal(format!(
-                "no subnet of {} matches {subnet}",
-                to.id
-            ))
-        })
+        new.map(str::to_owned)
+            .ok_or_else(|| HandlerError::fatal(format!("no subnet of {} matches {subnet}", to.id)))
     };
-    let moved = |instance: &Instance| {
-        let beside = instance
+    let plan_move = |instance: &Instance| {
+        let secondary = instance
             .interfaces
             .iter()
             .filter(|interface| !interface.is_first);
-        let interfaces = beside.map(|interface| {
+        let interfaces = secondary.map(|interface| {
             Ok(Replacement {
                 old: interface.id.clone(),
-                subnet: place(&interface.subnet_id)?,
+                subnet: target_subnet(&interface.subnet_id)?,
                 ip: spec.keep_ips.then(|| interface.ip.clone()),
                 new: None,
                 public_address: interface.public_address.clone(),
@@ -106,7 +103,7 @@ fn planned(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError>
         });
         Ok(Move {
             instance: instance.id.clone(),
-            subnet: place(&instance.subnet_id)?,
+            subnet: target_subnet(&instance.subnet_id)?,
             ip: instance
                 .first_ip()
                 .filter(|_| spec.keep_ips)
@@ -114,9 +111,11 @@ fn planned(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError>
             interfaces: interfaces.collect::<Result<_, HandlerError>>()?,
         })
     };
-    let here = instances
+    let in_source = instances
         .iter()
         .filter(|instance| instance.vpc_id == from.id);
-    let moves = here.map(moved).collect::<Result<_, HandlerError>>()?;
+    let moves = in_source
+        .map(plan_move)
+        .collect::<Result<_, HandlerError>>()?;
     Ok(Ok(Plan { moves }))
 }

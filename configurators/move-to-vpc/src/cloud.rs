@@ -14,7 +14,7 @@ use crate::resource::{MoveToVpc, Spec};
 /// previous entry requested.
 const KEY: &str = "key";
 /// The default wait when the cloud is busy and sends no `Retry-After`.
-const BUSY: Duration = Duration::from_secs(1);
+const DEFAULT_BUSY_WAIT: Duration = Duration::from_secs(1);
 
 /// A leaf's client for the cloud API.
 #[derive(Debug)]
@@ -43,16 +43,16 @@ pub struct Parameters {
 }
 
 /// The outcome of a set of queries.
-pub enum Consulted<'a, const N: usize> {
+pub enum QueryOutcome<'a, const N: usize> {
     /// The responses, in the order of the queries.
-    Answers([Answer<'a>; N]),
+    Ready([CloudResponse<'a>; N]),
     /// The responses are not available yet. The output requests them.
-    NotYet(Box<Output>),
+    Pending(Box<Output>),
 }
 
 /// A response from the cloud, other than "busy".
 #[derive(Debug, Clone, Copy)]
-pub struct Answer<'a> {
+pub struct CloudResponse<'a> {
     response: &'a HttpResponse,
 }
 
@@ -76,7 +76,7 @@ impl<'a> Cloud<'a> {
         struct Stored {
             value: String,
         }
-        let key = input.answer(KEY).map(|answer| answer.object::<Stored>());
+        let key = input.answer(KEY).map(|result| result.object::<Stored>());
         Ok(Cloud {
             input,
             spec: MoveToVpc::of(input)?.spec,
@@ -86,14 +86,14 @@ impl<'a> Cloud<'a> {
     }
 
     /// Returns the interval at which an operation is polled.
-    pub fn poll(&self) -> Duration {
+    pub fn poll_interval(&self) -> Duration {
         Duration::from_millis(self.parameters.poll_milliseconds)
     }
 
     /// Returns an output that requests the key, unless the key is already available.
     pub fn fetch_key(&self) -> Option<Output> {
-        let ask = || Output::new().request(self.key_request()).again();
-        self.key.is_none().then(ask)
+        let request_key = || Output::new().request(self.key_request()).again();
+        self.key.is_none().then(request_key)
     }
 
     /// Returns an output that requests the key for the next entry.
@@ -128,29 +128,33 @@ impl<'a> Cloud<'a> {
     ///
     /// # Errors
     /// Fails fatally if the cloud rejects the key.
-    pub fn consult<const N: usize>(
+    pub fn query<const N: usize>(
         &self,
-        questions: &[String; N],
-    ) -> Result<Consulted<'a, N>, HandlerError> {
-        if let Some(ask) = self.fetch_key() {
-            return Ok(Consulted::NotYet(ask.into()));
+        queries: &[String; N],
+    ) -> Result<QueryOutcome<'a, N>, HandlerError> {
+        if let Some(request_output) = self.fetch_key() {
+            return Ok(QueryOutcome::Pending(request_output.into()));
         }
-        let ask = || {
-            let questions = questions.iter().enumerate();
-            let questions = questions.map(|(number, path)| self.get(question(number), path));
-            self.output().with_requests(questions)
+        let request_output = || {
+            let queries = queries.iter().enumerate();
+            let queries = queries.map(|(number, path)| self.get(query_name(number), path));
+            self.output().with_requests(queries)
         };
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         for number in 0..N {
-            match self.answer(&question(number))? {
-                None => return Ok(Consulted::NotYet(ask().again().into())),
-                Some(Err(busy)) => return Ok(Consulted::NotYet(ask().again_after(busy).into())),
-                Some(Ok(answer)) => answers.push(answer),
+            match self.cloud_response(&query_name(number))? {
+                None => return Ok(QueryOutcome::Pending(request_output().again().into())),
+                Some(Err(busy)) => {
+                    return Ok(QueryOutcome::Pending(
+                        request_output().again_after(busy).into(),
+                    ));
+                }
+                Some(Ok(cloud_response)) => responses.push(cloud_response),
             }
         }
-        let answers = answers.try_into();
-        answers
-            .map(Consulted::Answers)
+        let responses = responses.try_into();
+        responses
+            .map(QueryOutcome::Ready)
             .map_err(|_| HandlerError::fatal("responses are missing"))
     }
 
@@ -159,15 +163,18 @@ impl<'a> Cloud<'a> {
     ///
     /// # Errors
     /// Fails fatally if the cloud rejects the key.
-    pub fn answer(&self, name: &str) -> Result<Option<Result<Answer<'a>, Duration>>, HandlerError> {
+    pub fn cloud_response(
+        &self,
+        name: &str,
+    ) -> Result<Option<Result<CloudResponse<'a>, Duration>>, HandlerError> {
         let Some(result) = self.input.answer(name) else {
             return Ok(None);
         };
         let response = result.response()?;
-        let answer = Answer { response };
+        let cloud_response = CloudResponse { response };
         Ok(Some(match response.status {
             401 | 403 => {
-                let refusal = answer.refusal();
+                let refusal = cloud_response.refusal();
                 let message = format!(
                     "the cloud does not accept the access key: {}",
                     refusal.message
@@ -177,9 +184,9 @@ impl<'a> Cloud<'a> {
             429 | 500.. => {
                 let seconds = response.header("retry-after");
                 let seconds = seconds.and_then(|seconds| seconds.parse().ok());
-                Err(seconds.map_or(BUSY, Duration::from_secs))
+                Err(seconds.map_or(DEFAULT_BUSY_WAIT, Duration::from_secs))
             }
-            _ => Ok(answer),
+            _ => Ok(cloud_response),
         }))
     }
 
@@ -200,11 +207,11 @@ impl<'a> Cloud<'a> {
     }
 }
 
-fn question(number: usize) -> String {
+fn query_name(number: usize) -> String {
     format!("question/{number}")
 }
 
-impl<'a> Answer<'a> {
+impl<'a> CloudResponse<'a> {
     /// Parses the body of a successful response.
     ///
     /// # Errors

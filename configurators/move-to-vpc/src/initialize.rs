@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::{Value, json};
 
-use crate::cloud::{Cloud, Consulted};
+use crate::cloud::{Cloud, QueryOutcome};
 use crate::inventory::{self, Account, Instances, Vpc};
 use crate::subnets::matching;
 
@@ -16,15 +16,15 @@ use crate::subnets::matching;
 pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let spec = &cloud.spec;
-    let questions = [
+    let queries = [
         "/account".to_owned(),
         inventory::vpc(&spec.src_vpc_id),
         inventory::vpc(&spec.dst_vpc_id),
         inventory::instances(spec),
     ];
-    let [account, from, to, instances] = match cloud.consult(&questions)? {
-        Consulted::NotYet(output) => return Ok(*output),
-        Consulted::Answers(answers) => answers,
+    let [account, from, to, instances] = match cloud.query(&queries)? {
+        QueryOutcome::Pending(output) => return Ok(*output),
+        QueryOutcome::Ready(responses) => responses,
     };
     let account: Account = account.read()?;
     let (from, to): (Vpc, Vpc) = (from.read()?, to.read()?);
@@ -34,16 +34,16 @@ pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
         return Err(HandlerError::fatal(message));
     }
     let instances = instances.iter().map(|instance| {
-        let about =
+        let details =
             json!({"state": "Pending", "vpcId": instance.vpc_id, "ip": instance.first_ip()});
-        (instance.id.as_str(), about)
+        (instance.id.as_str(), details)
     });
     let instances: BTreeMap<&str, Value> = instances.collect();
     let pairs = matching(&from, &to, spec.keep_ips);
     let subnets = from.subnets.iter().map(|subnet| {
         let new = pairs.get(subnet.id.as_str()).copied().flatten();
-        let about = json!({"cidr": subnet.cidr, "zone": subnet.zone, "dstSubnetId": new});
-        (subnet.id.as_str(), about)
+        let details = json!({"cidr": subnet.cidr, "zone": subnet.zone, "dstSubnetId": new});
+        (subnet.id.as_str(), details)
     });
     let subnets: BTreeMap<&str, Value> = subnets.collect();
     Ok(Output::new().status(json!({

@@ -11,7 +11,7 @@ use crate::resource::Spec;
 /// # Errors
 /// Fails fatally if an instance is missing or not running.
 pub fn state_running(input: &Input) -> Result<Output, HandlerError> {
-    judge(input, |spec, found| {
+    check_instances(input, |spec, found| {
         let is_absent = |id: &&String| !found.iter().any(|instance| instance.id == **id);
         let absent = spec.instances.iter().filter(is_absent).map(String::as_str);
         let stopped = found.iter().filter(|instance| !instance.is_running());
@@ -36,7 +36,7 @@ pub fn state_running(input: &Input) -> Result<Output, HandlerError> {
 /// # Errors
 /// Fails fatally if an instance is in another network.
 pub fn in_src_vpc(input: &Input) -> Result<Output, HandlerError> {
-    judge(input, |spec, found| {
+    check_instances(input, |spec, found| {
         let elsewhere = found
             .iter()
             .filter(|instance| instance.vpc_id != spec.src_vpc_id);
@@ -47,13 +47,13 @@ pub fn in_src_vpc(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-fn judge(
+fn check_instances(
     input: &Input,
-    wrong: impl Fn(&Spec, &[Instance]) -> Option<String>,
+    find_problem: impl Fn(&Spec, &[Instance]) -> Option<String>,
 ) -> Result<Output, HandlerError> {
-    let question = |spec: &Spec| [inventory::instances(spec)];
-    check(input, question, |spec, [found]| {
+    let queries = |spec: &Spec| [inventory::instances(spec)];
+    check(input, queries, |spec, [found]| {
         let Instances { instances } = found.read()?;
-        Ok(wrong(spec, &instances))
+        Ok(find_problem(spec, &instances))
     })
 }

@@ -35,24 +35,24 @@ pub mod subnets;
 
 use configurator_sdk::Handler;
 
-use self::reasons::kept;
+use self::reasons::record_reason;
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("initialize", |input| kept(input, initialize::initialize)).description("Records the instances and subnets to move."),
-        Handler::new("prechkSecretAppId", |input| kept(input, account::secret_app_id)).description("Checks that the access key belongs to the account."),
-        Handler::new("prechkInsStateRunning", |input| kept(input, instance::state_running)).description("Checks that all instances exist and are running."),
-        Handler::new("prechkInsInSrcVpc", |input| kept(input, instance::in_src_vpc)).description("Checks that all instances are in the source network."),
-        Handler::new("prechkVpcAppId", |input| kept(input, network::vpc_app_id)).description("Checks that both networks belong to the account."),
-        Handler::new("prechkCIDR", |input| kept(input, network::cidr)).description("Checks that the networks have matching subnets."),
-        Handler::new("prechkIPsNotOccupied", |input| kept(input, network::ips_not_occupied)).description("Checks that the addresses are free in the target network."),
-        Handler::new("pause", |input| kept(input, pause::pause)).description("Waits for a person to confirm."),
-        Handler::new("cloneENIs", |input| kept(input, clone_enis::clone_enis)).description("Creates the network interfaces in the target network."),
-        Handler::new("detachENIs", |input| kept(input, detach_enis::detach_enis)).description("Detaches the old network interfaces."),
-        Handler::new("migrateInstances", |input| kept(input, migrate_instances::migrate_instances)).description("Moves the instances."),
-        Handler::new("attachENIs", |input| kept(input, attach_enis::attach_enis)).description("Attaches the new network interfaces."),
-        Handler::new("unbindEIPs", |input| kept(input, unbind_eips::unbind_eips)).description("Unbinds the public addresses from the old network interfaces."),
-        Handler::new("bindEIPs", |input| kept(input, bind_eips::bind_eips)).description("Binds the public addresses to the new network interfaces."),
+        Handler::new("initialize", |input| record_reason(input, initialize::initialize)).description("Records the instances and subnets to move."),
+        Handler::new("prechkSecretAppId", |input| record_reason(input, account::secret_app_id)).description("Checks that the access key belongs to the account."),
+        Handler::new("prechkInsStateRunning", |input| record_reason(input, instance::state_running)).description("Checks that all instances exist and are running."),
+        Handler::new("prechkInsInSrcVpc", |input| record_reason(input, instance::in_src_vpc)).description("Checks that all instances are in the source network."),
+        Handler::new("prechkVpcAppId", |input| record_reason(input, network::vpc_app_id)).description("Checks that both networks belong to the account."),
+        Handler::new("prechkCIDR", |input| record_reason(input, network::cidr)).description("Checks that the networks have matching subnets."),
+        Handler::new("prechkIPsNotOccupied", |input| record_reason(input, network::ips_not_occupied)).description("Checks that the addresses are free in the target network."),
+        Handler::new("pause", |input| record_reason(input, pause::pause)).description("Waits for a person to confirm."),
+        Handler::new("cloneENIs", |input| record_reason(input, clone_enis::clone_enis)).description("Creates the network interfaces in the target network."),
+        Handler::new("detachENIs", |input| record_reason(input, detach_enis::detach_enis)).description("Detaches the old network interfaces."),
+        Handler::new("migrateInstances", |input| record_reason(input, migrate_instances::migrate_instances)).description("Moves the instances."),
+        Handler::new("attachENIs", |input| record_reason(input, attach_enis::attach_enis)).description("Attaches the new network interfaces."),
+        Handler::new("unbindEIPs", |input| record_reason(input, unbind_eips::unbind_eips)).description("Unbinds the public addresses from the old network interfaces."),
+        Handler::new("bindEIPs", |input| record_reason(input, bind_eips::bind_eips)).description("Binds the public addresses to the new network interfaces."),
         Handler::new("raiseQuota", raise_quota::raise_quota).description("Requests a higher quota of network interfaces."),
     ],
 }

@@ -12,12 +12,12 @@ use crate::subnets::matching;
 /// # Errors
 /// Fails fatally if a network does not meet these conditions.
 pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
-    check(input, both, |spec, answers| {
-        for (answer, id) in answers
+    check(input, vpc_queries, |spec, responses| {
+        for (response, id) in responses
             .into_iter()
             .zip([&spec.src_vpc_id, &spec.dst_vpc_id])
         {
-            let Some(vpc) = answer.found::<Vpc>()? else {
+            let Some(vpc) = response.found::<Vpc>()? else {
                 return Ok(Some(format!("there is no network {id}")));
             };
             if vpc.app_id != spec.app_id {
@@ -36,21 +36,26 @@ pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
 /// # Errors
 /// Fails fatally if a subnet has no match.
 pub fn cidr(input: &Input) -> Result<Output, HandlerError> {
-    check(input, both, |spec, [from, to]| {
+    check(input, vpc_queries, |spec, [from, to]| {
         let (from, to): (Vpc, Vpc) = (from.read()?, to.read()?);
         let pairs = matching(&from, &to, spec.keep_ips);
-        let alone = from
+        let unmatched = from
             .subnets
             .iter()
             .filter(|subnet| pairs.get(subnet.id.as_str()).copied().flatten().is_none());
-        let alone = alone.map(|subnet| format!("{} ({}, {})", subnet.id, subnet.cidr, subnet.zone));
-        let alone: Vec<String> = alone.collect();
-        Ok((!alone.is_empty()).then(|| {
+        let unmatched =
+            unmatched.map(|subnet| format!("{} ({}, {})", subnet.id, subnet.cidr, subnet.zone));
+        let unmatched: Vec<String> = unmatched.collect();
+        Ok((!unmatched.is_empty()).then(|| {
             let needs = match spec.keep_ips {
                 true => "of the same zone with the same addresses",
                 false => "of the same zone",
             };
-            format!("{} has no subnet {needs} as {}", to.id, alone.join(", "))
+            format!(
+                "{} has no subnet {needs} as {}",
+                to.id,
+                unmatched.join(", ")
+            )
         }))
     })
 }
@@ -63,15 +68,15 @@ pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
     if !MoveToVpc::of(input)?.spec.keep_ips {
         return Ok(Output::new());
     }
-    let questions = |spec: &Spec| {
+    let queries = |spec: &Spec| {
         let taken = format!("/vpcs/{}/addresses", spec.dst_vpc_id);
         [inventory::instances(spec), taken]
     };
-    check(input, questions, |_, [instances, taken]| {
+    check(input, queries, |_, [instances, taken]| {
         let Instances { instances } = instances.read()?;
         let Addresses { addresses } = taken.read()?;
-        let own = instances.iter().flat_map(|instance| &instance.interfaces);
-        let taken = own
+        let interfaces = instances.iter().flat_map(|instance| &instance.interfaces);
+        let taken = interfaces
             .map(|interface| interface.ip.as_str())
             .filter(|ip| addresses.iter().any(|taken| taken == ip));
         let taken: Vec<&str> = taken.collect();
@@ -80,6 +85,6 @@ pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-fn both(spec: &Spec) -> [String; 2] {
+fn vpc_queries(spec: &Spec) -> [String; 2] {
     [&spec.src_vpc_id, &spec.dst_vpc_id].map(|id| inventory::vpc(id))
 }

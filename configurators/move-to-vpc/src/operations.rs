@@ -56,13 +56,13 @@ struct Running {
 
 /// The cloud's response to a request that may start an asynchronous operation.
 #[derive(Deserialize)]
-struct Begun {
+struct StartResponse {
     operation: Option<String>,
 }
 
 /// The status of an operation, as the cloud reports it.
 #[derive(Deserialize)]
-struct Looked {
+struct OperationStatus {
     state: String,
     #[serde(default)]
     percent: u8,
@@ -75,9 +75,9 @@ struct Looked {
 }
 
 /// The outcome of one entry of a step.
-pub enum Carried {
+pub enum StepOutcome {
     /// The step is still in progress, or has failed. The handler returns this output.
-    NotYet(Box<Output>),
+    Pending(Box<Output>),
     /// The step has finished. The output reports that to users.
     Done {
         /// The result for each object.
@@ -101,11 +101,11 @@ impl Notes {
 ///
 /// # Errors
 /// Fails fatally if the cloud rejects the key, or sends an invalid response.
-pub fn carry_out(
+pub fn execute(
     cloud: &Cloud<'_>,
     mut notes: Notes,
     jobs: &[Job],
-) -> Result<Carried, HandlerError> {
+) -> Result<StepOutcome, HandlerError> {
     let mut failure = None;
     let mut delay = None;
     for job in jobs {
@@ -113,15 +113,17 @@ pub fn carry_out(
             .objects
             .entry(job.object.clone())
             .or_insert(Stage::Asked(0));
-        match cloud.answer(&job.object)? {
+        match cloud.cloud_response(&job.object)? {
             None => {}
             Some(Err(busy)) => delay = delay.max(Some(busy)),
-            Some(Ok(answer)) => {
+            Some(Ok(response)) => {
                 let next = match stage.clone() {
-                    Stage::Asked(failures) => answer.read().map(|body| begun(body, failures)),
-                    Stage::Running(running) => {
-                        answer.read().and_then(|found| looked(running, found))
-                    }
+                    Stage::Asked(failures) => response
+                        .read()
+                        .map(|body| stage_after_start(body, failures)),
+                    Stage::Running(running) => response
+                        .read()
+                        .and_then(|found| stage_after_poll(running, found)),
                     done @ Stage::Done(_) => Ok(done),
                 };
                 *stage = next.unwrap_or_else(|error| {
@@ -140,10 +142,10 @@ pub fn carry_out(
     let (done, all) = (stages.iter().filter(done).count(), stages.len());
     let percents: usize = stages.iter().map(|stage| stage.percent()).sum();
     let percent = u8::try_from(percents / all.max(1)).unwrap_or(100);
-    let said = |output: Output| {
+    let with_progress = |output: Output| {
         let objects = jobs.iter().zip(&stages);
         let objects: BTreeMap<_, _> = objects
-            .map(|(job, stage)| (&job.object, stage.words()))
+            .map(|(job, stage)| (&job.object, stage.description()))
             .collect();
         let data = serde_json::to_string(&notes)?;
         Ok::<_, HandlerError>(
@@ -161,21 +163,23 @@ pub fn carry_out(
                 Stage::Done(result) => Some((job.object.clone(), result.clone())),
                 _ => None,
             });
-        return Ok(Carried::Done {
+        return Ok(StepOutcome::Done {
             results: results.collect(),
-            output: said(Output::new())?
+            output: with_progress(Output::new())?
                 .progress(100, format!("{done} of {all}"))
                 .into(),
         });
     }
     if let Some(failure) = failure {
-        return Ok(Carried::NotYet(said(Output::new().failed(failure))?.into()));
+        return Ok(StepOutcome::Pending(
+            with_progress(Output::new().failed(failure))?.into(),
+        ));
     }
-    if let Some(ask) = cloud.fetch_key() {
-        return Ok(Carried::NotYet(said(ask)?.into()));
+    if let Some(key_request) = cloud.fetch_key() {
+        return Ok(StepOutcome::Pending(with_progress(key_request)?.into()));
     }
     let mut output = cloud.output();
-    let mut is_begun = false;
+    let mut has_started_any = false;
     for (job, stage) in jobs.iter().zip(&stages) {
         match stage {
             Stage::Asked(failures) => {
@@ -185,7 +189,7 @@ pub fn carry_out(
                     context.run_id, context.node, job.object
                 );
                 output.push(cloud.post(job.object.as_str(), &job.path, &job.body, key)?);
-                is_begun = true;
+                has_started_any = true;
             }
             Stage::Running(running) => {
                 let path = ["/operations/", &running.operation].concat();
@@ -195,30 +199,30 @@ pub fn carry_out(
         }
     }
     output = match delay {
-        Some(delay) => output.again_after(delay.max(cloud.poll())),
-        None if is_begun => output.again(),
-        None => output.again_after(cloud.poll()),
+        Some(delay) => output.again_after(delay.max(cloud.poll_interval())),
+        None if has_started_any => output.again(),
+        None => output.again_after(cloud.poll_interval()),
     };
-    Ok(Carried::NotYet(said(output)?.into()))
+    Ok(StepOutcome::Pending(with_progress(output)?.into()))
 }
 
 /// Runs these jobs as a step. When they have finished, sets each instance to this state in the status.
 ///
 /// # Errors
-/// As [`carry_out`].
+/// As [`execute`].
 pub fn step(
     input: &Input,
     plan: &Plan,
     jobs: Vec<Job>,
     state: &str,
 ) -> Result<Output, HandlerError> {
-    match carry_out(&Cloud::of(input)?, Notes::of(input)?, &jobs)? {
-        Carried::NotYet(output) => Ok(*output),
-        Carried::Done { output, .. } => Ok(output.status(plan.reached(state))),
+    match execute(&Cloud::of(input)?, Notes::of(input)?, &jobs)? {
+        StepOutcome::Pending(output) => Ok(*output),
+        StepOutcome::Done { output, .. } => Ok(output.status(plan.status_with_state(state))),
     }
 }
 
-fn begun(Begun { operation }: Begun, failures: u32) -> Stage {
+fn stage_after_start(StartResponse { operation }: StartResponse, failures: u32) -> Stage {
     match operation {
         Some(operation) => Stage::Running(Running {
             operation,
@@ -229,7 +233,7 @@ fn begun(Begun { operation }: Begun, failures: u32) -> Stage {
     }
 }
 
-fn looked(running: Running, found: Looked) -> Result<Stage, HandlerError> {
+fn stage_after_poll(running: Running, found: OperationStatus) -> Result<Stage, HandlerError> {
     match found.state.as_str() {
         "SUCCEEDED" => Ok(Stage::Done(found.result)),
         "FAILED" => Err(HandlerError::retry(found.message).code(found.code)),
@@ -257,7 +261,7 @@ impl Stage {
         }
     }
 
-    fn words(&self) -> String {
+    fn description(&self) -> String {
         match self {
             Stage::Asked(0) => "requested".to_owned(),
             Stage::Asked(failures) => format!("requested again after {failures} failures"),

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 /// The step whose output is the plan.
-const MADE_BY: &str = "InFlight/cloneENIs";
+const PLANNING_STEP: &str = "InFlight/cloneENIs";
 
 /// The plan for all instances to move.
 #[derive(Debug, Default, Clone, Serialize, Deserialize)]
@@ -54,7 +54,7 @@ impl Plan {
     /// # Errors
     /// Fails fatally if no plan has been created.
     pub fn of(input: &Input) -> Result<Plan, HandlerError> {
-        input.output_of(MADE_BY)
+        input.output_of(PLANNING_STEP)
     }
 
     /// Returns all interface replacements.
@@ -63,7 +63,7 @@ impl Plan {
     }
 
     /// Returns a status in which every instance has this state.
-    pub fn reached(&self, state: &str) -> Value {
+    pub fn status_with_state(&self, state: &str) -> Value {
         let states = self.moves.iter();
         let states = states.map(|one| (one.instance.clone(), json!({ "state": state })));
         json!({"instances": states.collect::<Map<String, Value>>()})

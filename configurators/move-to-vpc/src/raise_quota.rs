@@ -4,12 +4,12 @@ use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
 
 use crate::cloud::Cloud;
-use crate::operations::{Carried, Job, Notes, carry_out};
+use crate::operations::{Job, Notes, StepOutcome, execute};
 
 /// Requests a higher quota.
 ///
 /// # Errors
-/// As [`carry_out`].
+/// As [`execute`].
 pub fn raise_quota(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let job = Job {
@@ -17,8 +17,8 @@ pub fn raise_quota(input: &Input) -> Result<Output, HandlerError> {
         path: "/quotas".to_owned(),
         body: json!({"interfaces": cloud.parameters.interface_quota}),
     };
-    match carry_out(&cloud, Notes::of(input)?, &[job])? {
-        Carried::NotYet(output) => Ok(*output),
-        Carried::Done { output, .. } => Ok(*output),
+    match execute(&cloud, Notes::of(input)?, &[job])? {
+        StepOutcome::Pending(output) => Ok(*output),
+        StepOutcome::Done { output, .. } => Ok(*output),
     }
 }

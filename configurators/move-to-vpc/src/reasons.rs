@@ -9,7 +9,7 @@ use crate::resource::MoveToVpc;
 ///
 /// # Errors
 /// Fails fatally if the object lacks a field. An error from the handler becomes a failed output.
-pub fn kept(
+pub fn record_reason(
     input: &Input,
     handler: impl Fn(&Input) -> Result<Output, HandlerError>,
 ) -> Result<Output, HandlerError> {
@@ -23,8 +23,8 @@ pub fn kept(
         _ => None,
     };
     // Only a retried leaf clears the reason. A parallel sibling of the failed leaf just continues, and leaves the reason in place.
-    let is_tried_again = matches!(input.context.cause, Cause::Retry | Cause::Recovered);
-    if reason.is_none() && !(is_tried_again && MoveToVpc::of(input)?.has_reason(phase)) {
+    let is_retry = matches!(input.context.cause, Cause::Retry | Cause::Recovered);
+    if reason.is_none() && !(is_retry && MoveToVpc::of(input)?.has_reason(phase)) {
         return Ok(output);
     }
     Ok(output.status(json!({"reasons": {phase: reason}})))

@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subnet_of_the_zone_takes_the_place_and_has_the_addresses_where_they_stay() {
+    fn a_matching_subnet_is_in_the_same_zone_and_contains_kept_addresses() {
         check(true, &[("a", Some("y")), ("b", None), ("c", None)]);
         check(
             false,

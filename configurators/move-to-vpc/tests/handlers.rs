@@ -15,14 +15,14 @@ use expect_test::{Expect, expect};
 use move_to_vpc::{account, clone_enis, network, pause};
 use serde_json::{Value, json};
 
-fn input(more: Value) -> InputBuilder {
+fn input(overrides: Value) -> InputBuilder {
     let mut spec = json!({
         "appId": "7", "secretId": "AKID", "secretKey": "cloud-key", "region": "north",
         "srcVpcId": "vpc-old", "dstVpcId": "vpc-new", "keepIps": true,
     });
     spec.as_object_mut()
         .unwrap()
-        .extend(more.as_object().unwrap().clone());
+        .extend(overrides.as_object().unwrap().clone());
     Input::builder()
         .object(json!({"metadata": {"name": "web"}, "spec": spec}))
         .parameters(json!({"endpoint": "https://cloud", "pollMilliseconds": 2000}))
@@ -37,9 +37,9 @@ fn key() -> RequestResult {
 fn entry(
     handler: fn(&Input) -> Result<Output, HandlerError>,
     before: &Output,
-    answers: Vec<RequestResult>,
+    results: Vec<RequestResult>,
 ) -> Result<Output, HandlerError> {
-    handler(&input(json!({})).after(before, answers).build())
+    handler(&input(json!({})).after(before, results).build())
 }
 
 fn check(output: &Output, expected: Expect) {
@@ -49,7 +49,7 @@ fn check(output: &Output, expected: Expect) {
 }
 
 #[test]
-fn a_check_fetches_the_key_then_asks_then_judges() {
+fn a_check_fetches_the_key_then_queries_then_evaluates() {
     let first = account::secret_app_id(&input(json!({})).build()).unwrap();
     check(
         &first,
@@ -79,7 +79,7 @@ fn a_check_fetches_the_key_then_asks_then_judges() {
 }
 
 #[test]
-fn a_busy_cloud_is_left_alone_for_as_long_as_it_asks() {
+fn a_busy_cloud_is_retried_after_the_requested_delay() {
     let first = account::secret_app_id(&input(json!({})).build()).unwrap();
     let mut busy = RequestResult::responded("question/0", 429, json!({}));
     let response = busy.http_response.as_mut().unwrap();
@@ -92,7 +92,7 @@ fn a_busy_cloud_is_left_alone_for_as_long_as_it_asks() {
 }
 
 #[test]
-fn a_key_that_is_not_accepted_needs_a_person() {
+fn a_rejected_key_is_fatal() {
     let first = account::secret_app_id(&input(json!({})).build()).unwrap();
     let refused = RequestResult::responded("question/0", 401, json!({"message": "no such key"}));
     let error = entry(account::secret_app_id, &first, vec![key(), refused]).unwrap_err();
@@ -104,25 +104,25 @@ fn a_key_that_is_not_accepted_needs_a_person() {
 }
 
 #[test]
-fn addresses_that_may_change_are_not_looked_at() {
+fn addresses_are_not_checked_unless_they_are_kept() {
     let input = input(json!({"keepIps": false})).build();
     let output = network::ips_not_occupied(&input).unwrap();
     assert_eq!(output, Output::new());
 }
 
 #[test]
-fn a_person_approves() {
-    let at_once = pause::pause(&input(json!({})).build()).unwrap();
-    assert_eq!(at_once.outcome, Outcome::Done);
-    let asked = json!({"manuallyConfirm": true});
-    let waits = pause::pause(&input(asked.clone()).build()).unwrap();
-    assert!(matches!(&waits.outcome, Outcome::Wait(wake) if wake.signals == ["approved"]));
+fn a_manual_confirmation_waits_for_the_approval_signal() {
+    let immediate = pause::pause(&input(json!({})).build()).unwrap();
+    assert_eq!(immediate.outcome, Outcome::Done);
+    let manual_spec = json!({"manuallyConfirm": true});
+    let waiting = pause::pause(&input(manual_spec.clone()).build()).unwrap();
+    assert!(matches!(&waiting.outcome, Outcome::Wait(wake) if wake.signals == ["approved"]));
     let signal = Signal {
         name: "approved".into(),
         data: None,
     };
-    let told = input(asked).context(|context| context.cause = Cause::Signal(signal));
-    let output = pause::pause(&told.build()).unwrap();
+    let signaled = input(manual_spec).context(|context| context.cause = Cause::Signal(signal));
+    let output = pause::pause(&signaled.build()).unwrap();
     assert_eq!(output.outcome, Outcome::Done);
     expect![[r#"{"confirmed":true}"#]].assert_eq(&output.statuses[0].status);
 }
@@ -144,17 +144,17 @@ fn instances() -> RequestResult {
 }
 
 #[test]
-fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
+fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     let clone = clone_enis::clone_enis;
-    let answers = vec![
+    let results = vec![
         key(),
         vpc("vpc-old", "old-a", 0),
         vpc("vpc-new", "new-a", 1),
         instances(),
     ];
-    let begins = entry(clone, &Output::new(), answers).unwrap();
+    let starting = entry(clone, &Output::new(), results).unwrap();
     check(
-        &begins,
+        &starting,
         expect![[r#"
         key: secret get cloud-key
         eni-2: http POST https://cloud/interfaces
@@ -163,12 +163,12 @@ fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
     "#]],
     );
     // The host lost the response, so the handler repeats the request with the same idempotency key.
-    let again = entry(clone, &begins, vec![key()]).unwrap();
-    assert_eq!(again.requests, begins.requests);
-    let begun = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));
-    let looks = entry(clone, &begins, vec![key(), begun]).unwrap();
+    let repeated = entry(clone, &starting, vec![key()]).unwrap();
+    assert_eq!(repeated.requests, starting.requests);
+    let accepted = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));
+    let polling = entry(clone, &starting, vec![key(), accepted]).unwrap();
     check(
-        &looks,
+        &polling,
         expect![[r#"
         key: secret get cloud-key
         eni-2: http GET https://cloud/operations/op-1
@@ -178,7 +178,7 @@ fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
     );
     let failed = json!({"state": "FAILED", "code": "AddressInUse", "message": "10.0.0.9 is taken"});
     let failed = RequestResult::responded("eni-2", 200, failed);
-    let failed = entry(clone, &looks, vec![key(), failed]).unwrap();
+    let failed = entry(clone, &polling, vec![key(), failed]).unwrap();
     check(
         &failed,
         expect![[r#"
@@ -186,9 +186,9 @@ fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
         {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":1}}}
     "#]],
     );
-    let anew = entry(clone, &failed, vec![key()]).unwrap();
+    let restarted = entry(clone, &failed, vec![key()]).unwrap();
     check(
-        &anew,
+        &restarted,
         expect![[r#"
         key: secret get cloud-key
         eni-2: http POST https://cloud/interfaces
@@ -196,9 +196,9 @@ fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
         {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":1}}}
     "#]],
     );
-    let made = json!({"state": "SUCCEEDED", "result": {"id": "eni-9", "ip": "10.0.0.9"}});
-    let made = RequestResult::responded("eni-2", 200, made);
-    let done = entry(clone, &looks, vec![key(), made]).unwrap();
+    let succeeded = json!({"state": "SUCCEEDED", "result": {"id": "eni-9", "ip": "10.0.0.9"}});
+    let succeeded = RequestResult::responded("eni-2", 200, succeeded);
+    let done = entry(clone, &polling, vec![key(), succeeded]).unwrap();
     assert_eq!(done.outcome, Outcome::Done);
     expect![[r#"{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9","new":"eni-9"}]}]}"#]].assert_eq(done.output.as_deref().unwrap_or_default());
 }

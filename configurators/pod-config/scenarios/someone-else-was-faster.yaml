@@ -1,4 +1,4 @@
-description: A conflict begins the run again from the root phase
+description: A conflict restarts the run from the root phase
 objects:
   - apiVersion: v1
     kind: Namespace

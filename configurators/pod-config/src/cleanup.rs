@@ -30,22 +30,22 @@ pub fn delete_config(input: &Input) -> Result<Output, HandlerError> {
     let entry = stored::Entry::of(input.result(results::ENTRY)?)?;
     if entry
         .as_ref()
-        .is_some_and(|entry| !entry.is_of(&metadata.uid))
+        .is_some_and(|entry| !entry.belongs_to(&metadata.uid))
     {
         return Ok(Output::new());
     }
     let mut output = Output::new();
     if let Some(entry) = &entry {
-        let mut gone = Transaction::new().and(
+        let mut deletion = Transaction::new().and(
             Entry::pod(&*metadata.namespace, &*metadata.name)
                 .uid(&*metadata.uid)
                 .delete(),
         );
         let index = entry.previous(&metadata.uid).index;
         if !index.is_empty() {
-            gone.push(TwoLayers::new(&*index, &*metadata.name).delete());
+            deletion.push(TwoLayers::new(&*index, &*metadata.name).delete());
         }
-        output.push(Request::new("config", gone));
+        output.push(Request::new("config", deletion));
     }
     // The secret is created in parallel with the entry, so an interrupted run may have left a secret without an entry.
     output.push(Request::new(

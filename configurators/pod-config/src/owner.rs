@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn other_controllers_are_taken_as_they_are() {
+    fn other_controllers_are_used_unchanged() {
         check(
             Value::Null,
             owner("apps/v1", "StatefulSet", "db"),
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn an_owner_that_is_no_controller_does_not_count() {
+    fn an_owner_that_is_not_a_controller_is_ignored() {
         check(Value::Null, Value::Null, expect!["none"]);
         check(
             Value::Null,

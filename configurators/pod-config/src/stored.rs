@@ -39,7 +39,7 @@ impl<'a> Entry<'a> {
     }
 
     /// Returns whether the entry belongs to the Pod with this uid.
-    pub fn is_of(&self, uid: &str) -> bool {
+    pub fn belongs_to(&self, uid: &str) -> bool {
         self.uid.as_deref() == Some(uid)
     }
 
@@ -47,7 +47,7 @@ impl<'a> Entry<'a> {
     /// entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
     pub fn previous(&self, uid: &str) -> Previous<'_> {
         let mut previous: Previous<'_> = serde_json::from_str(&self.value).unwrap_or_default();
-        if !self.is_of(uid) {
+        if !self.belongs_to(uid) {
             previous.config.clear();
         }
         previous

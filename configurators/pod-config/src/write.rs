@@ -42,7 +42,8 @@ pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
     let value = Json::of(&value)?.into_string();
 
     let mut output = Output::new();
-    let is_same = |entry: &stored::Entry<'_>| entry.is_of(&metadata.uid) && *entry.value == value;
+    let is_same =
+        |entry: &stored::Entry<'_>| entry.belongs_to(&metadata.uid) && *entry.value == value;
     if !entry.as_ref().is_some_and(is_same) {
         let previous = entry.as_ref().map(|entry| entry.previous(&metadata.uid));
         let write = transaction(metadata, previous, &effective, &index, value);
@@ -71,7 +72,7 @@ fn transaction(
     let app_conf = |key: &str| AppConf::new(name, key).namespace(namespace);
 
     let previous = previous.unwrap_or_default();
-    let gone = previous.config.keys().filter(|key| !effective.has(key));
+    let removed = previous.config.keys().filter(|key| !effective.has(key));
     let changed = effective
         .iter()
         .filter(|(key, value, _)| previous.config.get(*key).is_none_or(|old| **old != **value));
@@ -81,7 +82,7 @@ fn transaction(
     if moved {
         transaction.push(TwoLayers::new(&*previous.index, name).delete());
     }
-    if gone.clone().count() + changed.clone().count() + 3 > MAX_OPERATIONS {
+    if removed.clone().count() + changed.clone().count() + 3 > MAX_OPERATIONS {
         // Too many changes to apply key by key. Deleting the entry deletes all keys, and the remaining keys are then written again.
         transaction.push(entry().delete());
         transaction.push(entry().update(value));
@@ -90,7 +91,7 @@ fn transaction(
             .for_each(|(key, value, _)| transaction.push(app_conf(key).update(value)));
     } else {
         transaction.push(entry().update(value));
-        gone.for_each(|key| transaction.push(app_conf(key).delete()));
+        removed.for_each(|key| transaction.push(app_conf(key).delete()));
         changed.for_each(|(key, value, _)| transaction.push(app_conf(key).update(value)));
     }
     if moved || previous.index.is_empty() {

@@ -43,7 +43,7 @@ impl Store {
         }
     }
 
-    fn carry_out(&mut self, operation: &Operation) {
+    fn execute(&mut self, operation: &Operation) {
         let Operation::ConfigTransaction(transaction) = operation else {
             return;
         };
@@ -136,11 +136,11 @@ impl Version {
             .requests
             .resource_requests
         {
-            store.carry_out(&request.operation);
+            store.execute(&request.operation);
         }
     }
 
-    fn go(&self, store: &mut Store) {
+    fn delete(&self, store: &mut Store) {
         let input = Input::builder()
             .object(self.object())
             .result(store.read())
@@ -151,7 +151,7 @@ impl Version {
             .requests
             .resource_requests
         {
-            store.carry_out(&request.operation);
+            store.execute(&request.operation);
         }
     }
 }
@@ -173,8 +173,8 @@ proptest! {
         for version in &versions {
             if uid.is_some_and(|uid| uid != version.uid) {
                 // A new uid under an old name is a deletion, then an addition.
-                let gone = Version { uid: uid.unwrap_or_default(), ..version.clone() };
-                gone.go(&mut store);
+                let deleted = Version { uid: uid.unwrap_or_default(), ..version.clone() };
+                deleted.delete(&mut store);
                 prop_assert_eq!((&store.entry, store.app_conf.len(), store.leaves.len()), (&None, 0, 0));
             }
             uid = Some(version.uid);
@@ -189,13 +189,13 @@ proptest! {
     }
 
     #[test]
-    fn a_deletion_that_comes_late_leaves_the_newer_pod_alone(older in versions(), newer in versions()) {
+    fn a_late_deletion_does_not_affect_the_newer_pod(older in versions(), newer in versions()) {
         let (mut older, mut newer) = (older[0].clone(), newer[0].clone());
         (older.uid, newer.uid) = (0, 1);
         let mut store = Store::default();
         older.run(&mut store);
         newer.run(&mut store);
-        older.go(&mut store);
+        older.delete(&mut store);
         prop_assert_eq!(&store.app_conf, &newer.config);
         prop_assert_eq!(&store.leaves, &vec![format!("pods.n.StatefulSet.s-{}", newer.owner)]);
         prop_assert_eq!(store.entry.as_ref().map(|(uid, _)| uid.as_str()), Some("u-1"));

@@ -50,7 +50,7 @@ fn absent(name: &str, sink: RequestSink) -> RequestResult {
     RequestResult::failed(name, sink, ErrorKind::ResourceNotFound, "not found")
 }
 
-fn answered(name: &str, object: Value) -> RequestResult {
+fn found(name: &str, object: Value) -> RequestResult {
     RequestResult::answered(name, RequestSink::Kubernetes, [object])
 }
 
@@ -87,7 +87,7 @@ fn stored_by(output: &Output) -> String {
 }
 
 #[test]
-fn root_asks_for_what_the_pod_depends_on() {
+fn root_requests_the_layers_and_the_entry() {
     check(
         "root",
         Input::builder().object(POD),
@@ -101,7 +101,7 @@ fn root_asks_for_what_the_pod_depends_on() {
 }
 
 #[test]
-fn a_pod_that_is_not_scheduled_and_has_no_owner_needs_less() {
+fn an_unscheduled_pod_without_an_owner_needs_fewer_requests() {
     check(
         "root",
         Input::builder().object(json!({"metadata": {"name": "p", "namespace": "n", "uid": "u"}, "spec": {"nodeName": ""}})),
@@ -113,13 +113,13 @@ fn a_pod_that_is_not_scheduled_and_has_no_owner_needs_less() {
 }
 
 #[test]
-fn the_first_write_makes_everything() {
+fn the_first_write_creates_everything() {
     let annotated = |key: &str| json!({"metadata": {"annotations": {"config.configurator.dev/tier": key, format!("config.configurator.dev/{key}"): "yes"}}});
     let input = Input::builder()
         .object(pod(json!({"own": "1"})))
-        .result(answered("node", annotated("node")))
-        .result(answered("namespace", annotated("namespace")))
-        .result(answered("workload", annotated("workload")))
+        .result(found("node", annotated("node")))
+        .result(found("namespace", annotated("namespace")))
+        .result(found("workload", annotated("workload")))
         .result(absent("entry", RequestSink::Configstore));
     check(
         "write-config",
@@ -166,7 +166,7 @@ fn a_pod_that_has_not_changed_writes_nothing_to_the_config_store() {
 }
 
 #[test]
-fn only_keys_that_changed_are_written_and_those_that_are_gone_are_deleted() {
+fn changed_keys_are_written_and_removed_keys_are_deleted() {
     let old = json!({
         "config": {"gone": "1", "same": "2", "changed": "3"}, "from": {}, "index": "pods.shop.Deployment.web",
     });
@@ -189,7 +189,7 @@ fn only_keys_that_changed_are_written_and_those_that_are_gone_are_deleted() {
 }
 
 #[test]
-fn a_pod_that_changes_hands_moves_in_the_index() {
+fn a_pod_with_a_new_owner_moves_in_the_index() {
     let old = json!({"config": {}, "from": {}, "index": "pods.shop.ReplicaSet.web-7c4d"});
     let output = call("write-config", write(pod(json!({})), entry("u-1", old)));
     let output = Output::new().request(output.unwrap().requests.resource_requests.remove(0));
@@ -241,7 +241,7 @@ fn an_entry_that_someone_else_wrote_is_replaced() {
 }
 
 #[test]
-fn a_layer_that_cannot_be_read_is_not_taken_for_absent() {
+fn an_unreadable_layer_is_not_treated_as_absent() {
     let failed = |kind| {
         Input::builder()
             .object(pod(json!({})))
@@ -264,7 +264,7 @@ fn a_layer_that_cannot_be_read_is_not_taken_for_absent() {
 }
 
 #[test]
-fn a_name_that_leaves_no_room_is_refused() {
+fn a_name_that_is_too_long_for_the_suffix_is_refused() {
     let mut object = pod(json!({}));
     object["metadata"]["name"] = "p".repeat(247).into();
     let error = call(
@@ -315,7 +315,7 @@ fn cleanup_needs_nothing_but_the_identity() {
 }
 
 #[test]
-fn what_a_newer_pod_of_the_name_has_stays() {
+fn the_data_of_a_newer_pod_with_the_same_name_is_kept() {
     let object = json!({"metadata": {"name": "web-7c4d-x", "namespace": "shop", "uid": "u-1"}});
     let value = json!({"config": {}, "from": {}, "index": "pods.shop.Deployment.web"});
     check(
@@ -326,7 +326,7 @@ fn what_a_newer_pod_of_the_name_has_stays() {
 }
 
 #[test]
-fn an_object_that_is_no_pod_is_refused_with_the_field() {
+fn the_error_for_an_invalid_pod_names_the_missing_field() {
     for handler in ["root", "write-config", "cleanup", "delete-config"] {
         let error = call(
             handler,

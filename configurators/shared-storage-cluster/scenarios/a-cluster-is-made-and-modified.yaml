@@ -1,4 +1,4 @@
-description: A cluster is made as its storage and its Pods become ready, over a restart of the host; then another class is wanted
+description: A cluster is created as its storage and Pods become ready, across a host restart. Then its class changes
 manifests: [../crd.yaml, ../create-shared-storage-cluster.yaml, ../rebuild-pods.yaml]
 objects:
   - apiVersion: db.example.org/v1

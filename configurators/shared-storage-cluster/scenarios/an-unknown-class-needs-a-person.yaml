@@ -1,4 +1,4 @@
-description: The class is unknown; a person is told what to do, does it, and has the flow go on
+description: The class is unknown. A person follows the guidance and resumes the flow
 manifests: [../crd.yaml, ../create-shared-storage-cluster.yaml, ../rebuild-pods.yaml]
 objects:
   - apiVersion: db.example.org/v1

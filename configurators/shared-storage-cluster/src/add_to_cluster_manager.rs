@@ -37,13 +37,13 @@ pub fn add_to_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
         });
         Request::new(
             ["service/", role].concat(),
-            SERVICE.apply(cluster.at(&name), service).force(),
+            SERVICE.apply(cluster.key_of(&name), service).force(),
         )
     };
     Ok(Output::new()
         .request(Request::new(
             "topology",
-            CONFIG_MAP.apply(cluster.at(&name), topology).force(),
+            CONFIG_MAP.apply(cluster.key_of(&name), topology).force(),
         ))
         .request(service("rw"))
         .request(service("ro")))

@@ -10,15 +10,18 @@ use crate::cluster::Cluster;
 /// Fails fatally with the code `DOWNGRADE` if the version is older or invalid.
 pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     let Cluster { spec, status, .. } = Cluster::of(input)?;
-    let has = status.version.unwrap_or_default();
-    let no_version = |text: &str| {
-        HandlerError::fatal(format!("{text:?} is not a valid version; use a form such as 2.1.0")).code("DOWNGRADE")
+    let current_version = status.version.unwrap_or_default();
+    let invalid_version = |text: &str| {
+        HandlerError::fatal(format!(
+            "{text:?} is not a valid version; use a form such as 2.1.0"
+        ))
+        .code("DOWNGRADE")
     };
-    let wanted = parts(&spec.version).ok_or_else(|| no_version(&spec.version))?;
-    let known = parts(&has).ok_or_else(|| no_version(&has))?;
-    if wanted < known {
+    let desired = parts(&spec.version).ok_or_else(|| invalid_version(&spec.version))?;
+    let current = parts(&current_version).ok_or_else(|| invalid_version(&current_version))?;
+    if desired < current {
         let message = format!(
-            "{} is older than {has}, which the cluster has",
+            "{} is older than {current_version}, which the cluster has",
             spec.version
         );
         return Err(HandlerError::fatal(message).code("DOWNGRADE"));
@@ -35,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_numbers() {
+    fn versions_are_compared_numerically() {
         assert!(parts("2.10.0") > parts("2.9.9"));
         assert_eq!(parts("latest"), None);
     }

@@ -12,7 +12,7 @@ use crate::cluster::password;
 /// Fails fatally if the object is not a valid Kubernetes object.
 pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     #[derive(Deserialize)]
-    struct Gone {
+    struct DeletedCluster {
         metadata: Metadata,
     }
     #[derive(Deserialize)]
@@ -20,7 +20,7 @@ pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
         namespace: String,
         name: String,
     }
-    let Gone { metadata } = input.object()?;
+    let DeletedCluster { metadata } = input.object()?;
     let name = password(&metadata.namespace, &metadata.name);
     Ok(Output::new().request(Request::new("password", Secret::new(name).delete())))
 }

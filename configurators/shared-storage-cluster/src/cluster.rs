@@ -111,8 +111,8 @@ impl Cluster {
     }
 
     /// Returns the name of an object that belongs to the cluster.
-    pub fn name_of(&self, what: &str) -> String {
-        [&self.metadata.name, "-", what].concat()
+    pub fn name_of(&self, suffix: &str) -> String {
+        [&self.metadata.name, "-", suffix].concat()
     }
 
     /// Returns the names of the first `count` read-only Pods.
@@ -138,20 +138,20 @@ impl Cluster {
     }
 
     /// Returns the namespace and name that identify an object in a request.
-    pub fn at<'a>(&'a self, name: &'a str) -> (&'a str, &'a str) {
+    pub fn key_of<'a>(&'a self, name: &'a str) -> (&'a str, &'a str) {
         (&self.metadata.namespace, name)
     }
 
     /// Returns the metadata for an object that the cluster owns, and that is deleted with the cluster.
     pub fn metadata_of(&self, name: &str, labels: Value) -> Value {
-        let mut all = json!({ CLUSTER: self.metadata.name });
-        if let (Value::Object(all), Value::Object(labels)) = (&mut all, labels) {
-            all.extend(labels);
+        let mut merged = json!({ CLUSTER: self.metadata.name });
+        if let (Value::Object(merged), Value::Object(labels)) = (&mut merged, labels) {
+            merged.extend(labels);
         }
         json!({
             "namespace": self.metadata.namespace,
             "name": name,
-            "labels": all,
+            "labels": merged,
             "ownerReferences": [{
                 "apiVersion": "db.example.org/v1",
                 "kind": "SharedStorageCluster",

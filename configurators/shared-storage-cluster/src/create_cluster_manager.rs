@@ -5,7 +5,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, Parameters, ROLE};
-use crate::ensure::{Wanted, pod_is_ready, step};
+use crate::ensure::{DesiredObject, pod_is_ready, step};
 use crate::field::text;
 
 /// Creates the manager's Pod with its settings, and waits until the Pod is ready.
@@ -16,7 +16,7 @@ pub fn create_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let parameters: Parameters = input.parameters()?;
     let name = cluster.name_of("manager");
-    let settings = Wanted {
+    let settings = DesiredObject {
         resource: CONFIG_MAP,
         object: json!({
             "apiVersion": "v1",
@@ -25,7 +25,7 @@ pub fn create_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
             "data": {"TOPOLOGY": cluster.name_of("topology")},
         }),
     };
-    let manager = Wanted {
+    let manager = DesiredObject {
         resource: POD,
         object: json!({
             "apiVersion": "v1",

@@ -2,7 +2,7 @@
 
 use configurator_sdk::{HandlerError, Input, Output};
 
-use crate::ensure::{Wanted, pod_is_ready, step};
+use crate::ensure::{DesiredObject, pod_is_ready, step};
 use crate::pod::Pods;
 
 /// Creates the read-write Pod, and waits until it is ready.
@@ -23,7 +23,7 @@ pub fn create_ro_pods(input: &Input) -> Result<Output, HandlerError> {
 
 fn create(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, HandlerError> {
     let pods = Pods::of(input)?;
-    let wanted = names(&pods).into_iter().map(|name| pods.pod(&name));
-    let wanted: Vec<Wanted> = wanted.collect::<Result<_, _>>()?;
-    step(input, &wanted, pod_is_ready)
+    let desired = names(&pods).into_iter().map(|name| pods.pod(&name));
+    let desired: Vec<DesiredObject> = desired.collect::<Result<_, _>>()?;
+    step(input, &desired, pod_is_ready)
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::field::{list, text};
 
 /// An object that must exist.
-pub struct Wanted {
+pub struct DesiredObject {
     /// Its kind.
     pub resource: Resource,
     /// The complete manifest, including name and namespace.
@@ -19,20 +19,20 @@ pub struct Wanted {
 pub type IsReady = fn(&Value) -> Result<bool, HandlerError>;
 
 /// The outcome of applying objects and checking their readiness.
-pub enum Ensured {
+pub enum EnsureOutcome {
     /// Some objects are not ready. The handler returns this output to continue.
-    NotYet(Box<Output>),
+    Pending(Box<Output>),
     /// All objects exist and are ready. The output reports that to users.
     Ready(Box<Output>),
 }
 
-impl Wanted {
+impl DesiredObject {
     fn text(&self, pointer: &str) -> &str {
         let found = self.object.pointer(pointer);
         found.and_then(Value::as_str).unwrap_or_default()
     }
 
-    fn at(&self) -> (&str, &str) {
+    fn key(&self) -> (&str, &str) {
         (
             self.text("/metadata/namespace"),
             self.text("/metadata/name"),
@@ -41,13 +41,13 @@ impl Wanted {
 
     /// Returns the request that applies the object.
     pub fn request(&self) -> Request {
-        let apply = self.resource.apply(self.at(), self.object.clone()).force();
+        let apply = self.resource.apply(self.key(), self.object.clone()).force();
         Request::new(self.request_name(), apply)
     }
 
     /// Returns the name of the request that applies the object.
     pub fn request_name(&self) -> String {
-        [self.resource.plural, "/", self.at().1].concat()
+        [self.resource.plural, "/", self.key().1].concat()
     }
 }
 
@@ -57,26 +57,26 @@ impl Wanted {
 /// Fails if the API refuses an object, or an object will never be ready.
 pub fn ensure(
     input: &Input,
-    wanted: &[Wanted],
+    desired: &[DesiredObject],
     is_ready: IsReady,
-) -> Result<Ensured, HandlerError> {
+) -> Result<EnsureOutcome, HandlerError> {
     let mut awaited = Vec::new();
-    for one in wanted {
-        let Some(answer) = input.answer(&one.request_name()) else {
-            let ask = Output::new().with_requests(wanted.iter().map(Wanted::request));
-            return Ok(Ensured::NotYet(ask.again().into()));
+    for item in desired {
+        let Some(result) = input.answer(&item.request_name()) else {
+            let apply_all = Output::new().with_requests(desired.iter().map(DesiredObject::request));
+            return Ok(EnsureOutcome::Pending(apply_all.again().into()));
         };
-        let object: Value = answer.object()?;
+        let object: Value = result.object()?;
         if !is_ready(&object)? {
-            awaited.push(one.resource.key(one.at()));
+            awaited.push(item.resource.key(item.key()));
         }
     }
-    let (all, ready) = (wanted.len(), wanted.len() - awaited.len());
-    let percent = u8::try_from(ready * 100 / all.max(1)).unwrap_or(100);
-    let output = Output::new().progress(percent, format!("{ready} of {all} are ready"));
-    if ready == all {
-        return Ok(Ensured::Ready(
-            output.progress(100, format!("{all} are ready")).into(),
+    let (total, ready) = (desired.len(), desired.len() - awaited.len());
+    let percent = u8::try_from(ready * 100 / total.max(1)).unwrap_or(100);
+    let output = Output::new().progress(percent, format!("{ready} of {total} are ready"));
+    if ready == total {
+        return Ok(EnsureOutcome::Ready(
+            output.progress(100, format!("{total} are ready")).into(),
         ));
     }
     let wake = Wake {
@@ -84,16 +84,20 @@ pub fn ensure(
         signals: Vec::new(),
         objects: awaited,
     };
-    Ok(Ensured::NotYet(output.wait(wake).into()))
+    Ok(EnsureOutcome::Pending(output.wait(wake).into()))
 }
 
 /// Applies these objects as a step, which completes when they are ready.
 ///
 /// # Errors
 /// As [`ensure`].
-pub fn step(input: &Input, wanted: &[Wanted], is_ready: IsReady) -> Result<Output, HandlerError> {
-    match ensure(input, wanted, is_ready)? {
-        Ensured::NotYet(output) | Ensured::Ready(output) => Ok(*output),
+pub fn step(
+    input: &Input,
+    desired: &[DesiredObject],
+    is_ready: IsReady,
+) -> Result<Output, HandlerError> {
+    match ensure(input, desired, is_ready)? {
+        EnsureOutcome::Pending(output) | EnsureOutcome::Ready(output) => Ok(*output),
     }
 }
 

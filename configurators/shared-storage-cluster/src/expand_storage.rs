@@ -20,6 +20,6 @@ pub fn expand_storage(input: &Input) -> Result<Output, HandlerError> {
 }
 
 fn has_grown(claim: &Value) -> Result<bool, HandlerError> {
-    let wanted = text(claim, "/spec/resources/requests/storage");
-    Ok(is_bound(claim)? && text(claim, "/status/capacity/storage") == wanted)
+    let requested = text(claim, "/spec/resources/requests/storage");
+    Ok(is_bound(claim)? && text(claim, "/status/capacity/storage") == requested)
 }

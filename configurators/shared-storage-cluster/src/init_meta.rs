@@ -14,7 +14,7 @@ use crate::plan::Plan;
 /// Fatal, when the class is unknown.
 pub fn init_meta(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
-    let plan = Plan::whole(&cluster);
+    let plan = Plan::from_spec(&cluster);
     plan.resources(&input.parameters::<Parameters>()?)?;
     let name = cluster.name_of("meta");
     let settings = json!({
@@ -35,7 +35,7 @@ pub fn init_meta(input: &Input) -> Result<Output, HandlerError> {
         ))
         .request(Request::new(
             "settings",
-            CONFIG_MAP.apply(cluster.at(&name), settings).force(),
+            CONFIG_MAP.apply(cluster.key_of(&name), settings).force(),
         ))
         .output(serde_json::to_string(&plan)?))
 }

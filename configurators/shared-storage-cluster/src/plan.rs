@@ -21,7 +21,7 @@ pub struct Plan {
 
 impl Plan {
     /// Returns the plan for a new cluster, which takes every value from the spec.
-    pub fn whole(cluster: &Cluster) -> Plan {
+    pub fn from_spec(cluster: &Cluster) -> Plan {
         Plan {
             class_name: cluster.spec.class_info.class_name.clone(),
             version: cluster.spec.version.clone(),
@@ -35,9 +35,14 @@ impl Plan {
     /// # Errors
     /// Fails fatally if no step has output a plan.
     pub fn of(input: &Input) -> Result<Plan, HandlerError> {
-        let makes = |path: &str| matches!(path.rsplit('/').next(), Some("InitMeta" | "Plan"));
-        let made = input.outputs.iter().rev().find(|(path, _)| makes(path));
-        match made {
+        let is_planning_step =
+            |path: &str| matches!(path.rsplit('/').next(), Some("InitMeta" | "Plan"));
+        let latest = input
+            .outputs
+            .iter()
+            .rev()
+            .find(|(path, _)| is_planning_step(path));
+        match latest {
             Some((path, _)) => input.output_of(path),
             None => input.output_of("Plan"),
         }
@@ -76,31 +81,33 @@ pub fn plan(input: &Input) -> Result<Output, HandlerError> {
         version,
         ro_replicas,
         storage,
-    } = Plan::whole(&cluster);
-    let is_about = |field: &str| parameters.changes.iter().any(|change| change == field);
+    } = Plan::from_spec(&cluster);
+    let is_changed = |field: &str| parameters.changes.iter().any(|change| change == field);
     let status = cluster.status;
-    let never = || HandlerError::fatal("the status does not describe the cluster; create the cluster first");
-    let class_info = status.class_info.ok_or_else(never)?;
+    let never_created = || {
+        HandlerError::fatal("the status does not describe the cluster; create the cluster first")
+    };
+    let class_info = status.class_info.ok_or_else(never_created)?;
     let plan = Plan {
-        class_name: if is_about("classInfo") {
+        class_name: if is_changed("classInfo") {
             class_name
         } else {
             class_info.class_name
         },
-        version: if is_about("version") {
+        version: if is_changed("version") {
             version
         } else {
-            status.version.ok_or_else(never)?
+            status.version.ok_or_else(never_created)?
         },
-        ro_replicas: if is_about("roReplicas") {
+        ro_replicas: if is_changed("roReplicas") {
             ro_replicas
         } else {
-            status.ro_replicas.ok_or_else(never)?
+            status.ro_replicas.ok_or_else(never_created)?
         },
-        storage: if is_about("storage") {
+        storage: if is_changed("storage") {
             storage
         } else {
-            status.storage.ok_or_else(never)?.size
+            status.storage.ok_or_else(never_created)?.size
         },
     };
     plan.resources(&parameters)?;

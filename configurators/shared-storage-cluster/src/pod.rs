@@ -5,11 +5,11 @@ use configurator_sdk::{HandlerError, Input};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, Parameters, ROLE};
-use crate::ensure::Wanted;
+use crate::ensure::DesiredObject;
 use crate::plan::Plan;
 
 /// The annotation with the class and version that a Pod was created for. A Pod with another value is recreated.
-pub const MADE_FOR: &str = "db.example.org/made-for";
+pub const CREATED_FOR: &str = "db.example.org/made-for";
 
 /// The inputs for building the Pods of a cluster.
 pub struct Pods {
@@ -47,7 +47,7 @@ impl Pods {
     ///
     /// # Errors
     /// Fatal, when the class is unknown.
-    pub fn pod(&self, name: &str) -> Result<Wanted, HandlerError> {
+    pub fn pod(&self, name: &str) -> Result<DesiredObject, HandlerError> {
         let Pods {
             cluster,
             plan,
@@ -63,7 +63,7 @@ impl Pods {
         if let Value::Object(fields) = &mut metadata {
             fields.insert(
                 "annotations".to_owned(),
-                json!({ MADE_FOR: made_for(plan) }),
+                json!({ CREATED_FOR: created_for(plan) }),
             );
         }
         let object = json!({
@@ -85,21 +85,21 @@ impl Pods {
                 }],
             },
         });
-        Ok(Wanted {
+        Ok(DesiredObject {
             resource: POD,
             object,
         })
     }
 }
 
-/// Returns the `MADE_FOR` value for Pods of this plan: the class and the version.
-pub fn made_for(plan: &Plan) -> String {
+/// Returns the `CREATED_FOR` value for Pods of this plan: the class and the version.
+pub fn created_for(plan: &Plan) -> String {
     [&plan.class_name, " ", &plan.version].concat()
 }
 
-/// Returns the `MADE_FOR` annotation of a Pod.
-pub fn was_made_for(pod: &Value) -> &str {
+/// Returns the `CREATED_FOR` annotation of a Pod.
+pub fn created_for_annotation(pod: &Value) -> &str {
     let annotations = pod.pointer("/metadata/annotations");
-    let made_for = annotations.and_then(|annotations| annotations.get(MADE_FOR));
-    made_for.and_then(Value::as_str).unwrap_or_default()
+    let annotation = annotations.and_then(|annotations| annotations.get(CREATED_FOR));
+    annotation.and_then(Value::as_str).unwrap_or_default()
 }

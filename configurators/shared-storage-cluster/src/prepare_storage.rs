@@ -4,14 +4,14 @@ use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::{Value, json};
 
 use crate::cluster::{CLAIM, Cluster, Parameters};
-use crate::ensure::{Wanted, step};
+use crate::ensure::{DesiredObject, step};
 use crate::field::text;
 use crate::plan::Plan;
 
 /// Returns the PersistentVolumeClaim for the shared storage.
-pub fn claim(cluster: &Cluster, parameters: &Parameters, plan: &Plan) -> Wanted {
+pub fn claim(cluster: &Cluster, parameters: &Parameters, plan: &Plan) -> DesiredObject {
     let name = cluster.name_of("data");
-    Wanted {
+    DesiredObject {
         resource: CLAIM,
         object: json!({
             "apiVersion": "v1",

@@ -4,9 +4,9 @@ use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};
 use serde_json::Value;
 
-use crate::ensure::{Ensured, ensure, pod_is_ready};
+use crate::ensure::{EnsureOutcome, ensure, pod_is_ready};
 use crate::field::text;
-use crate::pod::{Pods, made_for, was_made_for};
+use crate::pod::{Pods, created_for, created_for_annotation};
 
 /// Recreates the read-only Pods one at a time. Each must be ready before the next is deleted.
 ///
@@ -33,43 +33,45 @@ fn rebuild(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, Han
         return Ok(Output::new().progress(100, format!("{} are new", names.len())));
     };
     let percent = u8::try_from(done * 100 / names.len().max(1)).unwrap_or(100);
-    let under_way = |output: Output| {
+    let with_progress = |output: Output| {
         let progress = format!("{done} of {} are new", names.len());
         output
             .progress(percent, progress)
             .data(serde_json::json!(done))
     };
-    let wanted = pods.pod(name)?;
+    let desired = pods.pod(name)?;
     // The previous entry applied the Pod, so this is the new Pod.
-    if input.answer(&wanted.request_name()).is_some() {
-        return match ensure(input, &[wanted], pod_is_ready)? {
-            Ensured::NotYet(output) => Ok(under_way(*output)),
-            Ensured::Ready(_) => Ok(under_way(Output::new())
+    if input.answer(&desired.request_name()).is_some() {
+        return match ensure(input, &[desired], pod_is_ready)? {
+            EnsureOutcome::Pending(output) => Ok(with_progress(*output)),
+            EnsureOutcome::Ready(_) => Ok(with_progress(Output::new())
                 .data(serde_json::json!(done + 1))
                 .again()),
         };
     }
-    let look = || Request::new("old", POD.get(cluster.at(name))).catch_error();
-    let Some(answer) = input.answer("old") else {
-        return Ok(under_way(Output::new().request(look()).again()));
+    let get_old = || Request::new("old", POD.get(cluster.key_of(name))).catch_error();
+    let Some(result) = input.answer("old") else {
+        return Ok(with_progress(Output::new().request(get_old()).again()));
     };
-    let old = answer
+    let old = result
         .found()?
         .map(serde_json::from_str::<Value>)
         .transpose()?;
     match old {
-        Some(old) if was_made_for(&old) != made_for(&pods.plan) => {
+        Some(old) if created_for_annotation(&old) != created_for(&pods.plan) => {
             let uid = text(&old, "/metadata/uid");
-            let delete = Request::new("gone", POD.delete(cluster.at(name)).uid(uid));
-            let is_going = !text(&old, "/metadata/deletionTimestamp").is_empty();
-            Ok(under_way(match is_going {
+            let delete = Request::new("gone", POD.delete(cluster.key_of(name)).uid(uid));
+            let is_terminating = !text(&old, "/metadata/deletionTimestamp").is_empty();
+            Ok(with_progress(match is_terminating {
                 // The old Pod is still terminating.
                 true => Output::new()
-                    .request(look())
+                    .request(get_old())
                     .again_after(std::time::Duration::from_secs(1)),
                 false => Output::new().request(delete).again(),
             }))
         }
-        _ => Ok(under_way(Output::new().request(wanted.request()).again())),
+        _ => Ok(with_progress(
+            Output::new().request(desired.request()).again(),
+        )),
     }
 }

@@ -13,18 +13,18 @@ use crate::field::text;
 /// When the Pods cannot be listed.
 pub fn recreate_pod(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
-    let Some(answer) = input.answer("pods") else {
+    let Some(result) = input.answer("pods") else {
         return Ok(Output::new().request(cluster.list_pods("")).again());
     };
     let mut output = Output::new();
-    for pod in answer.objects::<Value>()? {
+    for pod in result.objects::<Value>()? {
         if text(&pod, "/status/phase") != "Failed" {
             continue;
         }
         let (name, uid) = (text(&pod, "/metadata/name"), text(&pod, "/metadata/uid"));
         output.push(Request::new(
             ["pods/", name].concat(),
-            POD.delete(cluster.at(name)).uid(uid),
+            POD.delete(cluster.key_of(name)).uid(uid),
         ));
     }
     Ok(output)

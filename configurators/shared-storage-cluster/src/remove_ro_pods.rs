@@ -22,16 +22,16 @@ pub fn remove_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     }
     let cluster = Cluster::of(input)?;
     let plan = Plan::of(input)?;
-    let Some(answer) = input.answer("pods") else {
+    let Some(result) = input.answer("pods") else {
         return Ok(Output::new().request(cluster.list_pods("ro")).again());
     };
-    let kept = cluster.ro_pods(plan.ro_replicas);
-    let pods = answer.objects::<Pod>()?;
+    let planned = cluster.ro_pods(plan.ro_replicas);
+    let pods = result.objects::<Pod>()?;
     let extra = pods
         .iter()
         .map(|pod| pod.metadata.name.as_str())
-        .filter(|name| !kept.iter().any(|kept| kept == name));
+        .filter(|name| !planned.iter().any(|planned| planned == name));
     Ok(Output::new().with_requests(
-        extra.map(|name| Request::new(["pods/", name].concat(), POD.delete(cluster.at(name)))),
+        extra.map(|name| Request::new(["pods/", name].concat(), POD.delete(cluster.key_of(name)))),
     ))
 }

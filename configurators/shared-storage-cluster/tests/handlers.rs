@@ -44,14 +44,14 @@ fn planned() -> InputBuilder {
     input(small(), &[]).step_output("RebuildPods/Plan", &plan)
 }
 
-fn pod(name: &str, made_for: &str, more: Value) -> RequestResult {
-    let annotations = json!({"db.example.org/made-for": made_for});
+fn pod(name: &str, created_for: &str, status: Value) -> RequestResult {
+    let annotations = json!({"db.example.org/made-for": created_for});
     let pod = json!({
         "kind": "Pod",
         "metadata": {"name": name, "uid": format!("{name}-1"), "annotations": annotations},
-        "status": more,
+        "status": status,
     });
-    let request = if more.is_null() {
+    let request = if status.is_null() {
         "old".to_owned()
     } else {
         format!("pods/{name}")
@@ -69,7 +69,7 @@ fn check(output: &Output, expected: Expect) {
 }
 
 #[test]
-fn a_plan_is_about_what_its_flow_changes() {
+fn a_plan_changes_only_the_fields_of_its_flow() {
     let plan = |changes| {
         plan::plan(&input(small(), changes).build())
             .unwrap()
@@ -83,13 +83,14 @@ fn a_plan_is_about_what_its_flow_changes() {
 }
 
 #[test]
-fn what_was_never_made_cannot_be_changed() {
+fn a_cluster_that_was_never_created_cannot_be_changed() {
     let error = plan::plan(&input(json!({}), &["classInfo"]).build()).unwrap_err();
-    expect!["the status does not describe the cluster; create the cluster first"].assert_eq(&error.message);
+    expect!["the status does not describe the cluster; create the cluster first"]
+        .assert_eq(&error.message);
 }
 
 #[test]
-fn an_older_version_needs_a_person() {
+fn a_downgrade_is_refused() {
     let mut status = small();
     status["version"] = json!("1.10.0");
     let error = check_version::check_version(&input(status, &[]).build()).unwrap_err();
@@ -98,7 +99,7 @@ fn an_older_version_needs_a_person() {
 }
 
 #[test]
-fn pods_are_made_and_waited_for() {
+fn pods_are_created_and_awaited() {
     let create = create_pods::create_ro_pods;
     let first = create(&planned().build()).unwrap();
     check(
@@ -108,13 +109,13 @@ fn pods_are_made_and_waited_for() {
         pods/db-ro-1: kubernetes apply pods shop/db-ro-1 {"apiVersion":"v1","kind":"Pod","metadata":{"annotations":{"db.example.org/made-for":"large 1.0.0"},"labels":{"db.example.org/cluster":"db","db.example.org/role":"ro"},"name":"db-ro-1","namespace":"shop","ownerReferences":[{"apiVersion":"db.example.org/v1","controller":true,"kind":"SharedStorageCluster","name":"db","uid":"u"}]},"spec":{"containers":[{"args":["--role","ro"],"envFrom":[{"configMapRef":{"name":"db-meta"}}],"image":"db:1.0.0","name":"database","resources":{},"volumeMounts":[{"mountPath":"/data","name":"data"}]}],"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"db-data"}}]}}, forced
         Outcome::Again(None) "#]],
     );
-    let answers = [
+    let results = [
         pod("db-ro-0", "large 1.0.0", ready()),
         pod("db-ro-1", "large 1.0.0", json!({"phase": "Pending"})),
     ];
-    let waits = create(&planned().after(&first, answers).build()).unwrap();
+    let waiting = create(&planned().after(&first, results).build()).unwrap();
     check(
-        &waits,
+        &waiting,
         expect![[
             r#"Outcome::Wait(Wake { after: None, signals: [], objects: [ObjectKey { group: "", version: "v1", plural: "pods", namespace: "shop", name: "db-ro-1" }] }) "#
         ]],
@@ -128,20 +129,20 @@ fn pods_are_made_and_waited_for() {
 }
 
 #[test]
-fn pods_are_made_anew_one_after_another() {
-    let rebuild = |before: &Output, answers: Vec<RequestResult>| -> Result<Output, HandlerError> {
-        rebuild_pods::rebuild_ro_pods(&planned().after(before, answers).build())
+fn pods_are_recreated_one_at_a_time() {
+    let rebuild = |before: &Output, results: Vec<RequestResult>| -> Result<Output, HandlerError> {
+        rebuild_pods::rebuild_ro_pods(&planned().after(before, results).build())
     };
-    let looks = rebuild_pods::rebuild_ro_pods(&planned().build()).unwrap();
+    let reading = rebuild_pods::rebuild_ro_pods(&planned().build()).unwrap();
     check(
-        &looks,
+        &reading,
         expect![[r#"
         old: kubernetes get pods shop/db-ro-0, on-error catch-error
         Outcome::Again(None) 0"#]],
     );
-    let deletes = rebuild(&looks, vec![pod("db-ro-0", "small 1.0.0", Value::Null)]).unwrap();
+    let deleting = rebuild(&reading, vec![pod("db-ro-0", "small 1.0.0", Value::Null)]).unwrap();
     check(
-        &deletes,
+        &deleting,
         expect![[r#"
         gone: kubernetes delete pods shop/db-ro-0, uid db-ro-0-1
         Outcome::Again(None) 0"#]],
@@ -152,18 +153,18 @@ fn pods_are_made_anew_one_after_another() {
         ErrorKind::ResourceNotFound,
         "not found",
     );
-    let makes = rebuild(&looks, vec![absent]).unwrap();
+    let creating = rebuild(&reading, vec![absent]).unwrap();
     check(
-        &makes,
+        &creating,
         expect![[r#"
         pods/db-ro-0: kubernetes apply pods shop/db-ro-0 {"apiVersion":"v1","kind":"Pod","metadata":{"annotations":{"db.example.org/made-for":"large 1.0.0"},"labels":{"db.example.org/cluster":"db","db.example.org/role":"ro"},"name":"db-ro-0","namespace":"shop","ownerReferences":[{"apiVersion":"db.example.org/v1","controller":true,"kind":"SharedStorageCluster","name":"db","uid":"u"}]},"spec":{"containers":[{"args":["--role","ro"],"envFrom":[{"configMapRef":{"name":"db-meta"}}],"image":"db:1.0.0","name":"database","resources":{},"volumeMounts":[{"mountPath":"/data","name":"data"}]}],"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"db-data"}}]}}, forced
         Outcome::Again(None) 0"#]],
     );
-    let made = rebuild(&makes, vec![pod("db-ro-0", "large 1.0.0", ready())]).unwrap();
-    check(&made, expect!["Outcome::Again(None) 1"]);
+    let created = rebuild(&creating, vec![pod("db-ro-0", "large 1.0.0", ready())]).unwrap();
+    check(&created, expect!["Outcome::Again(None) 1"]);
     // The host stopped before it recorded the replacement. The Pod is already new, so it is kept.
-    let kept = rebuild(&looks, vec![pod("db-ro-0", "large 1.0.0", Value::Null)]).unwrap();
-    assert_eq!(kept.requests, makes.requests);
+    let kept = rebuild(&reading, vec![pod("db-ro-0", "large 1.0.0", Value::Null)]).unwrap();
+    assert_eq!(kept.requests, creating.requests);
     let last = Output::new().data(json!(2));
     let done = rebuild(&last, Vec::new()).unwrap();
     assert_eq!(done.outcome, Outcome::Done);

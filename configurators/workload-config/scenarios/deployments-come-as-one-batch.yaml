@@ -1,4 +1,4 @@
-description: Deployments that appear together are handled by one call a phase
+description: Deployments that appear together are handled by one call per phase
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
   - apiVersion: apps/v1

@@ -1,4 +1,4 @@
-description: A request that names its object charges its failure to it alone; the others are done
+description: A failed request that names its object fails only that object, and the rest of the batch succeeds
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
   - apiVersion: apps/v1

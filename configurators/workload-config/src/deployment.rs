@@ -118,7 +118,7 @@ impl Metadata<'_> {
     }
 
     /// Returns the name for a request about the object. It is unique within a batch, because it contains the namespace and the name.
-    pub fn request_name(&self, what: &str) -> String {
-        [what, "/", &self.namespace, "/", &self.name].concat()
+    pub fn request_name(&self, prefix: &str) -> String {
+        [prefix, "/", &self.namespace, "/", &self.name].concat()
     }
 }

@@ -75,7 +75,7 @@ fn entry(name: &str, value: &str) -> RequestResult {
 }
 
 #[test]
-fn root_asks_for_each_namespace_once() {
+fn root_requests_each_namespace_once() {
     let batch = [
         deployment("shop", "web"),
         deployment("shop", "cart"),
@@ -95,7 +95,7 @@ fn root_asks_for_each_namespace_once() {
 }
 
 #[test]
-fn write_summarises_each_deployment_over_its_namespace() {
+fn write_summarizes_each_deployment_with_the_annotations_of_its_namespace() {
     let annotations =
         json!({"config.configurator.dev/tier": "tin", "config.configurator.dev/zone": "a"});
     let input = Input::builder()
@@ -143,17 +143,17 @@ fn only_entries_that_changed_are_written() {
         ],
     );
     let second = call("write", second).unwrap();
-    let of: Vec<_> = second
+    let written: Vec<_> = second
         .requests
         .resource_requests
         .iter()
         .map(|request| request.of.clone().unwrap())
         .collect();
-    assert_eq!(of, [ObjectRef::new("shop", "cart")]);
+    assert_eq!(written, [ObjectRef::new("shop", "cart")]);
 }
 
 #[test]
-fn a_namespace_that_cannot_be_read_is_not_taken_for_absent() {
+fn an_unreadable_namespace_is_not_treated_as_absent() {
     let failed = |kind| {
         let result =
             RequestResult::failed("namespace/shop", RequestSink::Kubernetes, kind, "no answer");
@@ -190,10 +190,10 @@ fn an_entry_that_cannot_be_read_is_written() {
 
 #[test]
 fn cleanup_needs_nothing_but_the_identity() {
-    let gone = json!({"metadata": {"namespace": "shop", "name": "web", "uid": "u-web"}});
+    let deleted = json!({"metadata": {"namespace": "shop", "name": "web", "uid": "u-web"}});
     check(
         "cleanup",
-        Input::builder().batch([gone]),
+        Input::builder().batch([deleted]),
         expect![[r#"
             config/shop/web: config delete workload shop/Deployment/web (u-web), of shop/web
         "#]],
@@ -201,7 +201,7 @@ fn cleanup_needs_nothing_but_the_identity() {
 }
 
 #[test]
-fn a_single_object_is_refused_with_what_to_change() {
+fn a_single_object_is_refused_with_a_hint() {
     let error = call("root", Input::builder().object(deployment("shop", "web"))).unwrap_err();
     expect![
         "handler `root` takes a batch, and got one object: add `chain.batch` to the Configurator"
@@ -211,7 +211,7 @@ fn a_single_object_is_refused_with_what_to_change() {
 
 /// Summarizes every Deployment of a real application, if its manifest exists next to the checkout.
 #[test]
-fn a_real_application_is_summarised() {
+fn a_real_application_is_summarized() {
     // The path is relative to the package directory, where cargo runs tests.
     let path = "../../../shared/data/online-boutique.yaml";
     let Ok(text) = std::fs::read_to_string(path) else {

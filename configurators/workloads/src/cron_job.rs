@@ -114,7 +114,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             job,
         );
         // The Job may be deleted before the next reconcile sees it.
-        let record = CRON_JOB.patch(metadata.at(), json!({"status": {"lastScheduleTime": due}}));
+        let record = CRON_JOB.patch(metadata.key(), json!({"status": {"lastScheduleTime": due}}));
         reconcile.send("record", record.subresource("status"));
     }
     Ok(reconcile.finish())

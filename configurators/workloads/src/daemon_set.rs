@@ -92,11 +92,11 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     for pod in &pods {
         let node = pod.spec.node_name.as_str();
         let is_new = pod.metadata.label(REVISION_LABEL) == history.hash;
-        let place = slots
+        let slot_entry = slots
             .get_mut(node)
             .map(|slot| if is_new { &mut slot.new } else { &mut slot.old });
-        match place {
-            Some(place @ None) if !pod.has_finished() => *place = Some(pod),
+        match slot_entry {
+            Some(slot_entry @ None) if !pod.has_finished() => *slot_entry = Some(pod),
             None if tolerated.contains_key(node) => misscheduled += 1,
             _ => reconcile.delete(POD, &pod.metadata),
         }
@@ -130,10 +130,10 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 
 fn with_tolerations(template: &Template) -> Template {
     let added = TOLERATED.map(|(key, effect)| json!({"key": format!("node.kubernetes.io/{key}"), "operator": "Exists", "effect": effect}));
-    let own = template
+    let existing = template
         .items("tolerations")
-        .filter(|own| !added.contains(own));
-    let tolerations: Vec<Value> = own.chain(&added).cloned().collect();
+        .filter(|existing| !added.contains(existing));
+    let tolerations: Vec<Value> = existing.chain(&added).cloned().collect();
     template.clone().with_field("tolerations", tolerations)
 }
 

@@ -48,8 +48,9 @@ impl Spec {
             .max_unavailable
             .floor(self.replicas);
         // Rounding can make both limits zero, which would block the rollout.
-        let least = i64::from(self.strategy.is_rolling() && self.max_replicas() == self.replicas);
-        (self.replicas - unavailable.max(least)).max(0)
+        let min_unavailable =
+            i64::from(self.strategy.is_rolling() && self.max_replicas() == self.replicas);
+        (self.replicas - unavailable.max(min_unavailable)).max(0)
     }
 
     fn has_template_of(&self, set: &ReplicaSet) -> bool {
@@ -107,7 +108,7 @@ fn revision_of(set: &ReplicaSet) -> i64 {
 }
 
 /// Returns the number in an annotation, or zero.
-fn number(set: &ReplicaSet, annotation: &str) -> i64 {
+fn annotation_number(set: &ReplicaSet, annotation: &str) -> i64 {
     set.metadata
         .annotation(annotation)
         .parse::<i32>()

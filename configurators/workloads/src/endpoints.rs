@@ -125,7 +125,7 @@ fn publish(
     reconcile: &mut Reconcile,
     resource: Resource,
     existing: Vec<Value>,
-    mut wanted: BTreeMap<String, Value>,
+    mut desired: BTreeMap<String, Value>,
 ) -> Result<(), HandlerError> {
     let content = |object: &Value| {
         let paths = [
@@ -139,13 +139,15 @@ fn publish(
     };
     for object in &existing {
         let Object { metadata, .. }: Object = Object::deserialize(object)?;
-        match wanted.get(&metadata.name) {
+        match desired.get(&metadata.name) {
             None => reconcile.delete(resource, &metadata),
-            Some(other) if content(other) == content(object) => drop(wanted.remove(&metadata.name)),
+            Some(other) if content(other) == content(object) => {
+                drop(desired.remove(&metadata.name))
+            }
             Some(_) => {}
         }
     }
-    for (name, object) in wanted {
+    for (name, object) in desired {
         let object = without_empty(object).unwrap_or_default();
         reconcile.send(
             "apply",

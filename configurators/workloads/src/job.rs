@@ -17,7 +17,7 @@ use crate::reconcile::{BURST, Reconcile, list, read};
 const FIRST_BACKOFF: i64 = 10;
 const MAX_BACKOFF: i64 = 600;
 /// The conditions that announce the end of a Job, each with the condition that follows once no Pod is left.
-const ENDS: [(&str, &str); 2] = [
+const END_CONDITIONS: [(&str, &str); 2] = [
     ("FailureTarget", "Failed"),
     ("SuccessCriteriaMet", "Complete"),
 ];
@@ -52,7 +52,8 @@ impl Spec {
 impl Job {
     /// Returns the time at which the Job completed or failed.
     pub fn finished_at(&self) -> Option<Timestamp> {
-        ENDS.iter()
+        END_CONDITIONS
+            .iter()
             .find_map(|(_, end)| self.status.conditions.true_since(end))
     }
 }
@@ -75,7 +76,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let mut status = job.status.clone();
     status.count_pods(&mut reconcile, spec, &pods);
     status.set_suspended(spec.suspend, reconcile.now);
-    match end_of(&mut reconcile, spec, &status, &pods) {
+    match end_condition(&mut reconcile, spec, &status, &pods) {
         None => scale(&mut reconcile, spec, &status, &pods),
         Some(end) => finish(&mut reconcile, spec, &mut status, &pods, end),
     }
@@ -92,7 +93,7 @@ fn expire(reconcile: &mut Reconcile, spec: &Spec, finished: Timestamp) {
         let job = reconcile.object;
         reconcile.send(
             "expire",
-            JOB.delete(job.at())
+            JOB.delete(job.key())
                 .uid(&job.uid)
                 .propagation(PropagationPolicy::Foreground),
         );
@@ -100,19 +101,19 @@ fn expire(reconcile: &mut Reconcile, spec: &Spec, finished: Timestamp) {
 }
 
 /// Returns the condition that announces the end of the Job, if it must end.
-fn end_of(
+fn end_condition(
     reconcile: &mut Reconcile,
     spec: &Spec,
     status: &Status,
     pods: &[Pod],
 ) -> Option<Condition> {
-    if let Some(announced) = ENDS
+    if let Some(announced) = END_CONDITIONS
         .iter()
         .find_map(|(kind, _)| status.conditions.get(kind))
     {
         return Some(announced.clone());
     }
-    let [(failure, _), (success, _)] = ENDS;
+    let [(failure, _), (success, _)] = END_CONDITIONS;
     let restarts: i64 = pods
         .iter()
         .filter(|pod| pod.is_active())
@@ -162,7 +163,7 @@ fn finish(
         reconcile.delete(POD, &pod.metadata);
     }
     if status.is_drained()
-        && let Some((_, last)) = ENDS.iter().find(|(first, _)| *first == end.kind)
+        && let Some((_, last)) = END_CONDITIONS.iter().find(|(first, _)| *first == end.kind)
     {
         end.kind = (*last).to_owned();
         status.completion_time = (*last == "Complete").then_some(reconcile.now);
@@ -172,7 +173,7 @@ fn finish(
 }
 
 fn scale(reconcile: &mut Reconcile, spec: &Spec, status: &Status, pods: &[Pod]) {
-    let wanted = match spec.completions {
+    let desired = match spec.completions {
         _ if spec.suspend => 0,
         Some(completions) => spec.parallelism.min(completions - status.successes()),
         // In a work queue, the first success means that no work is left for new Pods.
@@ -186,7 +187,7 @@ fn scale(reconcile: &mut Reconcile, spec: &Spec, status: &Status, pods: &[Pod]) 
             pod.deletion_rank(),
         )
     });
-    for (pod, _) in active.iter().zip(wanted..status.active) {
+    for (pod, _) in active.iter().zip(desired..status.active) {
         reconcile.delete(POD, &pod.metadata);
     }
     if backoff_end(pods).is_some_and(|end| !reconcile.has_reached(end)) {
@@ -195,7 +196,7 @@ fn scale(reconcile: &mut Reconcile, spec: &Spec, status: &Status, pods: &[Pod]) 
     let mut taken = indexes::parse(&status.completed_indexes);
     taken.extend(active.into_iter().filter_map(index_of));
     let free = (0..).filter(|index| !taken.contains(index));
-    for (index, _) in free.zip(0..(wanted - status.active).min(BURST)) {
+    for (index, _) in free.zip(0..(desired - status.active).min(BURST)) {
         let (mut name, mut template) = (reconcile.object.name.clone(), spec.template.clone());
         if spec.is_indexed() {
             name = format!("{name}-{index}");

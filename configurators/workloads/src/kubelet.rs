@@ -58,7 +58,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
         let Some(node) = input
             .answer("node")
-            .map_or(Ok(None), |answer| answer.found())?
+            .map_or(Ok(None), |result| result.found())?
         else {
             reconcile.has_reached(after(reconcile.now, NODE_POLL));
             if reconcile.has_reached(after(metadata.creation_timestamp, NODE_TIMEOUT)) {

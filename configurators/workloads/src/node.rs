@@ -58,12 +58,12 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
     }
     let mut taints = spec.taints.clone();
-    for (key, is_wanted) in [
+    for (key, is_desired) in [
         (Taint::NOT_READY, !status.conditions.is_true("Ready")),
         (Taint::UNSCHEDULABLE, spec.unschedulable),
     ] {
         let taint = Taint::no_schedule(key);
-        if !is_wanted {
+        if !is_desired {
             taints.retain(|other| *other != taint);
         } else if !taints.contains(&taint) {
             taints.push(taint);
@@ -76,7 +76,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     if status != old {
         reconcile.send(
             "status",
-            NODE.patch(metadata.at(), json!({"status": status}))
+            NODE.patch(metadata.key(), json!({"status": status}))
                 .subresource("status"),
         );
     }

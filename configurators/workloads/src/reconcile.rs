@@ -50,7 +50,7 @@ pub fn items<T: DeserializeOwned>(
 ) -> Result<Vec<T>, HandlerError> {
     input
         .answer(resource.plural)
-        .map_or(Ok(Vec::new()), |answer| answer.objects())
+        .map_or(Ok(Vec::new()), |result| result.objects())
 }
 
 /// Returns the current time in whole seconds, which is the precision of Kubernetes.
@@ -168,7 +168,7 @@ impl<'a> Reconcile<'a> {
         let pods = self
             .input
             .answer(POD.plural)
-            .map(|answer| answer.query_objects.len());
+            .map(|result| result.query_objects.len());
         let entropy = (
             context.seed,
             &context.now,
@@ -188,7 +188,10 @@ impl<'a> Reconcile<'a> {
 
     /// Sends a merge patch.
     pub fn patch(&mut self, resource: Resource, object: &Metadata, patch: Value) {
-        self.send("patch", resource.patch(object.at(), patch).uid(&object.uid));
+        self.send(
+            "patch",
+            resource.patch(object.key(), patch).uid(&object.uid),
+        );
     }
 
     /// Sends a merge patch that fails if the object has changed since it was read.
@@ -196,14 +199,14 @@ impl<'a> Reconcile<'a> {
         self.send(
             "update",
             resource
-                .patch(object.at(), patch)
+                .patch(object.key(), patch)
                 .resource_version(&object.resource_version),
         );
     }
 
     pub fn delete(&mut self, resource: Resource, object: &Metadata) {
         if !object.is_deleting() {
-            self.send("delete", resource.delete(object.at()).uid(&object.uid));
+            self.send("delete", resource.delete(object.key()).uid(&object.uid));
         }
     }
 
@@ -218,7 +221,7 @@ impl<'a> Reconcile<'a> {
     pub fn patch_status(&mut self, operations: Value) {
         let patch = self
             .resource
-            .patch(self.object.at(), operations)
+            .patch(self.object.key(), operations)
             .patch_type(PatchType::JsonPatch);
         let patch = patch
             .subresource("status")

@@ -15,7 +15,7 @@ pub const FAILURE: &str = "ReplicaFailure";
 /// The group of the requests that create Pods.
 const CREATIONS: &str = "creations";
 /// The wait after the API has refused a Pod.
-const RETRY: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 pub type ReplicaSet = Object<Spec, Status>;
 
@@ -171,7 +171,7 @@ pub fn report(input: &Input) -> Result<Output, HandlerError> {
     reconcile.set_status(&set.status, &status);
     let output = reconcile.finish();
     Ok(if error.is_some() {
-        output.again_after(RETRY)
+        output.again_after(RETRY_DELAY)
     } else {
         output
     })

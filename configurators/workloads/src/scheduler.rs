@@ -38,7 +38,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         {
             Some(node) => {
                 let binding = json!({"apiVersion": "v1", "kind": "Binding", "target": {"kind": "Node", "name": node.metadata.name}});
-                POD.create(metadata.at(), binding)
+                POD.create(metadata.key(), binding)
                     .subresource("binding")
                     .must_not_exist()
                     .into()
@@ -54,7 +54,10 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
                 if conditions == status.conditions {
                     continue;
                 }
-                let patch = POD.patch(metadata.at(), json!({"status": {"conditions": conditions}}));
+                let patch = POD.patch(
+                    metadata.key(),
+                    json!({"status": {"conditions": conditions}}),
+                );
                 patch
                     .subresource("status")
                     .resource_version(&metadata.resource_version)

@@ -70,7 +70,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let mut reconcile = Reconcile::new(input, CLAIM, metadata)?;
     let report = |status: Value| {
         CLAIM
-            .patch(metadata.at(), json!({"status": status}))
+            .patch(metadata.key(), json!({"status": status}))
             .subresource("status")
             .uid(&metadata.uid)
     };
@@ -143,7 +143,7 @@ fn fits(Claim { metadata, spec, .. }: &Claim, volume: &Volume) -> bool {
             spec.storage_class_name.as_deref().unwrap_or_default() == volume.spec.storage_class_name
                 && spec.selector.matches(&volume.metadata.labels)
         }
-        name => reserved.uid.is_empty() && (reserved.namespace.as_str(), name) == metadata.at(),
+        name => reserved.uid.is_empty() && (reserved.namespace.as_str(), name) == metadata.key(),
     };
     is_offered
         && !volume.metadata.is_deleting()

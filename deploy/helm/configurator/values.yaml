@@ -54,7 +54,7 @@ cache:
 #   configurator rbac --output values --name NAME --namespace NAMESPACE --filename configurators/pod-config
 # NAME is the name of the chart's resources: RELEASE-configurator, or RELEASE if it already contains `configurator`.
 rbac:
-  # Whether to create the roles. If false, apply the output of `configurator rbac` yourself.
+  # Creates the roles. If false, apply the output of `configurator rbac` yourself.
   create: true
   # Cluster-wide rules.
   cluster: []

@@ -2,16 +2,52 @@
 //
 // A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
 
+/** The methods that `Entry` and `TwoLayers` share. */
+class Leaf {
+  #key;
+  #operation;
+
+  /** `key` identifies the leaf in a desired set. `operation` creates an operation from a verb and a value. */
+  constructor(key, operation) {
+    this.#key = key;
+    this.#operation = operation;
+  }
+
+  /** Reads the leaf: `{"key", "value"}`. An `Entry` may also have a `"uid"`. */
+  get() {
+    return this.#operation('get');
+  }
+
+  /** Writes the leaf unless it exists. The request also succeeds if it exists. */
+  create(value) {
+    return this.#operation('create', value);
+  }
+
+  /** Writes the leaf. */
+  update(value) {
+    return this.#operation('update', value);
+  }
+
+  /** Deletes the leaf. Deleting an `Entry` also deletes its dependent keys. */
+  delete() {
+    return this.#operation('delete');
+  }
+
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
+  content(value, { partition } = {}) {
+    return contentOf(this.#key, value, partition);
+  }
+}
+
 /**
  * The configuration of one cluster resource.
  *
  * With the resource's `uid`, a write replaces the entry of an older uid and its dependent keys, and a `get` finds only this uid.
  */
-export class Entry {
-  #fields;
-
+export class Entry extends Leaf {
   constructor(configType, resourceName, { uid, namespace, workloadKind } = {}) {
-    this.#fields = { configType, resourceName, resourceUid: uid, namespace, workloadKind };
+    const fields = { configType, resourceName, resourceUid: uid, namespace, workloadKind };
+    super({ tag: 'resource', val: fields }, (configVerb, value) => ({ tag: 'config-resource', val: { ...fields, configVerb, value } }));
   }
 
   /** Refers to the entry of a Pod. */
@@ -32,35 +68,6 @@ export class Entry {
   /** Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`. */
   static workload(namespace, kind, name, { uid } = {}) {
     return new Entry('workload', name, { uid, namespace, workloadKind: kind });
-  }
-
-  /** Reads the entry: `{"key", "uid"?, "value"}`. */
-  get() {
-    return this.#operation('get');
-  }
-
-  /** Writes the entry unless it exists. The request also succeeds if it exists. */
-  create(value) {
-    return this.#operation('create', value);
-  }
-
-  /** Writes the entry. */
-  update(value) {
-    return this.#operation('update', value);
-  }
-
-  /** Deletes the entry and its dependent keys. */
-  delete() {
-    return this.#operation('delete');
-  }
-
-  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
-  content(value, { partition } = {}) {
-    return contentOf({ tag: 'resource', val: this.#fields }, value, partition);
-  }
-
-  #operation(configVerb, value) {
-    return { tag: 'config-resource', val: { ...this.#fields, configVerb, value } };
   }
 }
 
@@ -135,40 +142,10 @@ export class Basic {
 }
 
 /** A leaf under two levels of path. The host creates and removes the levels. */
-export class TwoLayers {
-  #fields;
-
+export class TwoLayers extends Leaf {
   constructor(second, third) {
-    this.#fields = { secondPath: second, thirdPath: third };
-  }
-
-  /** Reads the leaf: `{"key", "value"}`. */
-  get() {
-    return this.#operation('get');
-  }
-
-  /** Writes the leaf unless it exists. The request also succeeds if it exists. */
-  create(value) {
-    return this.#operation('create', value);
-  }
-
-  /** Writes the leaf. */
-  update(value) {
-    return this.#operation('update', value);
-  }
-
-  /** Deletes the leaf. */
-  delete() {
-    return this.#operation('delete');
-  }
-
-  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
-  content(value, { partition } = {}) {
-    return contentOf({ tag: 'two-layers', val: this.#fields }, value, partition);
-  }
-
-  #operation(verb, value) {
-    return { tag: 'config-two-layers', val: { verb, ...this.#fields, value } };
+    const fields = { secondPath: second, thirdPath: third };
+    super({ tag: 'two-layers', val: fields }, (verb, value) => ({ tag: 'config-two-layers', val: { verb, ...fields, value } }));
   }
 }
 

@@ -1,6 +1,6 @@
 // The JSON documents that a module exchanges with the host.
 
-/** Whether `text` has found a `Json` in the document that it is writing. Undefined while nothing is being written. */
+/** True if `text` has found a `Json` in the document that it is writing. Undefined while nothing is being written. */
 let met;
 
 /**

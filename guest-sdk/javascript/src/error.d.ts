@@ -1,6 +1,6 @@
 /** The options of an error, in addition to its message. */
 export interface HandlerErrorOptions {
-  /** Whether the same input always causes the error. If so, the phase fails immediately. */
+  /** True if the same input always causes the error. The phase then fails immediately. */
   fatal?: boolean;
   /** The delay before the retry, in milliseconds, which replaces the Configurator's backoff. It has no effect on a fatal error. */
   retryAfter?: number;

@@ -68,7 +68,7 @@ export class Input<T = any> {
   private constructor();
   /** Information about this call. */
   readonly context: Context;
-  /** Whether the run handles a batch. */
+  /** True if the run handles a batch. */
   readonly isBatch: boolean;
   /** All objects of the run: the single object, or the objects of the batch. Never empty. */
   readonly objects: WatchedObject<T>[];

@@ -39,7 +39,7 @@ export class Input {
     return new Context(this.#wired.context);
   }
 
-  /** Whether the run handles a batch. */
+  /** True if the run handles a batch. */
   get isBatch() {
     return this.#wired.resourceObject.tag === 'batch';
   }

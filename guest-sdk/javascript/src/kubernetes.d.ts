@@ -28,7 +28,7 @@ export interface Precondition {
 /** The format of a patch. Default: `merge`. */
 export type PatchType = 'merge' | 'json-patch' | 'strategic';
 
-/** What happens to the dependents of a deleted object. Default: `background`. */
+/** The policy for the dependents of a deleted object. Default: `background`. */
 export type PropagationPolicy = 'background' | 'foreground' | 'orphan';
 
 /**

@@ -3,7 +3,7 @@ import type { HandlerError } from './error.js';
 import type { ObjectKey, ObjectRef } from './kubernetes.js';
 import type { Request } from './request.js';
 
-/** What happens to failed requests in groups. */
+/** The policy for failed requests in groups. */
 export type BatchErrorStrategy = 'catch-error' | 'drop-error';
 
 /** The type of a Kubernetes Event. */

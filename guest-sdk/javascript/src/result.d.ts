@@ -24,7 +24,7 @@ export type ErrorKind =
 export interface RequestError {
   kind: ErrorKind;
   message: string;
-  /** Whether a retry may help. */
+  /** True if a retry may help. */
   retryable: boolean;
   /** The server's HTTP status or gRPC code, if there is one. */
   status?: number;
@@ -52,7 +52,7 @@ export class Result<T = any> {
   /** The name of the request. It distinguishes the results of a group. */
   readonly name: string;
   readonly sink: RequestSink;
-  /** Whether the request was declarative, so that the phase did not wait for it. */
+  /** True if the request was declarative, so that the phase did not wait for it. */
   readonly isDeclarative: boolean;
   /** When the request was made. */
   readonly created: string;

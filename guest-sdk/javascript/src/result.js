@@ -46,7 +46,7 @@ export class Result {
     return this.#result.requestSink;
   }
 
-  /** Whether the request was declarative, so that the phase did not wait for it. */
+  /** True if the request was declarative, so that the phase did not wait for it. */
   get isDeclarative() {
     return this.#result.isDeclarative;
   }

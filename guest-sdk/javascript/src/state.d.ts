@@ -8,10 +8,10 @@ export class State<Notes = any> {
   private constructor();
   readonly startTime: string | undefined;
   readonly endTime: string | undefined;
-  /** Whether its work is complete. */
+  /** True if its work is complete. */
   readonly done: boolean;
   readonly failed: boolean;
-  /** Whether its failure was fatal. */
+  /** True if its failure was fatal. */
   readonly fatal: boolean;
   /** The handler's failure, if any. */
   readonly error: HandlerError | undefined;

@@ -158,7 +158,7 @@ class PatchType(Enum):
 
 
 class PropagationPolicy(Enum):
-    """What happens to the dependents of a deleted object: they are deleted after it, deleted before it, or kept."""
+    """The policy for the dependents of a deleted object: they are deleted after it, deleted before it, or kept."""
 
     BACKGROUND = 0
     FOREGROUND = 1

@@ -54,7 +54,7 @@ class Input:
 
     @property
     def is_batch(self) -> bool:
-        """Whether the run handles a batch."""
+        """True if the run handles a batch."""
         return isinstance(self._wired.resource_object, wire.ResourceObject_Batch)
 
     @cached_property

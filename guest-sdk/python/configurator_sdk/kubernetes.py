@@ -59,10 +59,7 @@ class Resource:
 
     def get(self, namespace: str, name: str, *, subresource: str | None = None, cached: bool = False) -> wire.Operation:
         """Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale."""
-        request = self._request(KubernetesVerb.GET, namespace, name)
-        request.subresource = subresource
-        request.cached = cached or None
-        return wire.Operation_Kubernetes(request)
+        return self._operation(KubernetesVerb.GET, namespace, name, subresource, cached=cached)
 
     def list(
         self,
@@ -74,12 +71,7 @@ class Resource:
         cached: bool = False,
     ) -> wire.Operation:
         """Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors."""
-        request = self._request(KubernetesVerb.LIST, namespace, "")
-        request.label_selector = labels
-        request.field_selector = fields
-        request.subresource = subresource
-        request.cached = cached or None
-        return wire.Operation_Kubernetes(request)
+        return self._operation(KubernetesVerb.LIST, namespace, "", subresource, labels=labels, fields=fields, cached=cached)
 
     def patch(
         self,
@@ -96,12 +88,9 @@ class Resource:
 
         If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
-        request = self._request(KubernetesVerb.PATCH, namespace, name)
-        request.resource_body = document.text(patch)
-        request.patch_type = patch_type
-        request.subresource = subresource
-        request.precondition = _precondition(uid, resource_version)
-        return wire.Operation_Kubernetes(request)
+        return self._operation(
+            KubernetesVerb.PATCH, namespace, name, subresource, uid, resource_version, body=document.text(patch), patch_type=patch_type
+        )
 
     def delete(
         self,
@@ -117,11 +106,7 @@ class Resource:
 
         If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
-        request = self._request(KubernetesVerb.DELETE, namespace, name)
-        request.propagation_policy = propagation
-        request.subresource = subresource
-        request.precondition = _precondition(uid, resource_version)
-        return wire.Operation_Kubernetes(request)
+        return self._operation(KubernetesVerb.DELETE, namespace, name, subresource, uid, resource_version, propagation=propagation)
 
     def create(
         self,
@@ -134,11 +119,9 @@ class Resource:
     ) -> wire.Operation:
         """Creates an object. If it already exists, the request succeeds and returns it. With `must_not_exist`, that is a conflict instead.
         """
-        request = self._request(KubernetesVerb.CREATE, namespace, name)
-        request.resource_body = document.text(object)
-        request.precheck_exist = False if must_not_exist else None
-        request.subresource = subresource
-        return wire.Operation_Kubernetes(request)
+        return self._operation(
+            KubernetesVerb.CREATE, namespace, name, subresource, body=document.text(object), must_not_exist=must_not_exist
+        )
 
     def replace(
         self,
@@ -154,11 +137,7 @@ class Resource:
 
         If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
-        request = self._request(KubernetesVerb.REPLACE, namespace, name)
-        request.resource_body = document.text(object)
-        request.subresource = subresource
-        request.precondition = _precondition(uid, resource_version)
-        return wire.Operation_Kubernetes(request)
+        return self._operation(KubernetesVerb.REPLACE, namespace, name, subresource, uid, resource_version, body=document.text(object))
 
     def apply(
         self,
@@ -176,15 +155,29 @@ class Resource:
         A field that another manager owns is a conflict, unless you set `force`. If you set `uid` or `resource_version`, a stored object
         that does not match is also a conflict.
         """
-        request = self._request(KubernetesVerb.APPLY, namespace, name)
-        request.resource_body = document.text(object)
-        request.force = force or None
-        request.subresource = subresource
-        request.precondition = _precondition(uid, resource_version)
-        return wire.Operation_Kubernetes(request)
+        return self._operation(
+            KubernetesVerb.APPLY, namespace, name, subresource, uid, resource_version, body=document.text(object), force=force
+        )
 
-    def _request(self, verb: KubernetesVerb, namespace: str, name: str) -> wire.KubernetesResourceRequest:
-        return wire.KubernetesResourceRequest(
+    def _operation(
+        self,
+        verb: KubernetesVerb,
+        namespace: str,
+        name: str,
+        subresource: str | None,
+        uid: str | None = None,
+        resource_version: str | None = None,
+        *,
+        body: str | None = None,
+        labels: str | None = None,
+        fields: str | None = None,
+        patch_type: PatchType | None = None,
+        propagation: PropagationPolicy | None = None,
+        must_not_exist: bool = False,
+        force: bool = False,
+        cached: bool = False,
+    ) -> wire.Operation:
+        request = wire.KubernetesResourceRequest(
             self.group,
             self.version,
             self.plural,
@@ -192,28 +185,23 @@ class Resource:
             namespace,
             name,
             verb,
-            None,
-            None,
-            None,
-            None,
-            None,
-            None,
-            None,
-            None,
-            None,
-            None,
+            subresource=subresource,
+            field_selector=fields,
+            label_selector=labels,
+            resource_body=body,
+            patch_type=patch_type,
+            precheck_exist=False if must_not_exist else None,
+            force=force or None,
+            cached=cached or None,
+            propagation_policy=propagation,
+            precondition=None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )
+        return wire.Operation_Kubernetes(request)
 
 
 def content(object: Any) -> wire.Content:
     """Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`."""
     return wire.Content_Kubernetes(document.text(object))
-
-
-def _precondition(uid: str | None, resource_version: str | None) -> wire.Precondition | None:
-    if uid is None and resource_version is None:
-        return None
-    return wire.Precondition(uid, resource_version)
 
 
 # Built-in kinds: begin. A test generates this list from the discovery of Kubernetes.

@@ -53,7 +53,7 @@ class Result:
 
     @property
     def is_declarative(self) -> bool:
-        """Whether the request was declarative, so that the phase did not wait for it."""
+        """True if the request was declarative, so that the phase did not wait for it."""
         return self._result.is_declarative
 
     @property

@@ -22,11 +22,11 @@ class State:
         self.end_time: str | None = state.end_time
         """When the handler ended."""
         self.done: bool = state.done
-        """Whether its work is complete."""
+        """True if its work is complete."""
         self.failed: bool = state.failed
-        """Whether the handler failed."""
+        """True if the handler failed."""
         self.fatal: bool = state.fatal
-        """Whether the failure was fatal."""
+        """True if the failure was fatal."""
         self.error = None if state.error is None else HandlerError.of_wire(state.error)
         """The handler's failure, if any."""
         self.data_json = None if state.data is None else Json(state.data)

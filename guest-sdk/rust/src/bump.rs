@@ -10,7 +10,7 @@
 const PAGE: usize = 64 * 1024;
 
 /// The minimum number of pages to grow by. Each growth costs the host a system call, but untouched pages cost nothing.
-const STEP: usize = 16;
+const MIN_GROWTH: usize = 16;
 
 /// The state of the allocator. It uses addresses instead of pointers, so that it can be tested as plain arithmetic.
 #[derive(Debug)]
@@ -47,7 +47,7 @@ impl Bump {
     ///
     /// `grow` adds pages and returns the address of the first.
     #[inline]
-    pub(crate) fn place(
+    pub(crate) fn allocate(
         &mut self,
         size: usize,
         align: usize,
@@ -74,8 +74,8 @@ impl Bump {
                 return Some(address);
             }
             let missing = (after - self.end).div_ceil(PAGE);
-            let (first, pages) = match grow(missing.max(STEP)) {
-                Some(first) => (first, missing.max(STEP)),
+            let (first, pages) = match grow(missing.max(MIN_GROWTH)) {
+                Some(first) => (first, missing.max(MIN_GROWTH)),
                 None => (grow(missing)?, missing),
             };
             if first != self.end {
@@ -170,7 +170,7 @@ mod global {
         }
     }
 
-    // SAFETY: `Bump::place` returns memory inside the module's own linear memory, with the requested alignment. The memory overlaps no other
+    // SAFETY: `Bump::allocate` returns memory inside the module's own linear memory, with the requested alignment. The memory overlaps no other
     // block, because it lies above every block in use.
     unsafe impl GlobalAlloc for Global {
         #[inline]
@@ -231,44 +231,44 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_block_grows_and_goes_in_place() {
+    fn the_newest_block_is_resized_and_released_in_place() {
         let (mut bump, mut grow) = (started(), memory(100));
-        let a = bump.place(10, 8, &mut grow).unwrap();
-        let b = bump.place(10, 8, &mut grow).unwrap();
+        let a = bump.allocate(10, 8, &mut grow).unwrap();
+        let b = bump.allocate(10, 8, &mut grow).unwrap();
         assert!(!bump.resize(a, 10, 11, &mut grow));
         assert!(bump.resize(b, 10, 2 * PAGE, &mut grow));
         bump.release(b, 2 * PAGE);
-        assert_eq!(bump.place(1, 1, &mut grow), Some(b));
+        assert_eq!(bump.allocate(1, 1, &mut grow), Some(b));
     }
 
     #[test]
     fn memory_is_used_again_when_all_blocks_are_free() {
         let (mut bump, mut grow) = (started(), memory(100));
-        let [a, b] = [(); 2].map(|()| bump.place(10, 1, &mut grow).unwrap());
+        let [a, b] = [(); 2].map(|()| bump.allocate(10, 1, &mut grow).unwrap());
         assert!(bump.resize(b, 10, 20, &mut grow));
         bump.release(a, 10);
-        let c = bump.place(10, 1, &mut grow).unwrap();
+        let c = bump.allocate(10, 1, &mut grow).unwrap();
         assert_eq!(c, b + 20);
         bump.release(b, 20);
         bump.release(c, 10);
-        assert_eq!(bump.place(1, 1, &mut grow), Some(a));
+        assert_eq!(bump.allocate(1, 1, &mut grow), Some(a));
     }
 
     #[test]
-    fn a_block_that_shrinks_stays() {
+    fn any_block_shrinks_in_place() {
         let (mut bump, mut grow) = (started(), memory(100));
-        let a = bump.place(100, 1, &mut grow).unwrap();
-        bump.place(1, 1, &mut grow).unwrap();
+        let a = bump.allocate(100, 1, &mut grow).unwrap();
+        bump.allocate(1, 1, &mut grow).unwrap();
         assert!(bump.resize(a, 100, 10, &mut grow));
     }
 
     #[test]
-    fn the_last_page_is_used_when_a_whole_step_is_not_to_be_had() {
+    fn the_last_page_is_used_when_the_minimum_growth_is_unavailable() {
         let (mut bump, mut grow) = (started(), memory(2));
-        assert_eq!(bump.place(PAGE, 1, &mut grow), Some(1000));
-        assert_eq!(bump.place(PAGE, 1, &mut grow), None);
+        assert_eq!(bump.allocate(PAGE, 1, &mut grow), Some(1000));
+        assert_eq!(bump.allocate(PAGE, 1, &mut grow), None);
         assert_eq!(
-            bump.place(1, 1, &mut grow),
+            bump.allocate(1, 1, &mut grow),
             Some(1000 + PAGE),
             "a refusal leaves the rest usable"
         );
@@ -277,7 +277,7 @@ mod tests {
     #[test]
     fn sizes_that_wrap_around_are_refused() {
         let (mut bump, mut grow) = (started(), memory(100));
-        assert_eq!(bump.place(usize::MAX - 10, 16, &mut grow), None);
+        assert_eq!(bump.allocate(usize::MAX - 10, 16, &mut grow), None);
     }
 
     proptest! {
@@ -288,7 +288,7 @@ mod tests {
             let (mut bump, mut grow) = (started(), memory(500));
             let mut blocks: Vec<(usize, usize)> = Vec::new();
             for (size, align, release, resized) in steps {
-                let Some(address) = bump.place(size, 1 << align, &mut grow) else { continue };
+                let Some(address) = bump.allocate(size, 1 << align, &mut grow) else { continue };
                 prop_assert_eq!(address % (1 << align), 0);
                 prop_assert!(address >= 1000);
                 prop_assert!(blocks.iter().all(|(start, len)| address >= start + len));

@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn each_type_has_its_place() {
+    fn each_type_addresses_its_own_key() {
         check(
             Entry::pod("shop", "web-1").uid("u").get(),
             expect!["r: config get pod shop/web-1 (u)"],

@@ -114,7 +114,7 @@ impl Registry {
             let mut j = 0;
             while j < i {
                 assert!(
-                    !same(handlers[i].name, handlers[j].name),
+                    !str_eq(handlers[i].name, handlers[j].name),
                     "two handlers have the same name"
                 );
                 j += 1;
@@ -172,7 +172,7 @@ impl Registry {
     clippy::indexing_slicing,
     reason = "iterators are not const; the index is below both lengths"
 )]
-const fn same(a: &str, b: &str) -> bool {
+const fn str_eq(a: &str, b: &str) -> bool {
     let (a, b) = (a.as_bytes(), b.as_bytes());
     if a.len() != b.len() {
         return false;
@@ -191,22 +191,22 @@ const fn same(a: &str, b: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn nothing(_: &Input) -> Result<Output, HandlerError> {
+    fn no_op(_: &Input) -> Result<Output, HandlerError> {
         Ok(Output::new())
     }
 
     static HANDLERS: Registry = Registry::new(&[
-        Handler::new("root", nothing)
+        Handler::new("root", no_op)
             .description("Does nothing.")
             .capabilities(r#"{"secretstore":[]}"#),
-        Handler::new("write-all", nothing)
+        Handler::new("write-all", no_op)
             .accepts(Accepts::Batch)
             .view(View::CheckList),
-        Handler::new("either", nothing).accepts(Accepts::Either),
+        Handler::new("either", no_op).accepts(Accepts::Either),
     ]);
 
     #[test]
-    fn an_unknown_name_is_answered_with_the_known_ones() {
+    fn the_error_for_an_unknown_handler_lists_the_known_ones() {
         let error = HANDLERS
             .call("rooot", &Input::builder().build())
             .unwrap_err();
@@ -261,8 +261,8 @@ mod tests {
 
     #[test]
     fn names_are_compared_as_a_whole() {
-        assert!(same("root", "root"));
-        assert!(!same("root", "roots"));
-        assert!(!same("root", "boot"));
+        assert!(str_eq("root", "root"));
+        assert!(!str_eq("root", "roots"));
+        assert!(!str_eq("root", "boot"));
     }
 }

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_is_read_where_it_is_json() {
+    fn a_body_is_parsed_only_if_it_is_valid_json() {
         assert_eq!(read::<Value>(br#" {"a": 1} "#).unwrap(), json!({"a": 1}));
         for body in [
             &b""[..],
@@ -122,7 +122,9 @@ mod tests {
             assert!(error.fatal);
             expect!["the response body is not valid JSON"].assert_eq(&error.message);
         }
-        expect!["cannot read the response body as u8: invalid type: map, expected u8 at line 1 column 0"]
-            .assert_eq(&read::<u8>(b"{}").unwrap_err().message);
+        expect![
+            "cannot read the response body as u8: invalid type: map, expected u8 at line 1 column 0"
+        ]
+        .assert_eq(&read::<u8>(b"{}").unwrap_err().message);
     }
 }

@@ -120,7 +120,7 @@ impl Input {
     /// Fails fatally if the argument is missing or is not a `T`.
     pub fn arg<'a, T: Deserialize<'a>>(&'a self, key: &str) -> Result<T, HandlerError> {
         let Some(text) = self.arg_json(key) else {
-            return Err(HandlerError::fatal(missing(
+            return Err(HandlerError::fatal(missing_message(
                 PREVIOUS,
                 "argument",
                 key,
@@ -176,7 +176,7 @@ impl Input {
         let known = self.outputs.iter().map(|(path, _)| path);
         match self.outputs.iter().find(|(step, _)| step == path) {
             Some((_, output)) => json::read(output, &format!("the output of `{path}`")),
-            None => Err(HandlerError::fatal(missing(
+            None => Err(HandlerError::fatal(missing_message(
                 "earlier steps",
                 "output",
                 path,
@@ -195,7 +195,7 @@ impl Input {
 
     fn entry(&self, key: &str) -> Result<&ResultEntry, HandlerError> {
         self.find(key).ok_or_else(|| {
-            HandlerError::fatal(missing(
+            HandlerError::fatal(missing_message(
                 PREVIOUS,
                 "result",
                 key,
@@ -224,18 +224,18 @@ impl WatchedObject {
     }
 }
 
-/// Returns the error message for a missing key. `who` names the producer, and `what` the kind of value.
-fn missing<'a>(
-    who: &str,
-    what: &str,
+/// Returns the error message for a missing key. `producer` names the producer, and `kind` the kind of value.
+fn missing_message<'a>(
+    producer: &str,
+    kind: &str,
     key: &str,
     known: impl Iterator<Item = &'a String>,
 ) -> String {
     let known: Vec<&str> = known.map(String::as_str).collect();
     if known.is_empty() {
-        format!("no {what} `{key}`: {who} left no {what}s")
+        format!("no {kind} `{key}`: {producer} left no {kind}s")
     } else {
-        format!("no {what} `{key}`: {who} left {}", known.join(", "))
+        format!("no {kind} `{key}`: {producer} left {}", known.join(", "))
     }
 }
 
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_with_what_is_there() {
+    fn the_error_for_a_missing_key_lists_the_available_ones() {
         let input = input();
         check(
             input.result("nod"),
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_finds_what_it_asked_for_and_noted() {
+    fn a_leaf_receives_its_results_and_notes() {
         let first = Input::builder().build();
         assert!(first.answer("pod").is_none() && first.answers("pods").is_empty());
         assert_eq!(first.notes::<Value>().unwrap(), None);

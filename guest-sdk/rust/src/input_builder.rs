@@ -142,10 +142,10 @@ impl InputBuilder {
     pub fn after(
         mut self,
         previous: &Output,
-        answers: impl IntoIterator<Item = RequestResult>,
+        results: impl IntoIterator<Item = RequestResult>,
     ) -> InputBuilder {
-        let answers = answers.into_iter();
-        let named = answers.map(|answer| (answer.request_name.clone(), ResultEntry::One(answer)));
+        let results = results.into_iter();
+        let named = results.map(|result| (result.request_name.clone(), ResultEntry::One(result)));
         self.input.context.entry += 1;
         self.input.context.cause = Cause::Again;
         self.input.last = Some(HandlerState {

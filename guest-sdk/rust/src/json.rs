@@ -92,14 +92,14 @@ impl fmt::Display for Json {
 
 /// Reads a document of the input.
 ///
-/// `what` names the document in the error.
+/// `description` names the document in the error.
 pub(crate) fn read<'a, T: serde::Deserialize<'a>>(
     text: &'a str,
-    what: &str,
+    description: &str,
 ) -> Result<T, HandlerError> {
     serde_json::from_str(text).map_err(|error| {
         HandlerError::fatal(format!(
-            "cannot read {what} as {}: {error}",
+            "cannot read {description} as {}: {error}",
             std::any::type_name::<T>()
         ))
     })
@@ -110,10 +110,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_document_within_another_stays_as_it_stands() {
+    fn a_nested_document_is_written_unchanged() {
         let part = Json::from(r#"{ "b": 0.10, "a": 12345678901234567890123 }"#);
-        let whole = Json::of(&std::collections::BTreeMap::from([("part", &part)])).unwrap();
-        assert_eq!(whole.as_str(), format!(r#"{{"part":{part}}}"#));
+        let outer = Json::of(&std::collections::BTreeMap::from([("part", &part)])).unwrap();
+        assert_eq!(outer.as_str(), format!(r#"{{"part":{part}}}"#));
         let error = Json::of(&[Json::from("{")]).unwrap_err();
         assert!(error.fatal, "{error}");
     }

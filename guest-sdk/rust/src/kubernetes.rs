@@ -354,7 +354,7 @@ mod tests {
 
     #[test]
     fn each_verb_has_its_options() {
-        let at = ("shop", "web");
+        let location = ("shop", "web");
         check(
             NODE.get("n-1").cached(),
             expect!["r: kubernetes get nodes n-1, cached"],
@@ -365,7 +365,7 @@ mod tests {
         );
         check(
             DEPLOYMENT
-                .patch(at, json!([]))
+                .patch(location, json!([]))
                 .patch_type(PatchType::JsonPatch)
                 .subresource("scale")
                 .resource_version("7"),
@@ -374,19 +374,20 @@ mod tests {
             ],
         );
         check(
-            POD.create(at, json!({"kind": "Pod"})).must_not_exist(),
+            POD.create(location, json!({"kind": "Pod"}))
+                .must_not_exist(),
             expect![[r#"r: kubernetes create pods shop/web {"kind":"Pod"}, no precheck"#]],
         );
         check(
-            POD.replace(at, "{}").uid("u"),
+            POD.replace(location, "{}").uid("u"),
             expect!["r: kubernetes replace pods shop/web {}, uid u"],
         );
         check(
-            POD.apply(at, "{}").force(),
+            POD.apply(location, "{}").force(),
             expect!["r: kubernetes apply pods shop/web {}, forced"],
         );
         check(
-            POD.delete(at)
+            POD.delete(location)
                 .propagation(PropagationPolicy::Orphan)
                 .uid("u"),
             expect!["r: kubernetes delete pods shop/web, uid u"],
@@ -394,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_said_is_left_to_the_host() {
+    fn unset_options_use_the_defaults_of_the_host() {
         let Operation::Kubernetes(request) = POD.create("p", "{}").into() else {
             panic!("expected a Kubernetes request")
         };

@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handler_waits_for_the_first_of_several() {
+    fn a_wake_combines_a_delay_signals_and_objects() {
         let key = crate::kubernetes::POD.key(("shop", "web"));
         let wake = Wake::new()
             .after(Duration::ZERO)
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_form_in_json_is_an_error() {
+    fn a_value_that_cannot_be_serialized_is_an_error() {
         let map = std::collections::BTreeMap::from([((1, 2), 3)]);
         let error = Output::new().pass("map", &map).unwrap_err();
         assert!(

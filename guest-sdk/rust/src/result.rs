@@ -39,10 +39,10 @@ impl RequestResult {
     /// As [`RequestResult::object`], except that a response without documents yields an empty list.
     pub fn objects<'a, T: Deserialize<'a>>(&'a self) -> Result<Vec<T>, HandlerError> {
         self.succeeded()?;
-        let what = format!("the result `{}`", self.request_name);
+        let description = format!("the result `{}`", self.request_name);
         self.query_objects
             .iter()
-            .map(|text| json::read(text, &what))
+            .map(|text| json::read(text, &description))
             .collect()
     }
 
@@ -193,8 +193,8 @@ mod tests {
                 .unwrap(),
             None
         );
-        let answer = RequestResult::answered("e", RequestSink::Configstore, [json!(1)]);
-        assert_eq!(answer.found().unwrap(), Some("1"));
+        let result = RequestResult::answered("e", RequestSink::Configstore, [json!(1)]);
+        assert_eq!(result.found().unwrap(), Some("1"));
     }
 
     #[test]

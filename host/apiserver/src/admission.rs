@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use configurator_schema::FieldError;
 use serde_json::{Value, json};
 
-use crate::names::{self, fault};
+use crate::names::{self, name_error};
 use crate::object;
 use crate::resource::{NameRule, Resource};
 use crate::state::Inner;
@@ -94,15 +94,15 @@ pub(crate) fn metadata_errors(resource: &Resource, object: &Value) -> Vec<FieldE
             "metadata.name",
             "name or generateName is required",
         ));
-    } else if let Some(why) = fault(resource.rules.names, name) {
-        errors.push(FieldError::invalid("metadata.name", &json!(name), why));
+    } else if let Some(reason) = name_error(resource.rules.names, name) {
+        errors.push(FieldError::invalid("metadata.name", &json!(name), reason));
     }
     let namespace = object::meta(object, "namespace");
-    if resource.namespaced && fault(NameRule::Label, namespace).is_some() {
+    if resource.namespaced && name_error(NameRule::Label, namespace).is_some() {
         errors.push(FieldError::invalid(
             "metadata.namespace",
             &json!(namespace),
-            fault(NameRule::Label, namespace).unwrap_or_default(),
+            name_error(NameRule::Label, namespace).unwrap_or_default(),
         ));
     }
     errors.extend(
@@ -119,15 +119,15 @@ pub(crate) fn metadata_errors(resource: &Resource, object: &Value) -> Vec<FieldE
 }
 
 /// Removes duplicate owner references. Returns a warning if there were any.
-pub(crate) fn drop_repeated_owners(object: &mut Value) -> Option<String> {
+pub(crate) fn drop_duplicate_owners(object: &mut Value) -> Option<String> {
     let owners = object
         .pointer_mut("/metadata/ownerReferences")
         .and_then(Value::as_array_mut)?;
     let mut seen: Vec<Value> = Vec::with_capacity(owners.len());
-    let mut repeated = Vec::new();
+    let mut duplicates = Vec::new();
     for owner in owners.drain(..) {
         if seen.contains(&owner) {
-            repeated.push(
+            duplicates.push(
                 owner
                     .get("uid")
                     .and_then(Value::as_str)
@@ -139,11 +139,11 @@ pub(crate) fn drop_repeated_owners(object: &mut Value) -> Option<String> {
         }
     }
     *owners = seen;
-    (!repeated.is_empty()).then(|| {
+    (!duplicates.is_empty()).then(|| {
         format!(
             ".metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests \
              as early as 1.24; please fix your requests; duplicate UID(s) observed: {}",
-            repeated.join(", ")
+            duplicates.join(", ")
         )
     })
 }
@@ -172,12 +172,12 @@ pub(crate) fn prepare_create(
             if let Value::Array(taints) = taints
                 && !taints
                     .iter()
-                    .any(|have| have.get("key") == taint.get("key"))
+                    .any(|existing| existing.get("key") == taint.get("key"))
             {
                 taints.push(taint);
             }
         }
-        ("batch", "jobs") => select_own_pods(object),
+        ("batch", "jobs") => generate_job_selector(object),
         _ => {}
     }
     if resource.is("", "services") {
@@ -203,13 +203,13 @@ fn admit_pod(pod: &mut Value) {
         "node.kubernetes.io/unreachable",
     ] {
         let is_tolerated = tolerations.iter().any(|toleration| {
-            let is = |field: &str, wanted: &str| {
+            let field_matches = |field: &str, expected: &str| {
                 matches!(
                     toleration.get(field).and_then(Value::as_str),
                     None | Some("")
-                ) || toleration.get(field) == Some(&json!(wanted))
+                ) || toleration.get(field) == Some(&json!(expected))
             };
-            is("key", key) && is("effect", "NoExecute")
+            field_matches("key", key) && field_matches("effect", "NoExecute")
         });
         if !is_tolerated {
             tolerations.push(json!({
@@ -220,7 +220,7 @@ fn admit_pod(pod: &mut Value) {
 }
 
 /// Generates the selector and labels with which a Job selects its Pods by uid, unless `manualSelector` is set.
-fn select_own_pods(job: &mut Value) {
+fn generate_job_selector(job: &mut Value) {
     if job.pointer("/spec/manualSelector") == Some(&Value::Bool(true)) {
         return;
     }
@@ -239,16 +239,16 @@ fn select_own_pods(job: &mut Value) {
     if let Some(template) = spec.get_mut("template") {
         object::child_mut(template, "metadata");
         if let Some(metadata) = template.get_mut("metadata") {
-            let own = object::child_mut(metadata, "labels");
+            let target_labels = object::child_mut(metadata, "labels");
             for (key, value) in labels {
-                own.insert(key.to_owned(), json!(value));
+                target_labels.insert(key.to_owned(), json!(value));
             }
         }
     }
     if let Some(metadata) = job.get_mut("metadata") {
-        let own = object::child_mut(metadata, "labels");
+        let target_labels = object::child_mut(metadata, "labels");
         for (key, value) in labels {
-            own.entry(key).or_insert_with(|| json!(value));
+            target_labels.entry(key).or_insert_with(|| json!(value));
         }
     }
 }
@@ -276,17 +276,17 @@ pub(crate) fn prepare_update(
 /// Moves the `stringData` of a Secret into its `data`.
 pub(crate) fn take_string_data(resource: &Resource, object: &mut Value) {
     if resource.is("", "secrets")
-        && let Some(plain) = object.get("stringData").and_then(Value::as_object).cloned()
+        && let Some(string_data) = object.get("stringData").and_then(Value::as_object).cloned()
     {
-        merge_string_data(object, &plain);
+        merge_string_data(object, &string_data);
     }
 }
 
 /// Merges the write-only `stringData` into `data`.
-fn merge_string_data(object: &mut Value, plain: &serde_json::Map<String, Value>) {
+fn merge_string_data(object: &mut Value, string_data: &serde_json::Map<String, Value>) {
     use base64::Engine;
     let data = object::child_mut(object, "data");
-    for (key, value) in plain {
+    for (key, value) in string_data {
         if let Some(text) = value.as_str() {
             data.insert(
                 key.clone(),
@@ -341,12 +341,12 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
     spec.insert("clusterIP".to_owned(), json!(address));
     spec.insert("clusterIPs".to_owned(), json!([address]));
     // A headless Service without a selector may use any IP family.
-    let anything = address == "None"
+    let allows_any_family = address == "None"
         && spec
             .get("selector")
             .and_then(Value::as_object)
             .is_none_or(serde_json::Map::is_empty);
-    let (families, policy) = if anything && old.is_none() {
+    let (families, policy) = if allows_any_family && old.is_none() {
         (json!(["IPv4", "IPv6"]), "RequireDualStack")
     } else {
         (json!(["IPv4"]), "SingleStack")
@@ -354,7 +354,7 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
     spec.entry("ipFamilies").or_insert(families);
     spec.entry("ipFamilyPolicy")
         .or_insert_with(|| json!(policy));
-    let wants_ports = matches!(kind.as_str(), "NodePort" | "LoadBalancer")
+    let needs_node_ports = matches!(kind.as_str(), "NodePort" | "LoadBalancer")
         && spec.get("allocateLoadBalancerNodePorts") != Some(&json!(false));
     let old_ports = old
         .and_then(|old| old.pointer("/spec/ports"))
@@ -366,13 +366,13 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
         .into_iter()
         .flatten()
     {
-        let had = port.get("nodePort").and_then(Value::as_u64).unwrap_or(0);
-        if wants_ports && had == 0 {
-            let same = |old: &&Value| {
+        let requested_port = port.get("nodePort").and_then(Value::as_u64).unwrap_or(0);
+        if needs_node_ports && requested_port == 0 {
+            let is_same_port = |old: &&Value| {
                 old.get("port") == port.get("port") && old.get("name") == port.get("name")
             };
-            let kept = old_ports
-                .and_then(|ports| ports.iter().find(same))
+            let previous_port = old_ports
+                .and_then(|ports| ports.iter().find(is_same_port))
                 .and_then(|old| old.get("nodePort"))
                 .and_then(Value::as_u64);
             let protocol = port
@@ -380,13 +380,13 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
                 .and_then(Value::as_str)
                 .unwrap_or("TCP")
                 .to_owned();
-            let number = match kept {
+            let number = match previous_port {
                 Some(number) => number,
                 None => free_port(server, &protocol, &taken)?,
             };
             taken.push(number);
             object::set_field(port, "nodePort", Some(json!(number)));
-        } else if !wants_ports && kind == "ClusterIP" {
+        } else if !needs_node_ports && kind == "ClusterIP" {
             // As in a cluster, changing the type to `ClusterIP` releases the node port.
             object::set_field(port, "nodePort", None);
         }
@@ -395,10 +395,10 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
 }
 
 /// The number of random candidates to try before an allocation fails.
-const TRIES: usize = 200;
+const MAX_ATTEMPTS: usize = 200;
 
 fn free_address(server: &Inner) -> Result<String> {
-    for _ in 0..TRIES {
+    for _ in 0..MAX_ATTEMPTS {
         let host = random(server) & 0x000f_ffff;
         let address = Ipv4Addr::from(0x0a60_0000 | host);
         // The first ten addresses are reserved for the cluster. The network and broadcast addresses are never allocated.
@@ -419,7 +419,7 @@ fn free_address(server: &Inner) -> Result<String> {
 }
 
 fn free_port(server: &Inner, protocol: &str, taken: &[u64]) -> Result<u64> {
-    for _ in 0..TRIES {
+    for _ in 0..MAX_ATTEMPTS {
         let port = 30_000 + u64::from(random(server)) % 2_768;
         if !taken.contains(&port)
             && server
@@ -475,11 +475,11 @@ pub(crate) fn generated_name(server: &Inner, prefix: &str) -> String {
 /// Validates a `generateName` prefix. A trailing dash is allowed, because the generated suffix completes the name.
 pub(crate) fn generate_name_errors(resource: &Resource, prefix: &str) -> Vec<FieldError> {
     let probe = format!("{prefix}x");
-    match names::fault(resource.rules.names, &probe) {
-        Some(why) => vec![FieldError::invalid(
+    match names::name_error(resource.rules.names, &probe) {
+        Some(reason) => vec![FieldError::invalid(
             "metadata.generateName",
             &json!(prefix),
-            why,
+            reason,
         )],
         None => Vec::new(),
     }

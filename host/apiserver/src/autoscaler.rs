@@ -17,7 +17,7 @@ struct Part {
     /// The field of a metric that has the utilization.
     value: &'static str,
     /// The other field that only v2 has.
-    other: &'static str,
+    v2_only_field: &'static str,
 }
 
 const PARTS: [Part; 2] = [
@@ -26,14 +26,14 @@ const PARTS: [Part; 2] = [
         percentage: "targetCPUUtilizationPercentage",
         metrics: "metrics",
         value: "target",
-        other: "behavior",
+        v2_only_field: "behavior",
     },
     Part {
         name: "status",
         percentage: "currentCPUUtilizationPercentage",
         metrics: "currentMetrics",
         value: "current",
-        other: "conditions",
+        v2_only_field: "conditions",
     },
 ];
 
@@ -60,7 +60,7 @@ pub(crate) fn to_v1(mut object: Value) -> Value {
         let Some(fields) = object.get_mut(part.name).and_then(Value::as_object_mut) else {
             continue;
         };
-        preserved.extend(fields.remove_entry(part.other));
+        preserved.extend(fields.remove_entry(part.v2_only_field));
         let Some(Value::Array(mut metrics)) = fields.remove(part.metrics) else {
             continue;
         };
@@ -99,7 +99,7 @@ pub(crate) fn to_v2(mut object: Value) -> Value {
         let Some(fields) = object.get_mut(part.name).and_then(Value::as_object_mut) else {
             continue;
         };
-        fields.extend(preserved.remove_entry(part.other));
+        fields.extend(preserved.remove_entry(part.v2_only_field));
         let mut metrics = preserved
             .get(part.metrics)
             .and_then(Value::as_array)

@@ -12,13 +12,13 @@ use crate::pieces::Pieces;
 pub struct ApiBody(Content);
 
 enum Content {
-    Whole(Pieces),
+    Full(Pieces),
     Stream(Pin<Box<dyn Stream<Item = Bytes> + Send>>),
 }
 
 impl ApiBody {
-    pub(crate) fn whole(pieces: impl Into<Pieces>) -> Self {
-        Self(Content::Whole(pieces.into()))
+    pub(crate) fn full(pieces: impl Into<Pieces>) -> Self {
+        Self(Content::Full(pieces.into()))
     }
 
     pub(crate) fn stream(lines: impl Stream<Item = Bytes> + Send + 'static) -> Self {
@@ -26,9 +26,9 @@ impl ApiBody {
     }
 
     /// Returns the complete body. A stream is returned unchanged as the error.
-    pub(crate) fn into_whole(self) -> Result<Bytes, Self> {
+    pub(crate) fn into_bytes(self) -> Result<Bytes, Self> {
         match self.0 {
-            Content::Whole(pieces) => Ok(pieces.into_bytes()),
+            Content::Full(pieces) => Ok(pieces.into_bytes()),
             Content::Stream(_) => Err(self),
         }
     }
@@ -43,7 +43,7 @@ impl Body for ApiBody {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
         match &mut self.0 {
-            Content::Whole(pieces) => Poll::Ready(pieces.pop().map(|piece| Ok(Frame::data(piece)))),
+            Content::Full(pieces) => Poll::Ready(pieces.pop().map(|piece| Ok(Frame::data(piece)))),
             Content::Stream(lines) => lines
                 .as_mut()
                 .poll_next(cx)
@@ -52,12 +52,12 @@ impl Body for ApiBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        matches!(&self.0, Content::Whole(pieces) if pieces.is_empty())
+        matches!(&self.0, Content::Full(pieces) if pieces.is_empty())
     }
 
     fn size_hint(&self) -> SizeHint {
         match &self.0 {
-            Content::Whole(pieces) => SizeHint::with_exact(pieces.len() as u64),
+            Content::Full(pieces) => SizeHint::with_exact(pieces.len() as u64),
             Content::Stream(_) => SizeHint::default(),
         }
     }
@@ -66,7 +66,7 @@ impl Body for ApiBody {
 impl std::fmt::Debug for ApiBody {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match &self.0 {
-            Content::Whole(_) => "ApiBody(full)",
+            Content::Full(_) => "ApiBody(full)",
             Content::Stream(_) => "ApiBody(stream)",
         })
     }

@@ -19,7 +19,7 @@ const NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kub
 /// Builds the registry from the built-in resources and the stored CRDs.
 pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
     let mut registry = Registry::builtin();
-    let mut fault = None;
+    let mut error = None;
     store.read(|state| {
         state.scan(
             keys::resource_prefix(crd::STORAGE).as_bytes(),
@@ -30,7 +30,7 @@ pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
                     ControlFlow::Continue(())
                 }
                 Err(status) => {
-                    fault = Some(format!(
+                    error = Some(format!(
                         "{}: {}",
                         String::from_utf8_lossy(key),
                         status.message
@@ -40,14 +40,14 @@ pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
             },
         )
     })??;
-    match fault {
-        Some(fault) => Err(OpenServerError::Damaged(fault)),
+    match error {
+        Some(error) => Err(OpenServerError::Damaged(error)),
         None => Ok(registry),
     }
 }
 
 /// Creates the default namespaces that are missing.
-pub(crate) async fn namespaces(server: &Arc<Inner>) -> Result<()> {
+pub(crate) async fn create_namespaces(server: &Arc<Inner>) -> Result<()> {
     let Some(resource) = server.registry().resource("", "v1", "namespaces") else {
         return Ok(());
     };
@@ -60,7 +60,7 @@ pub(crate) async fn namespaces(server: &Arc<Inner>) -> Result<()> {
         if server.live(&target)?.is_some() {
             continue;
         }
-        let namespace = own_object(
+        let namespace = system_object(
             server,
             &target,
             json!({"apiVersion": "v1", "kind": "Namespace"}),
@@ -79,7 +79,7 @@ pub(crate) async fn namespaces(server: &Arc<Inner>) -> Result<()> {
 }
 
 /// Completes an object that the server creates itself, for `target`.
-pub(crate) fn own_object(server: &Inner, target: &Target, mut object: Value) -> Result<Value> {
+pub(crate) fn system_object(server: &Inner, target: &Target, mut object: Value) -> Result<Value> {
     let namespace = (!target.namespace.is_empty()).then_some(&target.namespace);
     let metadata = json!({
         "name": target.name, "namespace": namespace, "uid": admission::new_uid(server),

@@ -6,13 +6,15 @@ use crate::resource::{NameRule, Resource, Rules, ScalePaths, SelectableField};
 
 /// All built-in resources, in the order of discovery.
 pub(crate) fn resources() -> Vec<Arc<Resource>> {
-    let core = |kind, plural| Row::new("", "v1", kind, plural);
-    let apps = |kind, plural| Row::new("apps", "v1", kind, plural);
+    let core = |kind, plural| ResourceBuilder::new("", "v1", kind, plural);
+    let apps = |kind, plural| ResourceBuilder::new("apps", "v1", kind, plural);
     let rbac = |kind, plural| {
-        Row::new("rbac.authorization.k8s.io", "v1", kind, plural).names(NameRule::PathSegment)
+        ResourceBuilder::new("rbac.authorization.k8s.io", "v1", kind, plural)
+            .names(NameRule::PathSegment)
     };
-    let storage = |kind, plural| Row::new("storage.k8s.io", "v1", kind, plural);
-    let admission = |kind, plural| Row::new("admissionregistration.k8s.io", "v1", kind, plural);
+    let storage = |kind, plural| ResourceBuilder::new("storage.k8s.io", "v1", kind, plural);
+    let admission =
+        |kind, plural| ResourceBuilder::new("admissionregistration.k8s.io", "v1", kind, plural);
     let event_fields: &[(&str, &str)] = &[
         ("involvedObject.kind", ""),
         ("involvedObject.namespace", ""),
@@ -62,7 +64,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .returns_deleted(),
         core("Pod", "pods")
             .short("po")
-            .all()
+            .in_category_all()
             .status()
             .generation()
             .returns_deleted()
@@ -81,7 +83,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .returns_deleted(),
         core("ReplicationController", "replicationcontrollers")
             .short("rc")
-            .all()
+            .in_category_all()
             .status()
             .generation()
             .fields(&[("status.replicas", "0")])
@@ -97,12 +99,12 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .returns_deleted(),
         core("Service", "services")
             .short("svc")
-            .all()
+            .in_category_all()
             .status()
             .returns_deleted()
             .names(NameRule::Label)
             .fields(&[("spec.clusterIP", ""), ("spec.type", "")]),
-        Row::new("apiregistration.k8s.io", "v1", "APIService", "apiservices")
+        ResourceBuilder::new("apiregistration.k8s.io", "v1", "APIService", "apiservices")
             .category("api-extensions")
             .cluster()
             .status()
@@ -110,48 +112,48 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         apps("ControllerRevision", "controllerrevisions"),
         apps("DaemonSet", "daemonsets")
             .short("ds")
-            .all()
+            .in_category_all()
             .status()
             .generation(),
         apps("Deployment", "deployments")
             .short("deploy")
-            .all()
+            .in_category_all()
             .status()
             .generation()
             .scaled("/spec/selector"),
         apps("ReplicaSet", "replicasets")
             .short("rs")
-            .all()
+            .in_category_all()
             .status()
             .generation()
             .fields(&[("status.replicas", "0")])
             .scaled("/spec/selector"),
         apps("StatefulSet", "statefulsets")
             .short("sts")
-            .all()
+            .in_category_all()
             .status()
             .generation()
             .scaled("/spec/selector"),
-        Row::new("batch", "v1", "CronJob", "cronjobs")
+        ResourceBuilder::new("batch", "v1", "CronJob", "cronjobs")
             .short("cj")
-            .all()
+            .in_category_all()
             .status()
             .generation(),
-        Row::new("batch", "v1", "Job", "jobs")
-            .all()
+        ResourceBuilder::new("batch", "v1", "Job", "jobs")
+            .in_category_all()
             .status()
             .generation()
             .fields(&[("status.successful", "0")]),
-        Row::new(
+        ResourceBuilder::new(
             "autoscaling",
             "v2",
             "HorizontalPodAutoscaler",
             "horizontalpodautoscalers",
         )
         .short("hpa")
-        .all()
+        .in_category_all()
         .status(),
-        Row::new(
+        ResourceBuilder::new(
             "autoscaling",
             "v1",
             "HorizontalPodAutoscaler",
@@ -159,20 +161,20 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .stored_as("autoscaling/horizontalpodautoscalers", "autoscaling/v2")
         .short("hpa")
-        .all()
+        .in_category_all()
         .status(),
-        Row::new("networking.k8s.io", "v1", "IPAddress", "ipaddresses")
+        ResourceBuilder::new("networking.k8s.io", "v1", "IPAddress", "ipaddresses")
             .short("ip")
             .cluster()
             .names(NameRule::PathSegment),
-        Row::new("networking.k8s.io", "v1", "IngressClass", "ingressclasses")
+        ResourceBuilder::new("networking.k8s.io", "v1", "IngressClass", "ingressclasses")
             .cluster()
             .generation(),
-        Row::new("networking.k8s.io", "v1", "Ingress", "ingresses")
+        ResourceBuilder::new("networking.k8s.io", "v1", "Ingress", "ingresses")
             .short("ing")
             .status()
             .generation(),
-        Row::new(
+        ResourceBuilder::new(
             "networking.k8s.io",
             "v1",
             "NetworkPolicy",
@@ -180,10 +182,10 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .short("netpol")
         .generation(),
-        Row::new("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs")
+        ResourceBuilder::new("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs")
             .cluster()
             .status(),
-        Row::new(
+        ResourceBuilder::new(
             "policy",
             "v1",
             "PodDisruptionBudget",
@@ -217,7 +219,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .short("vac")
             .cluster()
             .returns_deleted(),
-        Row::new(
+        ResourceBuilder::new(
             "scheduling.k8s.io",
             "v1",
             "PriorityClass",
@@ -226,10 +228,11 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .short("pc")
         .cluster()
         .generation(),
-        Row::new("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses").cluster(),
-        Row::new("coordination.k8s.io", "v1", "Lease", "leases").create_on_update(),
-        Row::new("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices").generation(),
-        Row::new(
+        ResourceBuilder::new("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses").cluster(),
+        ResourceBuilder::new("coordination.k8s.io", "v1", "Lease", "leases").create_on_update(),
+        ResourceBuilder::new("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices")
+            .generation(),
+        ResourceBuilder::new(
             "certificates.k8s.io",
             "v1",
             "CertificateSigningRequest",
@@ -239,7 +242,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .cluster()
         .status()
         .fields(&[("spec.signerName", "")]),
-        Row::new(
+        ResourceBuilder::new(
             "authentication.k8s.io",
             "v1",
             "SelfSubjectReview",
@@ -247,17 +250,17 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
-        Row::new("authentication.k8s.io", "v1", "TokenReview", "tokenreviews")
+        ResourceBuilder::new("authentication.k8s.io", "v1", "TokenReview", "tokenreviews")
             .cluster()
             .review(),
-        Row::new(
+        ResourceBuilder::new(
             "authorization.k8s.io",
             "v1",
             "LocalSubjectAccessReview",
             "localsubjectaccessreviews",
         )
         .review(),
-        Row::new(
+        ResourceBuilder::new(
             "authorization.k8s.io",
             "v1",
             "SelfSubjectAccessReview",
@@ -265,7 +268,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
-        Row::new(
+        ResourceBuilder::new(
             "authorization.k8s.io",
             "v1",
             "SelfSubjectRulesReview",
@@ -273,7 +276,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
-        Row::new(
+        ResourceBuilder::new(
             "authorization.k8s.io",
             "v1",
             "SubjectAccessReview",
@@ -282,7 +285,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .cluster()
         .review(),
         // The same objects as in the core group, with different field names.
-        Row::new("events.k8s.io", "v1", "Event", "events")
+        ResourceBuilder::new("events.k8s.io", "v1", "Event", "events")
             .short("ev")
             .stored_as("/events", "v1")
             .field_at("regarding.kind", "/involvedObject/kind", "")
@@ -318,7 +321,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .category("api-extensions")
         .cluster()
         .generation(),
-        Row::new(
+        ResourceBuilder::new(
             "apiextensions.k8s.io",
             "v1",
             "CustomResourceDefinition",
@@ -333,14 +336,14 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .unconditional(false),
     ]
     .into_iter()
-    .map(Row::build)
+    .map(ResourceBuilder::build)
     .collect()
 }
 
 /// A builder for a built-in resource.
-struct Row(Resource);
+struct ResourceBuilder(Resource);
 
-impl Row {
+impl ResourceBuilder {
     fn new(group: &str, version: &str, kind: &str, plural: &str) -> Self {
         let api_version = if group.is_empty() {
             version.to_owned()
@@ -394,7 +397,7 @@ impl Row {
         self
     }
 
-    fn all(self) -> Self {
+    fn in_category_all(self) -> Self {
         self.category("all")
     }
 
@@ -454,22 +457,22 @@ impl Row {
     }
 
     fn fields(mut self, fields: &[(&str, &'static str)]) -> Self {
-        for (name, absent) in fields {
+        for (name, default_value) in fields {
             let pointer = format!("/{}", name.replace('.', "/"));
             self.0.fields.push(SelectableField {
                 name: (*name).to_owned(),
                 pointer,
-                absent,
+                default_value,
             });
         }
         self
     }
 
-    fn field_at(mut self, name: &str, pointer: &str, absent: &'static str) -> Self {
+    fn field_at(mut self, name: &str, pointer: &str, default_value: &'static str) -> Self {
         self.0.fields.push(SelectableField {
             name: name.to_owned(),
             pointer: pointer.to_owned(),
-            absent,
+            default_value,
         });
         self
     }

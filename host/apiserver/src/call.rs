@@ -28,10 +28,10 @@ pub(crate) struct Call {
     pub(crate) output: Output,
     /// The field manager to record in the managed fields.
     pub(crate) manager: String,
-    pub(crate) media: String,
+    pub(crate) media_type: String,
     pub(crate) is_patch: bool,
     pub(crate) body: Bytes,
-    pub(crate) depth: usize,
+    pub(crate) max_depth: usize,
 }
 
 impl Call {
@@ -51,9 +51,9 @@ impl Call {
     /// Parses the body for the given purpose.
     pub(crate) fn body_for(&self, purpose: Purpose<'_>) -> Result<(Value, Vec<String>)> {
         document::parse(
-            &self.media,
+            &self.media_type,
             &self.body,
-            self.depth,
+            self.max_depth,
             purpose,
             self.query.field_validation,
         )
@@ -88,13 +88,13 @@ impl Part {
 
 /// The response of a verb's handler.
 #[derive(Debug)]
-pub(crate) struct Reply {
+pub(crate) struct VerbResponse {
     pub(crate) code: StatusCode,
     pub(crate) body: Pieces,
     pub(crate) warnings: Vec<String>,
 }
 
-impl Reply {
+impl VerbResponse {
     pub(crate) fn ok(body: impl Into<Pieces>) -> Self {
         Self {
             code: StatusCode::OK,
@@ -128,14 +128,14 @@ impl Reply {
 
 pub(crate) fn respond(
     code: StatusCode,
-    media: &'static str,
+    media_type: &'static str,
     body: impl Into<Pieces>,
 ) -> Response<ApiBody> {
-    let mut response = Response::new(ApiBody::whole(body));
+    let mut response = Response::new(ApiBody::full(body));
     *response.status_mut() = code;
     response
         .headers_mut()
-        .insert(CONTENT_TYPE, HeaderValue::from_static(media));
+        .insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     response.headers_mut().insert(
         http::header::CACHE_CONTROL,
         HeaderValue::from_static("no-cache, private"),

@@ -23,13 +23,16 @@ pub(crate) struct Identity {
 
 impl Identity {
     /// Loads the stored identity, or creates and stores a new one.
-    pub(crate) async fn of(store: &Store, options: &ApiServerOptions) -> Result<Self, ServeError> {
+    pub(crate) async fn load_or_create(
+        store: &Store,
+        options: &ApiServerOptions,
+    ) -> Result<Self, ServeError> {
         if let Some(stored) = store.get(keys::CERTIFICATES.as_bytes())? {
             return serde_json::from_slice(&stored)
                 .map_err(|error| ServeError::Certificate(error.to_string()));
         }
-        let made = Self::make(options)?;
-        let bytes = serde_json::to_vec(&made)
+        let generated = Self::generate(options)?;
+        let bytes = serde_json::to_vec(&generated)
             .map_err(|error| ServeError::Certificate(error.to_string()))?;
         let stored = store
             .write(move |tx| match tx.get(keys::CERTIFICATES.as_bytes())? {
@@ -47,9 +50,9 @@ impl Identity {
     }
 
     /// Creates an identity that is not stored.
-    pub(crate) fn make(options: &ApiServerOptions) -> Result<Self, ServeError> {
+    pub(crate) fn generate(options: &ApiServerOptions) -> Result<Self, ServeError> {
         let key = KeyPair::generate()?;
-        let certificate = authority()?.self_signed(&key)?;
+        let certificate = ca_params()?.self_signed(&key)?;
         let mut secret = [0u8; 32];
         (options.random)(&mut secret);
         let token = secret.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -62,7 +65,7 @@ impl Identity {
 
     /// Builds the TLS configuration for a server on the loopback address, with a newly issued certificate.
     pub(crate) fn server_config(&self) -> Result<ServerConfig, ServeError> {
-        let issuer = Issuer::new(authority()?, KeyPair::from_pem(&self.ca_key_pem)?);
+        let issuer = Issuer::new(ca_params()?, KeyPair::from_pem(&self.ca_key_pem)?);
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::new(
             [
@@ -97,7 +100,7 @@ impl Identity {
 }
 
 /// Returns the parameters of the CA, which are always the same. Only its key is secret.
-fn authority() -> Result<CertificateParams, rcgen::Error> {
+fn ca_params() -> Result<CertificateParams, rcgen::Error> {
     let mut params = CertificateParams::new(Vec::<String>::new())?;
     params
         .distinguished_name

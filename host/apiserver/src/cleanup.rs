@@ -20,13 +20,13 @@ pub(crate) const ROOT_CA: &str = "kube-root-ca.crt";
 
 /// Queues a cleanup task. The stored value distinguishes this entry from a later one for the same task.
 pub(crate) fn put(tx: &mut Transaction<'_>, task: &str) {
-    let order = tx.revision().to_string();
-    tx.put(format!("{}{task}", keys::CLEANUP_TASKS), order);
+    let revision = tx.revision().to_string();
+    tx.put(format!("{}{task}", keys::CLEANUP_TASKS), revision);
 }
 
 /// Queues cleanup tasks in a transaction of their own.
 pub(crate) async fn enqueue(server: &Inner, tasks: Vec<String>) -> Result<()> {
-    let ordered = server
+    let result = server
         .store
         .write(move |tx| {
             for task in &tasks {
@@ -35,21 +35,21 @@ pub(crate) async fn enqueue(server: &Inner, tasks: Vec<String>) -> Result<()> {
             Ok::<_, StoreError>(())
         })
         .await;
-    ordered.map_err(status_of)
+    result.map_err(status_of)
 }
 
 /// Removes a completed cleanup task, unless it was queued again in the meantime.
-pub(crate) async fn finish(server: &Inner, key: Bytes, order: Bytes) -> Result<()> {
-    let finished = server
+pub(crate) async fn finish(server: &Inner, key: Bytes, revision: Bytes) -> Result<()> {
+    let result = server
         .store
         .write(move |tx| {
-            if tx.get(&key)?.as_ref() == Some(&order) {
+            if tx.get(&key)?.as_ref() == Some(&revision) {
                 tx.delete(key);
             }
             Ok::<_, StoreError>(())
         })
         .await;
-    finished.map_err(status_of)
+    result.map_err(status_of)
 }
 
 fn status_of(error: WriteError<StoreError>) -> Status {

@@ -33,13 +33,13 @@ pub(crate) struct Continuation {
 }
 
 impl Continuation {
-    /// Creates the token for the page after a key. `at` is the time of the first page of the list.
-    pub(crate) fn new(revision: u64, after: String, at: Timestamp) -> Self {
+    /// Creates the token for the page after a key. `started_at` is the time of the first page of the list.
+    pub(crate) fn new(revision: u64, after: String, started_at: Timestamp) -> Self {
         Self {
             v: VERSION.to_owned(),
             rv: revision.cast_signed(),
             start: after,
-            at: at.as_second(),
+            at: started_at.as_second(),
         }
     }
 
@@ -54,7 +54,7 @@ impl Continuation {
     }
 
     /// The time of the first page. `None`: this page starts a list of the newest state.
-    pub(crate) fn begun(&self) -> Option<Timestamp> {
+    pub(crate) fn started_at(&self) -> Option<Timestamp> {
         self.revision()
             .and_then(|_| Timestamp::from_second(self.at).ok())
     }
@@ -65,8 +65,8 @@ impl Continuation {
     /// See [`expired`](Self::expired).
     pub(crate) fn check_age(&self, now: Timestamp, limit: Duration) -> Result<()> {
         let limit = SignedDuration::try_from(limit).unwrap_or(SignedDuration::MAX);
-        match self.begun() {
-            Some(begun) if now.duration_since(begun) > limit => Err(self.expired()),
+        match self.started_at() {
+            Some(started_at) if now.duration_since(started_at) > limit => Err(self.expired()),
             _ => Ok(()),
         }
     }
@@ -87,9 +87,9 @@ impl Continuation {
     }
 
     pub(crate) fn decode(text: &str) -> Result<Self> {
-        let invalid = |why: &str| {
+        let invalid = |reason: &str| {
             Status::bad_request(format!(
-                "invalid continue token: continue key is not valid: {why}"
+                "invalid continue token: continue key is not valid: {reason}"
             ))
         };
         let bytes = URL_SAFE_NO_PAD

@@ -4,7 +4,7 @@ use configurator_schema::FieldError;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::custom_resource::{condition, is_true, text};
+use crate::custom_resource::{condition, is_condition_true, text};
 use crate::object::{self, timestamp};
 use crate::resource::Resource;
 use crate::state::Inner;
@@ -12,15 +12,15 @@ use crate::state::Inner;
 pub(crate) const STORAGE: &str = "apiextensions.k8s.io/customresourcedefinitions";
 
 /// The finalizer that keeps a CRD until its objects are deleted.
-pub(crate) const CLEANUP: &str = "customresourcecleanup.apiextensions.k8s.io";
+pub(crate) const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
 /// Sets the defaults, finalizer and status of a new CRD. The CRD is established immediately, without waiting for a controller.
 pub(crate) fn prepare_create(server: &Inner, definition: &mut Value, now: Timestamp) {
     set_defaults(definition);
     object::set_meta(definition, "finalizers", {
         let mut finalizers: Vec<Value> = object::finalizers(definition).map(Value::from).collect();
-        if !finalizers.contains(&json!(CLEANUP)) {
-            finalizers.push(json!(CLEANUP));
+        if !finalizers.contains(&json!(CLEANUP_FINALIZER)) {
+            finalizers.push(json!(CLEANUP_FINALIZER));
         }
         Value::Array(finalizers)
     });
@@ -58,22 +58,22 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
         .unwrap_or_default();
     let conflict = name_conflict(server, &group, object::name(definition), &names);
     let mut conditions = Vec::new();
-    let mut add = |kind: &str, fine: bool, reason: &str, message: &str| {
-        let status = if fine { "True" } else { "False" };
+    let mut add = |kind: &str, is_met: bool, reason: &str, message: &str| {
+        let status = if is_met { "True" } else { "False" };
         let before = old
             .and_then(|old| condition(old, kind))
             .filter(|condition| condition.get("status") == Some(&json!(status)));
-        let since = before
+        let transition_time = before
             .and_then(|condition| condition.get("lastTransitionTime"))
             .cloned()
             .unwrap_or_else(|| json!(timestamp(now)));
-        conditions.push(json!({"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": since}));
+        conditions.push(json!({"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": transition_time}));
     };
     match &conflict {
         None => add("NamesAccepted", true, "NoConflicts", "no conflicts found"),
-        Some(why) => add("NamesAccepted", false, "ListKindConflict", why),
+        Some(conflict_message) => add("NamesAccepted", false, "ListKindConflict", conflict_message),
     }
-    let was_established = old.is_some_and(|old| is_true(old, "Established"));
+    let was_established = old.is_some_and(|old| is_condition_true(old, "Established"));
     match (&conflict, was_established) {
         (None, _) | (_, true) => add(
             "Established",
@@ -107,12 +107,12 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
         )
     };
     conditions.extend(given.into_iter().flatten().filter(is_foreign).cloned());
-    let stored_now = definition
+    let storage_versions = definition
         .pointer("/spec/versions")
         .and_then(Value::as_array)
         .into_iter()
         .flatten();
-    let stored_now = stored_now
+    let storage_versions = storage_versions
         .filter(|version| version.get("storage") == Some(&Value::Bool(true)))
         .filter_map(|version| version.get("name"));
     let mut stored: Vec<Value> = old
@@ -120,7 +120,7 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
         .and_then(Value::as_array)
         .cloned()
         .unwrap_or_default();
-    for version in stored_now {
+    for version in storage_versions {
         if !stored.contains(version) {
             stored.push(version.clone());
         }
@@ -155,7 +155,10 @@ fn name_conflict(server: &Inner, group: &str, definition: &str, names: &Value) -
             }
         }
         if let Some(name) = short.iter().find(|name| {
-            other.short_names.iter().any(|one| one == **name)
+            other
+                .short_names
+                .iter()
+                .any(|short_name| short_name == **name)
                 || **name == other.plural
                 || **name == other.singular
         }) {
@@ -192,7 +195,7 @@ pub(crate) fn validate(
             ["None"],
         ));
     }
-    if let Some(old) = old.filter(|old| is_true(old, "Established")) {
+    if let Some(old) = old.filter(|old| is_condition_true(old, "Established")) {
         for (pointer, field) in [
             ("/spec/group", "spec.group"),
             ("/spec/scope", "spec.scope"),

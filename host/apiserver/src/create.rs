@@ -7,7 +7,7 @@ use configurator_schema::{FieldError, Reason, builtin_defaults, builtin_validate
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::call::{Call, Part, Reply};
+use crate::call::{Call, Part, VerbResponse};
 use crate::query::FieldValidation;
 use crate::resource::{EVENTS_GROUP, Resource};
 use crate::state::Inner;
@@ -16,15 +16,15 @@ use crate::write::WriteAction;
 use crate::{admission, conversion, crd, json_body, object, quota, strict};
 
 /// The number of generated names to try.
-const NAMES: usize = 8;
+const MAX_NAME_ATTEMPTS: usize = 8;
 
-pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<Reply> {
+pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<VerbResponse> {
     if call.resource.namespaced && call.path.namespace.is_none() {
         return Err(Status::method_not_allowed());
     }
     let mut warnings = Vec::new();
-    let (document, repeated) = call.document()?;
-    let document = decode(call, document, repeated, &mut warnings)?;
+    let (document, duplicates) = call.document()?;
+    let document = decode(call, document, duplicates, &mut warnings)?;
     let name = object::name(&document).to_owned();
     let prefix = object::meta(&document, "generateName").to_owned();
     if !name.is_empty() || prefix.is_empty() {
@@ -43,7 +43,7 @@ pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<Reply> {
         let name = admission::generated_name(server, &prefix);
         object::set_meta(&mut object, "name", json!(name));
         match insert(server, call, object, &name, warnings.clone()).await {
-            Err(status) if status.reason == "AlreadyExists" && attempt < NAMES => {}
+            Err(status) if status.reason == "AlreadyExists" && attempt < MAX_NAME_ATTEMPTS => {}
             result => return result,
         }
     }
@@ -56,7 +56,7 @@ async fn insert(
     object: Value,
     name: &str,
     mut warnings: Vec<String>,
-) -> Result<Reply> {
+) -> Result<VerbResponse> {
     let prepared = prepare(server, call, object, WriteKind::Update, &mut warnings)?;
     if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
@@ -73,9 +73,9 @@ async fn insert(
             None => Ok(WriteAction::Put(prepared.clone())),
         })
         .await?;
-    Ok(Reply {
+    Ok(VerbResponse {
         code: StatusCode::CREATED,
-        body: call.output.one(&call.resource, &outcome.object)?.into(),
+        body: call.output.object(&call.resource, &outcome.object)?.into(),
         warnings,
     })
 }
@@ -94,7 +94,7 @@ pub(crate) fn prepare(
     server: &Inner,
     call: &Call,
     mut object: Value,
-    recording: WriteKind,
+    write_kind: WriteKind,
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let resource = &call.resource;
@@ -103,8 +103,8 @@ pub(crate) fn prepare(
             "resourceVersion should not be set on objects to be created",
         ));
     }
-    let sent = object::metadata_mut(&mut object).remove("managedFields");
-    let applied = match (recording, sent) {
+    let sent_fields = object::metadata_mut(&mut object).remove("managedFields");
+    let applied = match (write_kind, sent_fields) {
         (WriteKind::Applied, fields) => fields,
         (WriteKind::Update, Some(fields)) => {
             object::set_meta(&mut object, "managedFields", fields);
@@ -138,7 +138,9 @@ pub(crate) fn prepare(
     // No manager owns the fields that the server adds after this point.
     match applied {
         Some(fields) => object::set_meta(&mut object, "managedFields", fields),
-        None if recording == WriteKind::Update => record(call, None, &mut object, Part::Main),
+        None if write_kind == WriteKind::Update => {
+            record_ownership(call, None, &mut object, Part::Main)
+        }
         None => {}
     }
     admission::prepare_create(server, resource, &mut object)?;
@@ -159,13 +161,18 @@ pub(crate) fn prepare(
         let name = object::name(&object).to_owned();
         return Err(Status::invalid(resource, &name, &errors));
     }
-    warnings.extend(admission::drop_repeated_owners(&mut object));
+    warnings.extend(admission::drop_duplicate_owners(&mut object));
     warnings.dedup();
     Ok(object)
 }
 
 /// Records which fields the manager of this request now owns.
-pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, part: Part) {
+pub(crate) fn record_ownership(
+    call: &Call,
+    before: Option<&Value>,
+    object: &mut Value,
+    part: Part,
+) {
     let Some(schema) = call.resource.schema() else {
         return;
     };
@@ -179,9 +186,9 @@ pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, pa
     if conversion::is_converted(&call.resource) {
         // Ownership is recorded under the field names of the client's API version.
         let before = before.map(|before| conversion::to_served(&call.resource, before.clone()));
-        let mut shown = conversion::to_served(&call.resource, object.clone());
-        managed::record_update(&schema, before.as_ref(), &mut shown, writer);
-        let fields = shown.pointer("/metadata/managedFields").cloned();
+        let mut served = conversion::to_served(&call.resource, object.clone());
+        managed::record_update(&schema, before.as_ref(), &mut served, writer);
+        let fields = served.pointer("/metadata/managedFields").cloned();
         object::set_meta(object, "managedFields", fields.unwrap_or_default());
         return;
     }
@@ -230,13 +237,13 @@ pub(crate) fn validate(
 pub(crate) fn decode(
     call: &Call,
     mut document: Value,
-    repeated: Vec<String>,
+    duplicates: Vec<String>,
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let resource = &call.resource;
     check_kind(resource, &mut document)?;
     check_namespace(call, &mut document)?;
-    check_fields(call, &mut document, repeated, warnings)?;
+    check_fields(call, &mut document, duplicates, warnings)?;
     Ok(conversion::to_stored(resource, document))
 }
 
@@ -258,10 +265,10 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
     let (kind, api_version) = (field("kind"), field("apiVersion"));
     if resource.custom.is_some() && kind.is_empty() {
         let body = document.to_string();
-        let why = format!("Object 'Kind' is missing in '{body}'");
+        let reason = format!("Object 'Kind' is missing in '{body}'");
         return Err(json_body::unrecognized(
             &resource.kind,
-            &why,
+            &reason,
             body.as_bytes(),
         ));
     }
@@ -308,7 +315,7 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
                 .unwrap_or_default()
                 .to_owned()
         };
-        let why = if kinds_known(given_version, given) {
+        let reason = if is_known_kind(given_version, given) {
             format!(
                 "converting ({version}.{given}) to ({}.{}): unknown conversion",
                 group(&expected),
@@ -320,7 +327,7 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
             )
         };
         return Err(Status::bad_request(format!(
-            "{given} in version {version:?} cannot be handled as a {}: {why}",
+            "{given} in version {version:?} cannot be handled as a {}: {reason}",
             resource.kind
         )));
     }
@@ -340,7 +347,7 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
 }
 
 /// Returns the offset at which a string stops being valid base64, or `None` if it is valid.
-fn illegal_base64(value: &Value) -> Option<usize> {
+fn illegal_base64_offset(value: &Value) -> Option<usize> {
     use base64::Engine as _;
     let text = value.as_str()?;
     base64::engine::general_purpose::STANDARD
@@ -354,7 +361,7 @@ fn illegal_base64(value: &Value) -> Option<usize> {
     )
 }
 
-fn kinds_known(api_version: &str, kind: &str) -> bool {
+fn is_known_kind(api_version: &str, kind: &str) -> bool {
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
     configurator_schema::builtin(group, version, kind).is_some()
 }
@@ -385,16 +392,16 @@ fn check_namespace(call: &Call, document: &mut Value) -> Result<()> {
 pub(crate) fn check_fields(
     call: &Call,
     document: &mut Value,
-    repeated: Vec<String>,
+    duplicates: Vec<String>,
     warnings: &mut Vec<String>,
 ) -> Result<()> {
     let resource = &call.resource;
     let Some(schema) = resource.schema() else {
         return Ok(());
     };
-    let refuse = |why: String| {
+    let refuse = |reason: String| {
         Status::bad_request(format!(
-            "{} in version {:?} cannot be handled as a {0}: {why}",
+            "{} in version {:?} cannot be handled as a {0}: {reason}",
             resource.kind, resource.version
         ))
     };
@@ -404,33 +411,35 @@ pub(crate) fn check_fields(
         }
     } else {
         schema.canonicalize(document);
-        if let Some(why) = schema.unmarshal_fault(document) {
-            return Err(refuse(why));
+        if let Some(reason) = schema.unmarshal_error(document) {
+            return Err(refuse(reason));
         }
-        let wrong: Vec<String> = schema
+        let type_errors: Vec<String> = schema
             .validate(document, None)
             .iter()
             .filter(|error| error.reason == Reason::TypeInvalid)
             .map(ToString::to_string)
             .collect();
-        if !wrong.is_empty() {
-            return Err(refuse(wrong.join(", ")));
+        if !type_errors.is_empty() {
+            return Err(refuse(type_errors.join(", ")));
         }
         for field in ["data", "binaryData"] {
             if (resource.is("", "secrets")
                 || field == "binaryData" && resource.is("", "configmaps"))
                 && let Some(data) = document.get(field).and_then(Value::as_object)
-                && let Some(at) = data.values().find_map(illegal_base64)
+                && let Some(offset) = data.values().find_map(illegal_base64_offset)
             {
-                return Err(refuse(format!("illegal base64 data at input byte {at}")));
+                return Err(refuse(format!(
+                    "illegal base64 data at input byte {offset}"
+                )));
             }
         }
     }
     let unknown = schema.prune(document);
-    if repeated.is_empty() && unknown.is_empty() {
+    if duplicates.is_empty() && unknown.is_empty() {
         return Ok(());
     }
-    let messages = || strict::messages(call, &repeated, &unknown);
+    let messages = || strict::messages(call, &duplicates, &unknown);
     match call.query.field_validation {
         FieldValidation::Ignore => {}
         FieldValidation::Warn => warnings.extend(messages()),
@@ -445,7 +454,7 @@ pub(crate) fn check_fields(
 }
 
 /// `pods/x/binding`: assigns a Pod to a Node.
-pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result<Reply> {
+pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result<VerbResponse> {
     let (document, _) = call.document()?;
     let target = call.target(name);
     if object::text(&document, "/target/name").is_empty() {
@@ -466,8 +475,8 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
                 .unwrap_or_default()
                 .is_empty()
             {
-                let why = format!("pod {name} is already assigned to node {:?}", object::text(&pod, "/spec/nodeName"));
-                let mut status = Status::conflict(&call.resource, name, &why);
+                let reason = format!("pod {name} is already assigned to node {:?}", object::text(&pod, "/spec/nodeName"));
+                let mut status = Status::conflict(&call.resource, name, &reason);
                 status.message = status.message.replacen("on pods", "on pods/binding", 1);
                 status.details = Some(json!({"name": name, "kind": "pods/binding"}));
                 return Err(status);
@@ -479,7 +488,7 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
             let status = object::child_mut(&mut pod, "status");
             let conditions = status.entry("conditions").or_insert_with(|| json!([]));
             if let Value::Array(conditions) = conditions {
-                conditions.retain(|have| have.get("type") != Some(&json!("PodScheduled")));
+                conditions.retain(|existing| existing.get("type") != Some(&json!("PodScheduled")));
                 conditions.push(scheduled);
             }
             Ok(WriteAction::Put(pod))
@@ -489,8 +498,8 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
 }
 
 /// Returns the response to a POST that stores no object of its own.
-pub(crate) fn created() -> Result<Reply> {
-    let mut reply = Reply::value(
+pub(crate) fn created() -> Result<VerbResponse> {
+    let mut reply = VerbResponse::value(
         &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}),
     )?;
     reply.code = StatusCode::CREATED;

@@ -9,7 +9,7 @@ use crate::resource::{Custom, NameRule, Resource, Rules, ScalePaths, SelectableF
 
 /// Returns the resources of an established CRD, one for each served version.
 pub(crate) fn served_resources(definition: &Value) -> Vec<Arc<Resource>> {
-    if !is_true(definition, "Established") {
+    if !is_condition_true(definition, "Established") {
         return Vec::new();
     }
     let versions = definition
@@ -77,7 +77,7 @@ fn served_resource(
             Some(SelectableField {
                 name: path.trim_start_matches('.').to_owned(),
                 pointer: pointer(path),
-                absent: "",
+                default_value: "",
             })
         });
     let deprecated = version.get("deprecated") == Some(&Value::Bool(true));
@@ -147,7 +147,7 @@ pub(crate) fn condition<'a>(definition: &'a Value, kind: &str) -> Option<&'a Val
         .find(|condition| condition.get("type").and_then(Value::as_str) == Some(kind))
 }
 
-pub(crate) fn is_true(definition: &Value, kind: &str) -> bool {
+pub(crate) fn is_condition_true(definition: &Value, kind: &str) -> bool {
     condition(definition, kind).and_then(|condition| condition.get("status"))
         == Some(&json!("True"))
 }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::call::{Call, Reply};
+use crate::call::{Call, VerbResponse};
 use crate::json_body::Purpose;
 use crate::object::{self, FOREGROUND, ORPHAN, timestamp};
 use crate::output::ListMeta;
@@ -18,7 +18,7 @@ use crate::selector::Selector;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::Target;
-use crate::update::settle;
+use crate::update::put_or_finish;
 use crate::write::{Outcome, WriteAction};
 
 /// The options of a deletion, from the body or the query parameters.
@@ -43,8 +43,8 @@ struct Preconditions {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Propagation {
     /// No policy was requested. The policy of an earlier deletion stays in effect.
-    Unstated,
-    /// `orphanDependents: false`. Like `Unstated`, but dependents are not orphaned.
+    Unspecified,
+    /// `orphanDependents: false`. Like `Unspecified`, but dependents are not orphaned.
     NotOrphan,
     Background,
     Foreground,
@@ -54,7 +54,7 @@ enum Propagation {
 impl Propagation {
     /// Applies the default policy of a resource. For backward compatibility, Jobs and ReplicationControllers orphan their Pods.
     fn or_default(self, resource: &Resource, live: &Value) -> Self {
-        let orphans = self == Self::Unstated
+        let orphans = self == Self::Unspecified
             && (resource.is("batch", "jobs") || resource.is("", "replicationcontrollers"))
             && object::finalizers(live).all(|finalizer| finalizer != FOREGROUND);
         if orphans { Self::Orphan } else { self }
@@ -63,7 +63,7 @@ impl Propagation {
     /// Returns the finalizers that an object has after a deletion.
     fn finalizers(&self, live: &Value) -> Vec<String> {
         let (removed, added): (&[&str], _) = match self {
-            Self::Unstated => (&[], None),
+            Self::Unspecified => (&[], None),
             Self::NotOrphan => (&[ORPHAN], None),
             Self::Background => (&[ORPHAN, FOREGROUND], None),
             Self::Foreground => (&[ORPHAN], Some(FOREGROUND)),
@@ -146,7 +146,7 @@ impl Deletion {
             policy.map(String::as_str),
             options.orphan_dependents.or(*orphan_dependents),
         ) {
-            (None, None) => Propagation::Unstated,
+            (None, None) => Propagation::Unspecified,
             (None, Some(false)) => Propagation::NotOrphan,
             (Some("Background"), None) => Propagation::Background,
             (Some("Foreground"), None) => Propagation::Foreground,
@@ -194,11 +194,11 @@ impl Deletion {
 
     fn check(&self, resource: &Resource, live: &Value) -> Result<()> {
         let name = object::name(live);
-        let refuse = |what: &str, wanted: &str, is: &str, hint: &str| {
+        let refuse = |field: &str, expected: &str, actual: &str, hint: &str| {
             let mut status = Status::conflict(resource, name, "");
             status.message = format!(
-                "Operation cannot be fulfilled on {} {name:?}: the {what} in the precondition ({wanted}) does not match the {what} in \
-                 record ({is}). The object might have been {hint}",
+                "Operation cannot be fulfilled on {} {name:?}: the {field} in the precondition ({expected}) does not match the {field} in \
+                 record ({actual}). The object might have been {hint}",
                 resource.kind_with_group()
             );
             if let Some(details) = &mut status.details {
@@ -215,26 +215,31 @@ impl Deletion {
             return refuse("UID", uid, object::uid(live), "deleted and then recreated");
         }
         let revision = object::meta(live, "resourceVersion");
-        if let Some(wanted) = self
+        if let Some(expected) = self
             .preconditions
             .resource_version
             .as_deref()
-            .filter(|wanted| *wanted != revision)
+            .filter(|expected| *expected != revision)
         {
-            return refuse("ResourceVersion", wanted, revision, "modified");
+            return refuse("ResourceVersion", expected, revision, "modified");
         }
         Ok(())
     }
 
     /// Adds the warning that Kubernetes gives when a Job is deleted without a policy.
-    fn warn(&self, resource: &Resource, mut reply: Reply) -> Reply {
-        if self.propagation == Propagation::Unstated && resource.is("batch", "jobs") {
+    fn warn(&self, resource: &Resource, mut reply: VerbResponse) -> VerbResponse {
+        if self.propagation == Propagation::Unspecified && resource.is("batch", "jobs") {
             reply.warnings.push(JOB_WARNING.to_owned());
         }
         reply
     }
 
-    fn next(&self, resource: &Resource, live: &Value, now: Timestamp) -> Result<WriteAction> {
+    fn write_action(
+        &self,
+        resource: &Resource,
+        live: &Value,
+        now: Timestamp,
+    ) -> Result<WriteAction> {
         self.check(resource, live)?;
         let finalizers = self.propagation.or_default(resource, live).finalizers(live);
         if object::finalizers(live).eq(finalizers.iter().map(String::as_str)) {
@@ -249,7 +254,7 @@ impl Deletion {
         Ok(
             match finalizers.is_empty() && !object::is_terminating(live) {
                 true => deletion(resource, &changed, now),
-                false => marked(resource, changed, now),
+                false => mark_terminating(resource, changed, now),
             },
         )
     }
@@ -258,36 +263,38 @@ impl Deletion {
 /// Returns the write that deletes an object with background propagation.
 pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> WriteAction {
     if object::is_terminating(live) {
-        return match settle(resource, live.clone()) {
-            WriteAction::Remove(gone) | WriteAction::Finish(gone) => WriteAction::Remove(gone),
+        return match put_or_finish(resource, live.clone()) {
+            WriteAction::Remove(removed) | WriteAction::Finish(removed) => {
+                WriteAction::Remove(removed)
+            }
             WriteAction::Keep | WriteAction::Put(_) => WriteAction::Keep,
         };
     }
-    let held = object::has_finalizers(live) || resource.is("", "namespaces");
-    if held {
-        marked(resource, live.clone(), now)
+    let has_finalizers = object::has_finalizers(live) || resource.is("", "namespaces");
+    if has_finalizers {
+        mark_terminating(resource, live.clone(), now)
     } else if resource.is("", "pods") {
         // A Pod is marked as terminating before it is removed.
-        WriteAction::Remove(stamped(resource, live.clone(), now))
+        WriteAction::Remove(with_deletion_timestamp(resource, live.clone(), now))
     } else {
         WriteAction::Remove(live.clone())
     }
 }
 
 /// Marks an object as terminating, so that it waits for its finalizers.
-fn marked(resource: &Resource, object: Value, now: Timestamp) -> WriteAction {
-    let mut object = stamped(resource, object, now);
+fn mark_terminating(resource: &Resource, object: Value, now: Timestamp) -> WriteAction {
+    let mut object = with_deletion_timestamp(resource, object, now);
     if resource.is("", "namespaces") {
         object::child_mut(&mut object, "status").insert("phase".to_owned(), json!("Terminating"));
     }
-    match settle(resource, object) {
-        WriteAction::Finish(gone) => WriteAction::Remove(gone),
+    match put_or_finish(resource, object) {
+        WriteAction::Finish(removed) => WriteAction::Remove(removed),
         other => other,
     }
 }
 
 /// Sets the deletion timestamp of an object, unless it already has one.
-fn stamped(resource: &Resource, mut object: Value, now: Timestamp) -> Value {
+fn with_deletion_timestamp(resource: &Resource, mut object: Value, now: Timestamp) -> Value {
     if object::is_terminating(&object) {
         return object;
     }
@@ -304,15 +311,15 @@ fn stamped(resource: &Resource, mut object: Value, now: Timestamp) -> Value {
     object
 }
 
-pub(crate) async fn one(server: &Arc<Inner>, call: &Call, name: &str) -> Result<Reply> {
+pub(crate) async fn by_name(server: &Arc<Inner>, call: &Call, name: &str) -> Result<VerbResponse> {
     let deletion = Deletion::of(call)?;
     let outcome = delete(server, call, &deletion, &call.target(name)).await?;
     let resource = &call.resource;
     if outcome.removed && !resource.rules.returns_deleted {
         let value = object::parse_stored(&outcome.object)?;
-        return Reply::value(&Status::success(resource, name, object::uid(&value)));
+        return VerbResponse::value(&Status::success(resource, name, object::uid(&value)));
     }
-    let reply = Reply::ok(call.output.one(resource, &outcome.object)?);
+    let reply = VerbResponse::ok(call.output.object(resource, &outcome.object)?);
     Ok(deletion.warn(resource, reply))
 }
 
@@ -338,12 +345,12 @@ pub(crate) async fn delete(
     server
         .commit(target, deletion.dry_run, |live| {
             let live = live.ok_or_else(|| Status::not_found(resource, &target.name))?;
-            deletion.next(resource, &live.value, call.now())
+            deletion.write_action(resource, &live.value, call.now())
         })
         .await
 }
 
-pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply> {
+pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<VerbResponse> {
     if call.resource.namespaced && call.path.namespace.is_none() {
         return Err(Status::method_not_allowed());
     }
@@ -353,7 +360,7 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
         &call.query.field_selector,
         &call.resource,
     )?;
-    let (revision, items) = read::all(server, &call.resource, &call.path, &selector)?;
+    let (revision, items) = read::list_all(server, &call.resource, &call.path, &selector)?;
     let mut deleted = Vec::with_capacity(items.len());
     for item in items {
         let name = object::name(&object::parse_stored(&item)?).to_owned();
@@ -374,7 +381,7 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
                 ..ListMeta::default()
             },
         )
-        .map(|list| deletion.warn(&call.resource, Reply::ok(list)))
+        .map(|list| deletion.warn(&call.resource, VerbResponse::ok(list)))
 }
 
 #[cfg(test)]
@@ -387,7 +394,7 @@ mod tests {
         let check = |propagation: Propagation, expected: &[&str]| {
             assert_eq!(propagation.finalizers(&live), expected);
         };
-        check(Propagation::Unstated, &["f", ORPHAN, FOREGROUND]);
+        check(Propagation::Unspecified, &["f", ORPHAN, FOREGROUND]);
         check(Propagation::NotOrphan, &["f", FOREGROUND]);
         check(Propagation::Background, &["f"]);
         check(Propagation::Foreground, &["f", FOREGROUND]);

@@ -32,7 +32,7 @@ const VERBS: [&str; 8] = [
 const AGGREGATED: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
 /// Handles a non-resource path. Returns `None` if the path may name a resource.
-pub(crate) fn answer(
+pub(crate) fn handle(
     server: &Inner,
     method: &Method,
     path: &str,
@@ -50,7 +50,7 @@ pub(crate) fn answer(
         )),
         "/version" => Some(json_response(&version_info())?),
         "/api" | "/apis" => Some(groups(&server.registry(), path, headers)?),
-        _ if path.starts_with("/openapi/") => Some(crate::openapi::answer(server, path, headers)?),
+        _ if path.starts_with("/openapi/") => Some(crate::openapi::handle(server, path, headers)?),
         _ => match path.strip_prefix("/apis/") {
             Some(group) if !group.contains('/') => Some(group_of(&server.registry(), group)?),
             _ => None,
@@ -230,14 +230,14 @@ fn aggregated_resource(resource: &Arc<Resource>) -> Value {
 }
 
 fn response_kind(resource: &Resource, subresource: &str) -> (String, String, String) {
-    let of = |group: &str, version: &str, kind: &str| {
+    let gvk = |group: &str, version: &str, kind: &str| {
         (group.to_owned(), version.to_owned(), kind.to_owned())
     };
     match subresource {
-        "scale" => of("autoscaling", "v1", "Scale"),
-        "eviction" => of("policy", "v1", "Eviction"),
-        "binding" => of("", "v1", "Binding"),
-        _ => of(&resource.group, &resource.version, &resource.kind),
+        "scale" => gvk("autoscaling", "v1", "Scale"),
+        "eviction" => gvk("policy", "v1", "Eviction"),
+        "binding" => gvk("", "v1", "Binding"),
+        _ => gvk(&resource.group, &resource.version, &resource.kind),
     }
 }
 

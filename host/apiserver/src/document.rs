@@ -23,34 +23,34 @@ pub(crate) fn media_type(headers: &HeaderMap) -> &str {
     }
 }
 
-/// Parses an API document of at most `depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects YAML
+/// Parses an API document of at most `max_depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects YAML
 /// with a duplicate key. Otherwise the last value wins.
 pub(crate) fn parse(
-    media: &str,
+    media_type: &str,
     body: &[u8],
-    depth: usize,
+    max_depth: usize,
     purpose: Purpose<'_>,
     validation: FieldValidation,
 ) -> Result<(Value, Vec<String>)> {
-    let value = match media {
+    let value = match media_type {
         "application/json"
         | "application/merge-patch+json"
         | "application/json-patch+json"
         | "application/strategic-merge-patch+json" => {
-            return json_body::parse(body, depth, purpose);
+            return json_body::parse(body, max_depth, purpose);
         }
-        "application/yaml" => parse_yaml(body, depth, validation)?,
+        "application/yaml" => parse_yaml(body, max_depth, validation)?,
         // Server-side apply sends YAML. Nearly all JSON is valid YAML and parses faster, so try JSON first. YAML in braces may also have
         // comments and a trailing comma.
         "application/apply-patch+yaml" => {
             let is_braced = body.iter().find(|byte| !byte.is_ascii_whitespace()) == Some(&b'{');
-            match is_braced.then(|| json_body::parse(body, depth, purpose)) {
-                Some(Ok(read)) => return Ok(read),
-                Some(Err(_)) | None => parse_yaml(body, depth, validation)?,
+            match is_braced.then(|| json_body::parse(body, max_depth, purpose)) {
+                Some(Ok(parsed)) => return Ok(parsed),
+                Some(Err(_)) | None => parse_yaml(body, max_depth, validation)?,
             }
         }
-        PROTOBUF => wire::decode(body, depth).map_err(|why| {
-            Status::bad_request(format!("the body of the request cannot be read: {why}"))
+        PROTOBUF => wire::decode(body, max_depth).map_err(|reason| {
+            Status::bad_request(format!("the body of the request cannot be read: {reason}"))
         })?,
         other => {
             tracing::debug!("refused a body of type {other}");
@@ -63,7 +63,7 @@ pub(crate) fn parse(
     Ok((value, Vec::new()))
 }
 
-fn parse_yaml(body: &[u8], depth: usize, validation: FieldValidation) -> Result<Value> {
+fn parse_yaml(body: &[u8], max_depth: usize, validation: FieldValidation) -> Result<Value> {
     let text = std::str::from_utf8(body)
         .map_err(|_| Status::bad_request("error decoding YAML: not UTF-8"))?;
     let duplicate_keys = match validation {
@@ -80,19 +80,27 @@ fn parse_yaml(body: &[u8], depth: usize, validation: FieldValidation) -> Result<
             _ => format!("error decoding YAML: {error}"),
         })
     })?;
-    if depth_of_value(&value, depth) {
+    if is_within_depth(&value, max_depth) {
         Ok(value)
     } else {
-        Err(too_deep(depth))
+        Err(too_deep(max_depth))
     }
 }
 
-/// Returns whether a value is at most `left` levels deep.
-fn depth_of_value(value: &Value, left: usize) -> bool {
+/// Returns whether a value is at most `max_depth` levels deep.
+fn is_within_depth(value: &Value, max_depth: usize) -> bool {
     match value {
-        Value::Array(items) => left > 0 && items.iter().all(|item| depth_of_value(item, left - 1)),
+        Value::Array(items) => {
+            max_depth > 0
+                && items
+                    .iter()
+                    .all(|item| is_within_depth(item, max_depth - 1))
+        }
         Value::Object(fields) => {
-            left > 0 && fields.values().all(|field| depth_of_value(field, left - 1))
+            max_depth > 0
+                && fields
+                    .values()
+                    .all(|field| is_within_depth(field, max_depth - 1))
         }
         _ => true,
     }
@@ -102,8 +110,15 @@ fn depth_of_value(value: &Value, left: usize) -> bool {
 mod tests {
     use super::*;
 
-    fn read(media: &str, body: &[u8], depth: usize) -> Result<Value> {
-        parse(media, body, depth, Purpose::Patch, FieldValidation::Warn).map(|(value, _)| value)
+    fn read(media: &str, body: &[u8], max_depth: usize) -> Result<Value> {
+        parse(
+            media,
+            body,
+            max_depth,
+            Purpose::Patch,
+            FieldValidation::Warn,
+        )
+        .map(|(value, _)| value)
     }
 
     #[test]
@@ -147,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn other_forms_are_refused() {
+    fn other_media_types_are_refused() {
         assert_eq!(read("application/cbor", b"", 100).unwrap_err().code, 415);
     }
 }

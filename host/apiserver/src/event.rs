@@ -14,7 +14,7 @@ use crate::{keys, object::stored_revision};
 pub(crate) const STORAGE: &str = "/events";
 
 /// Pairs of field names: the name in the core group, and the name in `events.k8s.io`.
-const WORDS: [(&str, &str); 6] = [
+const FIELD_NAMES: [(&str, &str); 6] = [
     ("involvedObject", "regarding"),
     ("message", "note"),
     ("source", "deprecatedSource"),
@@ -24,7 +24,7 @@ const WORDS: [(&str, &str); 6] = [
 ];
 
 /// The name of the reporting controller's field in the core group and in `events.k8s.io`.
-const REPORTING: (&str, &str) = ("reportingComponent", "reportingController");
+const REPORTING_FIELD_NAMES: (&str, &str) = ("reportingComponent", "reportingController");
 
 pub(crate) fn to_core_group(event: Value) -> Value {
     rename(event, "v1", |core, other| (other, core))
@@ -47,7 +47,7 @@ fn rename(
     direction: impl Fn(&'static str, &'static str) -> (&'static str, &'static str),
 ) -> Value {
     if let Value::Object(fields) = &mut event {
-        for (core, other) in WORDS.into_iter().chain([REPORTING]) {
+        for (core, other) in FIELD_NAMES.into_iter().chain([REPORTING_FIELD_NAMES]) {
             let (from, to) = direction(core, other);
             if let Some(value) = fields.remove(from) {
                 fields.insert(to.to_owned(), value);
@@ -101,7 +101,7 @@ impl EventLimit {
     }
 
     /// Removes and returns the oldest events that exceed the limit.
-    pub(crate) fn excess(&self) -> Vec<(String, String)> {
+    pub(crate) fn take_excess(&self) -> Vec<(String, String)> {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         let count = names.len().saturating_sub(self.limit);
         names.drain(..count).collect()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::call::{Call, Reply};
+use crate::call::{Call, VerbResponse};
 use crate::delete::{Deletion, delete};
 use crate::object::{self, SelectableFields, timestamp};
 use crate::scale::selector_text;
@@ -18,9 +18,9 @@ use crate::{create, labels, read};
 /// The retry delay for clients while the status of a budget is out of date.
 const RETRY_SECONDS: u32 = 10;
 
-pub(crate) async fn evict(server: &Arc<Inner>, call: &Call, name: &str) -> Result<Reply> {
+pub(crate) async fn evict(server: &Arc<Inner>, call: &Call, name: &str) -> Result<VerbResponse> {
     let mut deletion = Deletion::of_eviction(call, &call.document()?.0)?;
-    let pod = object::parse_stored(&read::one(
+    let pod = object::parse_stored(&read::get(
         server,
         &call.resource,
         &call.target(name).namespace,
@@ -48,12 +48,12 @@ fn budget_of(server: &Inner, call: &Call, pod: &Value) -> Result<Option<Target>>
     if matches!(phase, "Pending" | "Succeeded" | "Failed") || object::is_terminating(pod) {
         return Ok(None);
     }
-    let traits = SelectableFields::of(pod, &call.resource);
-    let mut budgets = read::neighbors(server, call, "policy/v1", "PodDisruptionBudget")?;
+    let fields = SelectableFields::of(pod, &call.resource);
+    let mut budgets = read::list_in_namespace(server, call, "policy/v1", "PodDisruptionBudget")?;
     budgets.retain(|(_, budget)| {
         let selector = budget.pointer("/spec/selector").map(selector_text);
         let requirements = selector.and_then(|text| labels::parse(&text).ok());
-        requirements.is_some_and(|all| all.iter().all(|one| one.matches(&traits)))
+        requirements.is_some_and(|all| all.iter().all(|requirement| requirement.matches(&fields)))
     });
     if budgets.len() > 1 {
         return Err(Status::unclassified(

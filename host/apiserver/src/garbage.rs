@@ -14,20 +14,20 @@ use serde_json::{Value, json};
 use tokio::sync::Notify;
 
 use self::contents::{empty_definition, empty_namespace};
-use self::dependents::{collect_dependents, collect_ownerless, release_held};
+use self::dependents::{collect_dependents, collect_ownerless, finalize_dependents};
 use crate::delete::deletion;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::{Target, target_at};
-use crate::update::settle;
+use crate::update::put_or_finish;
 use crate::write::WriteAction;
 use crate::{cleanup, keys, namespace_defaults, object};
 
 /// The number of cleanup tasks or objects to read at a time.
-const BATCH: usize = 256;
+const BATCH_SIZE: usize = 256;
 
 /// The time that the collector waits after a store failure.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Runs the garbage collector for the lifetime of the server.
 pub(crate) async fn run(server: Weak<Inner>, wake: Arc<Notify>) {
@@ -38,13 +38,13 @@ pub(crate) async fn run(server: Weak<Inner>, wake: Arc<Notify>) {
         };
         while let Err(status) = collect(&server).await {
             tracing::warn!("garbage collection: {}", status.message);
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 }
 
 async fn collect(server: &Arc<Inner>) -> Result<()> {
-    for (namespace, name) in server.events.excess() {
+    for (namespace, name) in server.events.take_excess() {
         let Some(target) = target_at(
             server,
             &keys::object(crate::event::STORAGE, &namespace, &name),
@@ -54,30 +54,32 @@ async fn collect(server: &Arc<Inner>) -> Result<()> {
         remove(server, &target).await?;
     }
     loop {
-        let tasks = server.store.range(keys::CLEANUP_TASKS.as_bytes(), BATCH)?;
+        let tasks = server
+            .store
+            .range(keys::CLEANUP_TASKS.as_bytes(), BATCH_SIZE)?;
         if tasks.is_empty() {
             return Ok(());
         }
-        for (key, order) in tasks {
+        for (key, revision) in tasks {
             let task = std::str::from_utf8(&key)
                 .unwrap_or_default()
                 .strip_prefix(keys::CLEANUP_TASKS)
                 .unwrap_or_default()
                 .to_owned();
-            perform(server, &task).await?;
-            cleanup::finish(server, key, order).await?;
+            run_task(server, &task).await?;
+            cleanup::finish(server, key, revision).await?;
         }
     }
 }
 
-async fn perform(server: &Arc<Inner>, task: &str) -> Result<()> {
+async fn run_task(server: &Arc<Inner>, task: &str) -> Result<()> {
     match task.split_once(' ') {
         Some(("dependents", uid)) => collect_dependents(server, uid).await,
-        Some(("held", key)) => release_held(server, key).await,
+        Some(("held", key)) => finalize_dependents(server, key).await,
         Some(("absent", key)) => collect_ownerless(server, key).await,
         Some(("namespace", name)) => empty_namespace(server, name).await,
         Some(("definition", name)) => empty_definition(server, name).await,
-        Some(("defaults", namespace)) => namespace_defaults::perform(server, namespace).await,
+        Some(("defaults", namespace)) => namespace_defaults::ensure_all(server, namespace).await,
         _ => Ok(()),
     }
 }
@@ -91,36 +93,36 @@ async fn remove(server: &Arc<Inner>, target: &Target) -> Result<()> {
             Ok(deletion(&target.resource, &live.value, now))
         })
         .await;
-    ignore_absence(result.map(|_| ()))
+    ignore_not_found(result.map(|_| ()))
 }
 
 async fn drop_finalizer(server: &Arc<Inner>, target: &Target, finalizer: &str) -> Result<()> {
     let result = server
         .commit(target, false, |live| {
             let live = live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;
-            let left: Vec<&str> = object::finalizers(&live.value)
-                .filter(|one| *one != finalizer)
+            let remaining: Vec<&str> = object::finalizers(&live.value)
+                .filter(|name| *name != finalizer)
                 .collect();
-            if left.len() == object::finalizers(&live.value).count() {
+            if remaining.len() == object::finalizers(&live.value).count() {
                 return Ok(WriteAction::Keep);
             }
             let mut released = live.value.clone();
             object::set_meta(
                 &mut released,
                 "finalizers",
-                if left.is_empty() {
+                if remaining.is_empty() {
                     Value::Null
                 } else {
-                    json!(left)
+                    json!(remaining)
                 },
             );
-            Ok(settle(&target.resource, released))
+            Ok(put_or_finish(&target.resource, released))
         })
         .await;
-    ignore_absence(result.map(|_| ()))
+    ignore_not_found(result.map(|_| ()))
 }
 
-fn ignore_absence(result: Result<()>) -> Result<()> {
+fn ignore_not_found(result: Result<()>) -> Result<()> {
     match result {
         Err(status) if status.code == http::StatusCode::NOT_FOUND => Ok(()),
         other => other,

@@ -25,17 +25,17 @@ pub(crate) struct Change {
     /// The object after the change. For a deletion, its last state with the revision of the deletion. This is a slice of `line`, so the
     /// object is in memory only once.
     pub(crate) object: Bytes,
-    pub(crate) traits: SelectableFields,
+    pub(crate) selectable: SelectableFields,
     /// The labels and selectable fields before the change. `None` if the object was created.
     pub(crate) before: Option<SelectableFields>,
     /// The previous object with the revision of the change, if its labels or selectable fields changed. A watcher receives it when the
     /// object stops matching the watcher's selector.
-    pub(crate) left: Option<Bytes>,
+    pub(crate) previous_object: Option<Bytes>,
 }
 
 impl Change {
     fn size(&self) -> usize {
-        self.line.len() + self.left.as_ref().map_or(0, Bytes::len)
+        self.line.len() + self.previous_object.as_ref().map_or(0, Bytes::len)
     }
 }
 
@@ -85,10 +85,10 @@ pub(crate) struct Compacted {
 pub(crate) struct History {
     channels: RwLock<HashMap<Arc<str>, Arc<Channel>>>,
     /// The revision at which the server was opened. Changes up to this revision are unavailable.
-    opened: u64,
+    start_revision: u64,
     published: AtomicU64,
-    events: usize,
-    bytes: usize,
+    max_events: usize,
+    max_bytes: usize,
 }
 
 /// The changes of one resource.
@@ -105,13 +105,13 @@ struct Ring {
 }
 
 impl History {
-    pub(crate) fn new(opened: u64, events: usize, bytes: usize) -> Self {
+    pub(crate) fn new(start_revision: u64, max_events: usize, max_bytes: usize) -> Self {
         Self {
             channels: RwLock::default(),
-            opened,
-            published: AtomicU64::new(opened),
-            events,
-            bytes,
+            start_revision,
+            published: AtomicU64::new(start_revision),
+            max_events,
+            max_bytes,
         }
     }
 
@@ -133,12 +133,12 @@ impl History {
             let ring = Ring {
                 changes: VecDeque::new(),
                 bytes: 0,
-                compacted: self.opened,
+                compacted: self.start_revision,
                 closed: false,
             };
             Arc::new(Channel {
                 ring: Mutex::new(ring),
-                head: watch::Sender::new(self.opened),
+                head: watch::Sender::new(self.start_revision),
             })
         };
         Arc::clone(channels.entry(Arc::clone(storage)).or_insert_with(make))
@@ -152,8 +152,8 @@ impl History {
             let mut ring = channel.ring.lock().unwrap_or_else(PoisonError::into_inner);
             ring.bytes += change.size();
             ring.changes.push_back(change);
-            while ring.changes.len() > self.events.max(1)
-                || (ring.bytes > self.bytes && ring.changes.len() > 1)
+            while ring.changes.len() > self.max_events.max(1)
+                || (ring.bytes > self.max_bytes && ring.changes.len() > 1)
             {
                 let Some(oldest) = ring.changes.pop_front() else {
                     break;
@@ -236,9 +236,9 @@ mod tests {
             revision,
             line: Bytes::from(vec![b'x'; bytes]),
             object: Bytes::new(),
-            traits: SelectableFields::default(),
+            selectable: SelectableFields::default(),
             before: None,
-            left: None,
+            previous_object: None,
         })
     }
 
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ring_forgets_the_oldest() {
+    fn the_ring_drops_the_oldest_changes() {
         let history = History::new(10, 3, 100);
         let channel = history.channel(&Arc::from("/pods"));
         let revisions = |since| {

@@ -13,28 +13,28 @@ const MAX_PATH_BYTES: usize = 16 << 10;
 /// Parses a document, and returns it with the paths of its duplicate fields. The last value of a duplicate field wins, except that two
 /// objects are merged.
 pub(crate) fn parse(body: &[u8]) -> Result<(Value, Vec<String>), String> {
-    let mut repeated: Vec<String> = Vec::new();
-    let mut left = MAX_PATH_BYTES;
-    let value = walk(body, &mut |path, is_repeated| {
-        if is_repeated && (repeated.is_empty() || path.len() <= left) {
-            left = left.saturating_sub(path.len());
-            repeated.push(path.to_owned());
+    let mut duplicates: Vec<String> = Vec::new();
+    let mut remaining_bytes = MAX_PATH_BYTES;
+    let value = walk(body, &mut |path, is_duplicate| {
+        if is_duplicate && (duplicates.is_empty() || path.len() <= remaining_bytes) {
+            remaining_bytes = remaining_bytes.saturating_sub(path.len());
+            duplicates.push(path.to_owned());
         }
         true
     })?;
-    Ok((value, repeated))
+    Ok((value, duplicates))
 }
 
-/// Reads a document. Calls `field` for each field, in order, with its path and whether it is repeated in its object. If `field` returns false, it is
+/// Reads a document. Calls `on_field` for each field, in order, with its path and whether it is repeated in its object. If `on_field` returns false, it is
 /// not called for the content of this field.
 pub(crate) fn walk(
     body: &[u8],
-    field: &mut dyn FnMut(&str, bool) -> bool,
+    on_field: &mut dyn FnMut(&str, bool) -> bool,
 ) -> Result<Value, String> {
     let mut input = serde_json::Deserializer::from_slice(body);
     let reader = Reader {
         path: &mut String::new(),
-        field,
+        on_field,
         is_ignored: false,
         before: None,
     };
@@ -42,8 +42,8 @@ pub(crate) fn walk(
         .deserialize(&mut input)
         .and_then(|value| input.end().map(|()| value))
         .map_err(|error| {
-            let fault = Scanner { rest: body }.document().err();
-            fault.unwrap_or_else(|| error.to_string())
+            let syntax_error = Scanner { rest: body }.document().err();
+            syntax_error.unwrap_or_else(|| error.to_string())
         })
 }
 
@@ -51,8 +51,8 @@ struct Reader<'a> {
     /// The path of the value. All readers share it, because a copy for each field would take quadratic time.
     path: &'a mut String,
     /// Called with the path of each field, and whether it is repeated.
-    field: &'a mut dyn FnMut(&str, bool) -> bool,
-    /// True if `field` is not called for the content of this value.
+    on_field: &'a mut dyn FnMut(&str, bool) -> bool,
+    /// True if `on_field` is not called for the content of this value.
     is_ignored: bool,
     /// The earlier value of a duplicate field.
     before: Option<Value>,
@@ -111,7 +111,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
             let _ = write!(self.path, "[{}]", list.len());
             let item = items.next_element_seed(Reader {
                 path: &mut *self.path,
-                field: &mut *self.field,
+                on_field: &mut *self.on_field,
                 is_ignored: self.is_ignored,
                 before: None,
             })?;
@@ -141,12 +141,12 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 Entry::Occupied(earlier) => Some(earlier.get_mut().take()),
                 Entry::Vacant(_) => None,
             };
-            let is_repeated = before.is_some() && !inherited.remove(entry.key());
-            let is_ignored = self.is_ignored || !(self.field)(self.path, is_repeated);
+            let is_duplicate = before.is_some() && !inherited.remove(entry.key());
+            let is_ignored = self.is_ignored || !(self.on_field)(self.path, is_duplicate);
             let value = fields
                 .next_value_seed(Reader {
                     path: &mut *self.path,
-                    field: &mut *self.field,
+                    on_field: &mut *self.on_field,
                     is_ignored,
                     before,
                 })
@@ -163,7 +163,7 @@ struct Scanner<'a> {
     rest: &'a [u8],
 }
 
-const END: &str = "unexpected end of JSON input";
+const UNEXPECTED_END: &str = "unexpected end of JSON input";
 
 impl Scanner<'_> {
     fn document(&mut self) -> Result<(), String> {
@@ -190,13 +190,13 @@ impl Scanner<'_> {
     }
 
     fn next(&mut self) -> Result<u8, String> {
-        let byte = self.rest.first().copied().ok_or(END)?;
+        let byte = self.rest.first().copied().ok_or(UNEXPECTED_END)?;
         self.skip(1);
         Ok(byte)
     }
 
     fn value(&mut self) -> Result<(), String> {
-        match self.peek().ok_or(END)? {
+        match self.peek().ok_or(UNEXPECTED_END)? {
             b'{' => self.object(),
             b'[' => self.array(),
             b'"' => self.string(),
@@ -216,16 +216,16 @@ impl Scanner<'_> {
             return Ok(());
         }
         loop {
-            match self.peek().ok_or(END)? {
+            match self.peek().ok_or(UNEXPECTED_END)? {
                 b'"' => self.string()?,
                 other => return Err(unexpected(other, KEY)),
             }
-            match self.peek().ok_or(END)? {
+            match self.peek().ok_or(UNEXPECTED_END)? {
                 b':' => self.skip(1),
                 other => return Err(unexpected(other, "after object key")),
             }
             self.value()?;
-            match self.peek().ok_or(END)? {
+            match self.peek().ok_or(UNEXPECTED_END)? {
                 b',' => self.skip(1),
                 b'}' => {
                     self.skip(1);
@@ -244,7 +244,7 @@ impl Scanner<'_> {
         }
         loop {
             self.value()?;
-            match self.peek().ok_or(END)? {
+            match self.peek().ok_or(UNEXPECTED_END)? {
                 b',' => self.skip(1),
                 b']' => {
                     self.skip(1);
@@ -285,8 +285,8 @@ impl Scanner<'_> {
         for expected in word.bytes() {
             let byte = self.next()?;
             if byte != expected {
-                let place = format!("in literal {word} (expecting {})", quoted(expected));
-                return Err(unexpected(byte, &place));
+                let context = format!("in literal {word} (expecting {})", quoted(expected));
+                return Err(unexpected(byte, &context));
             }
         }
         Ok(())
@@ -300,16 +300,16 @@ impl Scanner<'_> {
             b'0'..=b'9' => {}
             other => return Err(unexpected(other, "in numeric literal")),
         }
-        let more =
+        let is_number_byte =
             |byte: &&u8| byte.is_ascii_digit() || matches!(byte, b'.' | b'e' | b'E' | b'+' | b'-');
-        let rest = self.rest.iter().take_while(more).count();
+        let rest = self.rest.iter().take_while(is_number_byte).count();
         self.skip(rest);
         Ok(())
     }
 }
 
-fn unexpected(byte: u8, place: &str) -> String {
-    format!("invalid character {} {place}", quoted(byte))
+fn unexpected(byte: u8, context: &str) -> String {
+    format!("invalid character {} {context}", quoted(byte))
 }
 
 fn quoted(byte: u8) -> String {
@@ -333,11 +333,11 @@ mod tests {
 
     #[track_caller]
     fn check(body: &str, expect: Expect) {
-        let shown = match parse(body.as_bytes()) {
-            Ok((value, repeated)) => format!("{value} {repeated:?}"),
-            Err(why) => why,
+        let actual = match parse(body.as_bytes()) {
+            Ok((value, duplicates)) => format!("{value} {duplicates:?}"),
+            Err(error) => error,
         };
-        expect.assert_eq(&shown);
+        expect.assert_eq(&actual);
     }
 
     #[test]
@@ -395,7 +395,7 @@ mod tests {
         let name = "x".repeat(1 << 20);
         let fields = vec![r#""a":1"#; 200_000].join(",");
         let body = format!("{{{name:?}:{{{fields}}}}}");
-        let (_, repeated) = parse(body.as_bytes()).unwrap();
-        assert_eq!(repeated.len(), 1);
+        let (_, duplicates) = parse(body.as_bytes()).unwrap();
+        assert_eq!(duplicates.len(), 1);
     }
 }

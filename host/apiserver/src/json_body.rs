@@ -16,32 +16,34 @@ pub(crate) enum Purpose<'a> {
     Options,
 }
 
-/// Parses a body of at most `depth` levels, and returns it with the paths of its duplicate fields.
+/// Parses a body of at most `max_depth` levels, and returns it with the paths of its duplicate fields.
 pub(crate) fn parse(
     body: &[u8],
-    depth: usize,
+    max_depth: usize,
     purpose: Purpose<'_>,
 ) -> Result<(Value, Vec<String>)> {
     // Counting is fast, and most bodies have too few brackets to exceed the depth limit.
-    let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body).nth(depth).is_some();
-    if has_many_brackets && depth_of(body) > depth {
-        return Err(too_deep(depth));
+    let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body)
+        .nth(max_depth)
+        .is_some();
+    if has_many_brackets && depth_of(body) > max_depth {
+        return Err(too_deep(max_depth));
     }
-    let read = json::parse(body).map_err(|why| match purpose {
+    let parsed = json::parse(body).map_err(|reason| match purpose {
         Purpose::Object(kind) => unrecognized(
             kind,
-            &format!("couldn't get version/kind; json parse error: {why}"),
+            &format!("couldn't get version/kind; json parse error: {reason}"),
             body,
         ),
-        Purpose::Patch => Status::bad_request(format!("error decoding patch: {why}")),
-        Purpose::StrategicPatch => Status::bad_request(why),
+        Purpose::Patch => Status::bad_request(format!("error decoding patch: {reason}")),
+        Purpose::StrategicPatch => Status::bad_request(reason),
         Purpose::Options => Status::bad_request(format!(
-            "couldn't get version/kind; json parse error: {why}"
+            "couldn't get version/kind; json parse error: {reason}"
         )),
     })?;
     if let Purpose::Object(kind) = purpose {
-        let found = match &read.0 {
-            Value::Object(_) => return Ok(read),
+        let found = match &parsed.0 {
+            Value::Object(_) => return Ok(parsed),
             Value::Array(_) => "array",
             Value::String(_) => "string",
             Value::Number(_) => "number",
@@ -49,36 +51,36 @@ pub(crate) fn parse(
             Value::Null => "null",
         };
         const HEAD: &str = r#"struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }"#;
-        let why = format!(
+        let reason = format!(
             "couldn't get version/kind; json parse error: json: cannot unmarshal {found} into Go value of type {HEAD}"
         );
-        return Err(unrecognized(kind, &why, body));
+        return Err(unrecognized(kind, &reason, body));
     }
-    Ok(read)
+    Ok(parsed)
 }
 
 /// Returns the error for a body that is not an object of this kind. The message quotes the start of the body.
-pub(crate) fn unrecognized(kind: &str, why: &str, body: &[u8]) -> Status {
+pub(crate) fn unrecognized(kind: &str, reason: &str, body: &[u8]) -> Status {
     /// The maximum number of body bytes to quote.
-    const SHOWN: usize = 30;
-    let head = body.get(..SHOWN).unwrap_or(body);
-    let mut shown = match body.first() {
+    const MAX_QUOTED_BYTES: usize = 30;
+    let head = body.get(..MAX_QUOTED_BYTES).unwrap_or(body);
+    let mut excerpt = match body.first() {
         None => "<empty>".to_owned(),
         Some(b'{') => String::from_utf8_lossy(head).into_owned(),
         Some(_) => head.iter().map(|byte| format!("{byte:02x}")).collect(),
     };
     if head.len() < body.len() {
-        shown.push_str(" ...");
+        excerpt.push_str(" ...");
     }
     Status::bad_request(format!(
-        "the object provided is unrecognized (must be of type {kind}): {why} ({shown})"
+        "the object provided is unrecognized (must be of type {kind}): {reason} ({excerpt})"
     ))
 }
 
-/// Returns the error for a body of more than `depth` levels.
-pub(crate) fn too_deep(depth: usize) -> Status {
+/// Returns the error for a body of more than `max_depth` levels.
+pub(crate) fn too_deep(max_depth: usize) -> Status {
     Status::bad_request(format!(
-        "the document is nested too deeply: at most {depth} levels are allowed"
+        "the document is nested too deeply: at most {max_depth} levels are allowed"
     ))
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::names::{label_key_fault, label_value_fault};
+use crate::names::{label_key_error, label_value_error};
 use crate::object::SelectableFields;
 
 /// One part of a label selector.
@@ -17,21 +17,21 @@ pub(crate) enum LabelRequirement {
 }
 
 impl LabelRequirement {
-    pub(crate) fn matches(&self, traits: &SelectableFields) -> bool {
+    pub(crate) fn matches(&self, fields: &SelectableFields) -> bool {
         let number = |key: &str| {
-            traits
+            fields
                 .label(key)
                 .and_then(|value| value.parse::<i64>().ok())
         };
         match self {
-            Self::In(key, values) => traits
+            Self::In(key, values) => fields
                 .label(key)
-                .is_some_and(|value| values.iter().any(|one| one == value)),
-            Self::NotIn(key, values) => traits
+                .is_some_and(|value| values.iter().any(|candidate| candidate == value)),
+            Self::NotIn(key, values) => fields
                 .label(key)
-                .is_none_or(|value| values.iter().all(|one| one != value)),
-            Self::Exists(key) => traits.label(key).is_some(),
-            Self::Absent(key) => traits.label(key).is_none(),
+                .is_none_or(|value| values.iter().all(|candidate| candidate != value)),
+            Self::Exists(key) => fields.label(key).is_some(),
+            Self::Absent(key) => fields.label(key).is_none(),
             Self::Greater(key, bound) => number(key).is_some_and(|value| value > *bound),
             Self::Less(key, bound) => number(key).is_some_and(|value| value < *bound),
         }
@@ -77,7 +77,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<LabelRequirement>, String> {
             Token::Word(_) | Token::Symbol("!") => {
                 let requirement = parser
                     .requirement()
-                    .map_err(|why| format!("unable to parse requirement: {why}"))?;
+                    .map_err(|reason| format!("unable to parse requirement: {reason}"))?;
                 requirements.push(requirement);
                 match parser.take() {
                     Token::End => return Ok(requirements),
@@ -181,8 +181,8 @@ impl<'a> Parser<'a> {
         let Token::Word(key) = token else {
             return Err(format!("found '{}', expected: identifier", token.text()));
         };
-        if let Some(why) = label_key_fault(key) {
-            return Err(format!("<nil>: Invalid value: {key:?}: {why}"));
+        if let Some(reason) = label_key_error(key) {
+            return Err(format!("<nil>: Invalid value: {key:?}: {reason}"));
         }
         let key = key.to_owned();
         if absent {
@@ -192,10 +192,10 @@ impl<'a> Parser<'a> {
             return Ok(LabelRequirement::Exists(key));
         }
         let values = |key: &str, values: Vec<String>| -> Result<Vec<String>, String> {
-            for (at, value) in values.iter().enumerate() {
-                if let Some(why) = label_value_fault(value) {
+            for (index, value) in values.iter().enumerate() {
+                if let Some(reason) = label_value_error(value) {
                     return Err(format!(
-                        "values[{at}][{key}]: Invalid value: {value:?}: {why}"
+                        "values[{index}][{key}]: Invalid value: {value:?}: {reason}"
                     ));
                 }
             }

@@ -85,5 +85,5 @@ pub use error::{OpenServerError, ServeError};
 pub use labels::label_selector;
 pub use options::{ApiServerOptions, Clock};
 pub use request::ResourcePath;
-pub use serve::{Servable, ServeOptions, ServedAt, serve_proxy};
+pub use serve::{Endpoint, Servable, ServeOptions, serve_proxy};
 pub use server::ApiServer;

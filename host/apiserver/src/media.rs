@@ -11,7 +11,7 @@ pub(crate) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 pub(crate) const OPENAPI_PROTOBUF: &str =
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 /// The earlier name of that media type, which older clients use.
-const EARLIER_OPENAPI_PROTOBUF: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
+const LEGACY_OPENAPI_PROTOBUF: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 
 /// The form of an object or a list in a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -40,9 +40,9 @@ pub(crate) struct Accepted {
 
 /// Returns the first accepted media type that the API supports. For custom kinds, only metadata is available in protobuf.
 pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted> {
-    let mut any = false;
+    let mut has_accept_header = false;
     for range in ranges(headers) {
-        any = true;
+        has_accept_header = true;
         let mut parts = range.split(';').map(str::trim);
         let encoding = match parts.next().unwrap_or_default() {
             "application/json" | "application/*" | "*/*" | "" | "text/*" | "text/plain" => {
@@ -71,7 +71,7 @@ pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted>
         };
         return Ok(Accepted { form, encoding });
     }
-    if any {
+    if has_accept_header {
         Err(not_acceptable())
     } else {
         Ok(Accepted {
@@ -100,7 +100,7 @@ fn ranges(headers: &HeaderMap) -> impl Iterator<Item = &str> {
 pub(crate) fn accepts_openapi_protobuf(headers: &HeaderMap) -> bool {
     let first = ranges(headers).find_map(|range| {
         match range.split(';').next().unwrap_or_default().trim() {
-            OPENAPI_PROTOBUF | EARLIER_OPENAPI_PROTOBUF => Some(true),
+            OPENAPI_PROTOBUF | LEGACY_OPENAPI_PROTOBUF => Some(true),
             "application/json" | "application/*" | "*/*" => Some(false),
             _ => None,
         }
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_possible_form_wins() {
+    fn the_first_supported_media_type_wins() {
         use Encoding::{Json, Protobuf};
         let both = "application/vnd.kubernetes.protobuf,application/json";
         let metadata = "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1, application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";

@@ -14,7 +14,7 @@ const LABEL_VALUE: &str = "a valid label must be an empty string or consist of a
                            '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
 /// Returns the reason why a name is invalid, if any.
-pub(crate) fn fault(rule: NameRule, name: &str) -> Option<String> {
+pub(crate) fn name_error(rule: NameRule, name: &str) -> Option<String> {
     match rule {
         NameRule::Subdomain if name.len() > 253 => {
             Some("must be no more than 253 characters".to_owned())
@@ -33,7 +33,7 @@ pub(crate) fn fault(rule: NameRule, name: &str) -> Option<String> {
 }
 
 /// Returns the reason why a label or annotation key is invalid, if any.
-pub(crate) fn label_key_fault(key: &str) -> Option<String> {
+pub(crate) fn label_key_error(key: &str) -> Option<String> {
     let (prefix, name) = match key.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, key),
@@ -42,8 +42,8 @@ pub(crate) fn label_key_fault(key: &str) -> Option<String> {
         if prefix.is_empty() {
             return Some("prefix part must be non-empty".to_owned());
         }
-        if let Some(why) = fault(NameRule::Subdomain, prefix) {
-            return Some(format!("prefix part {why}"));
+        if let Some(reason) = name_error(NameRule::Subdomain, prefix) {
+            return Some(format!("prefix part {reason}"));
         }
     }
     if name.contains('/') {
@@ -62,7 +62,7 @@ pub(crate) fn label_key_fault(key: &str) -> Option<String> {
 }
 
 /// Returns the reason why a label value is invalid, if any.
-pub(crate) fn label_value_fault(value: &str) -> Option<String> {
+pub(crate) fn label_value_error(value: &str) -> Option<String> {
     if value.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }
@@ -92,16 +92,16 @@ mod tests {
 
     #[test]
     fn names_follow_their_rule() {
-        assert_eq!(fault(NameRule::Subdomain, "a.b-c.0"), None);
-        assert!(fault(NameRule::Subdomain, "A").is_some());
-        assert!(fault(NameRule::Subdomain, "a..b").is_some());
-        assert!(fault(NameRule::Subdomain, &"a".repeat(254)).is_some());
-        assert!(fault(NameRule::Label, "a.b").is_some());
-        assert_eq!(fault(NameRule::PathSegment, "system:node"), None);
-        assert!(fault(NameRule::PathSegment, "a/b").is_some());
-        assert_eq!(label_key_fault("app.kubernetes.io/name"), None);
-        assert!(label_key_fault("/name").is_some());
-        assert!(label_value_fault("-a").is_some());
-        assert_eq!(label_value_fault(""), None);
+        assert_eq!(name_error(NameRule::Subdomain, "a.b-c.0"), None);
+        assert!(name_error(NameRule::Subdomain, "A").is_some());
+        assert!(name_error(NameRule::Subdomain, "a..b").is_some());
+        assert!(name_error(NameRule::Subdomain, &"a".repeat(254)).is_some());
+        assert!(name_error(NameRule::Label, "a.b").is_some());
+        assert_eq!(name_error(NameRule::PathSegment, "system:node"), None);
+        assert!(name_error(NameRule::PathSegment, "a/b").is_some());
+        assert_eq!(label_key_error("app.kubernetes.io/name"), None);
+        assert!(label_key_error("/name").is_some());
+        assert!(label_value_error("-a").is_some());
+        assert_eq!(label_value_error(""), None);
     }
 }

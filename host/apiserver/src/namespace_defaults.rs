@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use crate::bootstrap::own_object;
+use crate::bootstrap::system_object;
 use crate::certificate::Identity;
 use crate::cleanup::{self, ROOT_CA, SERVICE_ACCOUNT};
 use crate::state::Inner;
@@ -36,7 +36,7 @@ pub(crate) async fn enqueue_all(server: &Inner) -> Result<()> {
 }
 
 /// Creates the missing defaults of a namespace, unless it is terminating.
-pub(crate) async fn perform(server: &Arc<Inner>, namespace: &str) -> Result<()> {
+pub(crate) async fn ensure_all(server: &Arc<Inner>, namespace: &str) -> Result<()> {
     let Some(target) = target_at(server, &keys::object(NAMESPACES, "", namespace)) else {
         return Ok(());
     };
@@ -44,7 +44,7 @@ pub(crate) async fn perform(server: &Arc<Inner>, namespace: &str) -> Result<()> 
         Some(live) if !object::is_terminating(&live.value) => {}
         _ => return Ok(()),
     }
-    let identity = Identity::of(&server.store, &server.options).await;
+    let identity = Identity::load_or_create(&server.store, &server.options).await;
     let identity = identity.map_err(Status::internal)?;
     let account = json!({"apiVersion": "v1", "kind": "ServiceAccount"});
     let key = keys::object(SERVICE_ACCOUNTS, namespace, SERVICE_ACCOUNT);
@@ -60,11 +60,11 @@ pub(crate) async fn perform(server: &Arc<Inner>, namespace: &str) -> Result<()> 
 }
 
 /// Creates an object, or restores its data.
-async fn ensure(server: &Arc<Inner>, key: &str, wanted: Value) -> Result<()> {
+async fn ensure(server: &Arc<Inner>, key: &str, desired: Value) -> Result<()> {
     let Some(target) = target_at(server, key) else {
         return Ok(());
     };
-    let data = wanted.get("data");
+    let data = desired.get("data");
     let written = server
         .commit(&target, false, |live| match live {
             Some(live) if live.value.get("data") == data => Ok(WriteAction::Keep),
@@ -73,7 +73,7 @@ async fn ensure(server: &Arc<Inner>, key: &str, wanted: Value) -> Result<()> {
                 object::set_field(&mut restored, "data", data.cloned());
                 Ok(WriteAction::Put(restored))
             }
-            None => own_object(server, &target, wanted.clone()).map(WriteAction::Put),
+            None => system_object(server, &target, desired.clone()).map(WriteAction::Put),
         })
         .await;
     match written {

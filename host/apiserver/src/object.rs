@@ -162,10 +162,13 @@ pub(crate) fn owners(object: &Value) -> Vec<OwnerReference> {
 
 /// Extracts the revision from a stored object without parsing all of it.
 pub(crate) fn stored_revision(bytes: &[u8]) -> Option<&str> {
-    const MARK: &[u8] = br#""metadata":{"resourceVersion":""#;
+    const MARKER: &[u8] = br#""metadata":{"resourceVersion":""#;
     // The stored form starts with `apiVersion` and `kind`, which are both short, followed by this marker.
     let head = bytes.get(..bytes.len().min(1024))?;
-    let start = head.windows(MARK.len()).position(|window| window == MARK)? + MARK.len();
+    let start = head
+        .windows(MARKER.len())
+        .position(|window| window == MARKER)?
+        + MARKER.len();
     let rest = head.get(start..)?;
     let end = rest.iter().position(|&byte| byte == b'"')?;
     std::str::from_utf8(rest.get(..end)?).ok()
@@ -173,8 +176,8 @@ pub(crate) fn stored_revision(bytes: &[u8]) -> Option<&str> {
 
 /// Replaces the `apiVersion` at the start of a stored object.
 pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
-    const MARK: &[u8] = br#"{"apiVersion":""#;
-    let Some(rest) = bytes.strip_prefix(MARK) else {
+    const MARKER: &[u8] = br#"{"apiVersion":""#;
+    let Some(rest) = bytes.strip_prefix(MARKER) else {
         return bytes.clone();
     };
     let Some(end) = rest.iter().position(|&byte| byte == b'"') else {
@@ -184,7 +187,7 @@ pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
         return bytes.clone();
     }
     let mut changed = Vec::with_capacity(bytes.len() + api_version.len());
-    changed.extend_from_slice(MARK);
+    changed.extend_from_slice(MARKER);
     changed.extend_from_slice(api_version.as_bytes());
     changed.extend_from_slice(rest.get(end..).unwrap_or_default());
     changed.into()
@@ -197,7 +200,7 @@ pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
 #[derive(Debug, Clone)]
 pub(crate) struct Encoded {
     bytes: Vec<u8>,
-    revision_at: usize,
+    revision_offset: usize,
 }
 
 impl Encoded {
@@ -214,7 +217,7 @@ impl Encoded {
         bytes.extend_from_slice(br#","kind":"#);
         write(&mut bytes, fields.get("kind").unwrap_or(&Value::Null))?;
         bytes.extend_from_slice(br#","metadata":{"resourceVersion":""#);
-        let revision_at = bytes.len();
+        let revision_offset = bytes.len();
         bytes.push(b'"');
         for (key, value) in metadata.iter().filter(|(key, _)| *key != "resourceVersion") {
             match (key.as_str(), value) {
@@ -230,13 +233,16 @@ impl Encoded {
             write_field(&mut bytes, key, value)?;
         }
         bytes.push(b'}');
-        Ok(Self { bytes, revision_at })
+        Ok(Self {
+            bytes,
+            revision_offset,
+        })
     }
 
     /// Returns the bytes without a `resourceVersion`, for an object that is not stored.
     pub(crate) fn without_revision(&self) -> Bytes {
         const EMPTY: &[u8] = br#""resourceVersion":"""#;
-        let start = self.revision_at.saturating_sub(EMPTY.len() - 1);
+        let start = self.revision_offset.saturating_sub(EMPTY.len() - 1);
         let (head, rest) = self
             .bytes
             .split_at_checked(start)
@@ -251,7 +257,7 @@ impl Encoded {
         let digits = revision.to_string();
         let (head, tail) = self
             .bytes
-            .split_at_checked(self.revision_at)
+            .split_at_checked(self.revision_offset)
             .unwrap_or((&self.bytes, &[]));
         let mut bytes = Vec::with_capacity(self.bytes.len() + digits.len());
         bytes.extend_from_slice(head);
@@ -265,8 +271,8 @@ impl Encoded {
 /// entry is relevant.
 fn write_managers(bytes: &mut Vec<u8>, managers: &[Value]) -> Result<()> {
     bytes.extend_from_slice(br#","managedFields":["#);
-    for (at, entry) in managers.iter().enumerate() {
-        if at > 0 {
+    for (index, entry) in managers.iter().enumerate() {
+        if index > 0 {
             bytes.push(b',');
         }
         bytes.extend_from_slice(br#"{"manager":"#);
@@ -312,7 +318,7 @@ impl SelectableFields {
             .iter()
             .map(|field| match at(object, &field.pointer) {
                 Some(Value::String(text)) => text.clone(),
-                None | Some(Value::Null) => field.absent.to_owned(),
+                None | Some(Value::Null) => field.default_value.to_owned(),
                 Some(other) => other.to_string(),
             });
         Self {
@@ -346,7 +352,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn the_stored_form_takes_a_revision_and_another_version() {
+    fn the_revision_and_api_version_of_the_stored_form_can_be_set() {
         let object = json!({"kind": "Foo", "apiVersion": "a/v2", "metadata": {"name": "x", "resourceVersion": "7"}, "Zeta": 1, "alpha": [1]});
         let bytes = Encoded::new(&object, "a/v1").unwrap().with_revision(42);
         assert_eq!(
@@ -364,10 +370,10 @@ mod tests {
             std::str::from_utf8(&bytes).unwrap(),
             r#"{"apiVersion":"v1","kind":"Foo","metadata":{"resourceVersion":"1","managedFields":[{"manager":"m","fieldsV1":{"f:a":{}}},{"manager":"n"}]}}"#
         );
-        let labelled =
+        let labeled =
             br#"{"metadata":{"name":"x","labels":{"app":"\u0077eb"}},"spec":{"labels":1}}"#;
         assert_eq!(
-            SelectableFields::labels_of(labelled).unwrap().label("app"),
+            SelectableFields::labels_of(labeled).unwrap().label("app"),
             Some("web")
         );
         assert!(with_api_version(&bytes, "a/v3").starts_with(br#"{"apiVersion":"a/v3","kind""#));

@@ -17,7 +17,7 @@ use crate::wire;
 
 const JSON: &str = "application/json";
 
-pub(crate) fn answer(server: &Inner, path: &str, headers: &HeaderMap) -> Result<Response<ApiBody>> {
+pub(crate) fn handle(server: &Inner, path: &str, headers: &HeaderMap) -> Result<Response<ApiBody>> {
     let registry = server.registry();
     let (media, bytes) = match path {
         "/openapi/v2" if media::accepts_openapi_protobuf(headers) => {
@@ -25,26 +25,26 @@ pub(crate) fn answer(server: &Inner, path: &str, headers: &HeaderMap) -> Result<
         }
         "/openapi/v2" => (JSON, v2(server, &registry)?),
         "/openapi/v3" => {
-            let make = || encode(&index(server, &registry)?);
-            (JSON, server.openapi.get("v3", make)?)
+            let build = || encode(&index(server, &registry)?);
+            (JSON, server.openapi.get_or_build("v3", build)?)
         }
         _ => {
             let version = path
                 .strip_prefix("/openapi/v3/")
                 .ok_or_else(Status::no_such_path)?;
-            (JSON, of_version(server, &registry, version)?)
+            (JSON, v3_for_version(server, &registry, version)?)
         }
     };
     Ok(respond(StatusCode::OK, media, bytes))
 }
 
 fn v2(server: &Inner, registry: &Registry) -> Result<Bytes> {
-    let make = || encode(&document(registry, None, openapi::v2));
-    server.openapi.get("v2", make)
+    let build = || encode(&document(registry, None, openapi::v2));
+    server.openapi.get_or_build("v2", build)
 }
 
 fn v2_in_protobuf(server: &Inner, registry: &Registry) -> Result<Bytes> {
-    server.openapi.get("v2 in protobuf", || {
+    server.openapi.get_or_build("v2 in protobuf", || {
         Ok(match document(registry, None, openapi::v2) {
             Value::Object(document) => wire::encode_openapi(&document).into(),
             _ => Bytes::new(),
@@ -62,7 +62,7 @@ fn index(server: &Inner, registry: &Registry) -> Result<Value> {
             } else {
                 format!("apis/{group}/{version}")
             };
-            let digest = Sha256::digest(of_version(server, registry, &name)?);
+            let digest = Sha256::digest(v3_for_version(server, registry, &name)?);
             let hash: String = digest.iter().map(|byte| format!("{byte:02X}")).collect();
             paths.insert(
                 name.clone(),
@@ -73,7 +73,7 @@ fn index(server: &Inner, registry: &Registry) -> Result<Value> {
     Ok(json!({"paths": paths}))
 }
 
-fn of_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> {
+fn v3_for_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> {
     let (group, version) = match name.strip_prefix("apis/") {
         Some(rest) => rest.split_once('/').ok_or_else(Status::no_such_path)?,
         None => (
@@ -84,7 +84,7 @@ fn of_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> 
     if !registry.has_version(group, version) {
         return Err(Status::no_such_path());
     }
-    server.openapi.get(name, || {
+    server.openapi.get_or_build(name, || {
         encode(&document(registry, Some((group, version)), openapi::v3))
     })
 }
@@ -93,9 +93,9 @@ fn of_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> 
 fn document(
     registry: &Registry,
     only: Option<(&str, &str)>,
-    make: impl FnOnce(&[openapi::Resource<'_>]) -> Value,
+    build: impl FnOnce(&[openapi::Resource<'_>]) -> Value,
 ) -> Value {
-    let chosen: Vec<_> = registry
+    let selected: Vec<_> = registry
         .all()
         .filter(|resource| {
             only.is_none_or(|(group, version)| {
@@ -103,11 +103,11 @@ fn document(
             })
         })
         .collect();
-    let subresources: Vec<Vec<&'static str>> = chosen
+    let subresources: Vec<Vec<&'static str>> = selected
         .iter()
         .map(|resource| resource.subresources())
         .collect();
-    let resources: Vec<openapi::Resource<'_>> = chosen
+    let resources: Vec<openapi::Resource<'_>> = selected
         .iter()
         .zip(&subresources)
         .map(|(resource, subresources)| openapi::Resource {
@@ -123,5 +123,5 @@ fn document(
                 .map(|custom| custom.openapi.as_ref()),
         })
         .collect();
-    make(&resources)
+    build(&resources)
 }

@@ -13,14 +13,18 @@ pub(crate) struct OpenApiCache(Mutex<BTreeMap<String, Bytes>>);
 
 impl OpenApiCache {
     /// Clears the cache after the resources have changed.
-    pub(crate) fn forget(&self) {
+    pub(crate) fn clear(&self) {
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clear();
     }
 
-    pub(crate) fn get(&self, key: &str, make: impl FnOnce() -> Result<Bytes>) -> Result<Bytes> {
+    pub(crate) fn get_or_build(
+        &self,
+        key: &str,
+        build: impl FnOnce() -> Result<Bytes>,
+    ) -> Result<Bytes> {
         if let Some(bytes) = self
             .0
             .lock()
@@ -29,7 +33,7 @@ impl OpenApiCache {
         {
             return Ok(bytes.clone());
         }
-        let bytes = make()?;
+        let bytes = build()?;
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

@@ -1,7 +1,7 @@
 //! Objects in the form that the client asked for.
 
 use bytes::Bytes;
-use configurator_background::rest::pause_if_due;
+use configurator_background::pause::pause_if_due;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -37,7 +37,7 @@ impl Output {
     }
 
     /// Encodes one object.
-    pub(crate) fn one(&self, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
+    pub(crate) fn object(&self, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
         match self.form {
             Form::Object => served(resource, stored),
             Form::Metadata => {
@@ -64,12 +64,12 @@ impl Output {
             if stored.len() == 1 {
                 revision = object::meta(&value, "resourceVersion").to_owned();
             }
-            let shown = match self.include {
+            let included = match self.include {
                 Include::Nothing => Some(Value::Null),
                 Include::Metadata => Some(metadata_only(&value)),
                 Include::Object => Some(value),
             };
-            object::set_field(&mut row, "object", shown);
+            object::set_field(&mut row, "object", included);
             rows.push(row);
         }
         let definitions = if columns {
@@ -107,11 +107,11 @@ impl Output {
             .to_string();
         pieces.push_slice(head.strip_suffix('}').unwrap_or(&head).as_bytes());
         pieces.push_slice(br#","items":["#);
-        for (at, item) in items.iter().enumerate() {
-            if at > 0 {
+        for (index, item) in items.iter().enumerate() {
+            if index > 0 {
                 pieces.push_slice(b",");
             }
-            let item = self.one(resource, item)?;
+            let item = self.object(resource, item)?;
             if self.form == Form::Object && resource.custom.is_none() {
                 push_without_kind(&mut pieces, item)?;
             } else {
@@ -178,8 +178,11 @@ fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
     // The stored form starts with both fields, and both are short.
     let metadata = item
         .get(..item.len().min(1024))
-        .and_then(|head| head.windows(MARK.len()).position(|window| window == MARK))
-        .map(|at| item.slice(at + 1..));
+        .and_then(|head| {
+            head.windows(METADATA_MARKER.len())
+                .position(|window| window == METADATA_MARKER)
+        })
+        .map(|offset| item.slice(offset + 1..));
     if item.starts_with(br#"{"apiVersion":""#)
         && let Some(rest) = metadata
     {
@@ -194,7 +197,7 @@ fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
     Ok(())
 }
 
-const MARK: &[u8] = br#","metadata":{"#;
+const METADATA_MARKER: &[u8] = br#","metadata":{"#;
 
 fn metadata_only(value: &Value) -> Value {
     json!({
@@ -210,7 +213,7 @@ pub(crate) fn encode(value: &Value) -> Result<Bytes> {
 }
 
 /// Returns the labels and selectable fields of a stored object.
-pub(crate) fn traits_of(stored: &[u8], resource: &Resource) -> Result<SelectableFields> {
+pub(crate) fn selectable_fields_of(stored: &[u8], resource: &Resource) -> Result<SelectableFields> {
     Ok(SelectableFields::of(
         &object::parse_stored(stored)?,
         resource,

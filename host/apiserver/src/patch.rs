@@ -8,7 +8,7 @@ use configurator_schema::{FieldError, patch as patches};
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::call::{Call, Part, Reply};
+use crate::call::{Call, Part, VerbResponse};
 use crate::create::{self, WriteKind};
 use crate::json_body::Purpose;
 use crate::object::{self, Live};
@@ -22,8 +22,8 @@ pub(crate) async fn patch(
     call: &Call,
     name: &str,
     part: Part,
-) -> Result<Reply> {
-    let kind = match call.media.as_str() {
+) -> Result<VerbResponse> {
+    let kind = match call.media_type.as_str() {
         "application/merge-patch+json" => Kind::Merge,
         "application/json-patch+json" => Kind::Json,
         "application/strategic-merge-patch+json" if call.resource.custom.is_none() => {
@@ -32,7 +32,7 @@ pub(crate) async fn patch(
         "application/apply-patch+yaml" => return apply(server, call, name, part).await,
         _ => return Err(unsupported(call)),
     };
-    let (document, repeated) = call.body_for(if kind == Kind::Strategic {
+    let (document, duplicates) = call.body_for(if kind == Kind::Strategic {
         Purpose::StrategicPatch
     } else {
         Purpose::Patch
@@ -61,11 +61,11 @@ pub(crate) async fn patch(
         .commit(&call.target(name), call.query.dry_run, |live| {
             let live = live.ok_or_else(|| Status::not_found(&call.resource, name))?;
             warnings.clear();
-            let wanted = patched(call, live, kind, (&document, &repeated), &mut warnings)?;
-            update::change(server, call, live, wanted, part, WriteKind::Update)
+            let desired = patched(call, live, kind, (&document, &duplicates), &mut warnings)?;
+            update::change(server, call, live, desired, part, WriteKind::Update)
         })
         .await?;
-    update::reply(call, &outcome, warnings)
+    update::response(call, &outcome, warnings)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,7 +79,7 @@ fn patched(
     call: &Call,
     live: &Live,
     kind: Kind,
-    (patch, repeated): (&Value, &[String]),
+    (patch, duplicates): (&Value, &[String]),
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let mut object = merged(call, live, kind, patch)?;
@@ -87,15 +87,15 @@ fn patched(
     // The stored form of a built-in kind is decoded already, so its large parts are skipped unless the patch changed them.
     let is_decoded = call.resource.custom.is_none() && !conversion::is_converted(&call.resource);
     let unchanged = is_decoded.then(|| Unchanged::take(&mut object, &live.value));
-    let decoded = create::decode(call, object, repeated.to_vec(), warnings);
+    let decoded = create::decode(call, object, duplicates.to_vec(), warnings);
     let mut object = decoded.or_else(|status| {
         // Only a refusal quotes the patched object, so it is computed again instead of kept.
-        let shown = match kind {
-            Kind::Strategic => configurator_schema::field_error::in_go(patch),
+        let quoted = match kind {
+            Kind::Strategic => configurator_schema::field_error::format_go(patch),
             _ if call.resource.custom.is_some() => merged(call, live, kind, patch)?.to_string(),
-            _ => in_order(&merged(call, live, kind, patch)?),
+            _ => to_ordered_json(&merged(call, live, kind, patch)?),
         };
-        Err(in_patch(call, &shown, status))
+        Err(invalid_patch(call, &quoted, status))
     })?;
     if let Some(unchanged) = unchanged {
         unchanged.restore(&mut object);
@@ -168,15 +168,15 @@ fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> 
 }
 
 /// Reports a patched object that cannot be decoded as an invalid patch.
-fn in_patch(call: &Call, shown: &str, status: Status) -> Status {
-    let why = status
+fn invalid_patch(call: &Call, quoted: &str, status: Status) -> Status {
+    let reason = status
         .message
         .split_once(" cannot be handled as a ")
         .and_then(|(_, rest)| rest.strip_prefix(call.resource.kind.as_str()))
         .and_then(|rest| rest.strip_prefix(": "));
-    match why {
-        Some(why) => {
-            let error = FieldError::invalid("patch", &json!(shown), why);
+    match reason {
+        Some(reason) => {
+            let error = FieldError::invalid("patch", &json!(quoted), reason);
             Status::invalid_kind("", "", "", &[error])
         }
         None => status,
@@ -184,7 +184,7 @@ fn in_patch(call: &Call, shown: &str, status: Status) -> Status {
 }
 
 /// Serializes an object as a Kubernetes server does, with the metadata fields in declaration order.
-fn in_order(object: &Value) -> String {
+fn to_ordered_json(object: &Value) -> String {
     const METADATA: [&str; 15] = [
         "name",
         "generateName",
@@ -262,7 +262,7 @@ fn as_served(call: &Call, stored: &Value) -> Value {
 }
 
 /// Handles a server-side apply. The body is the complete desired state of this manager.
-async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Result<Reply> {
+async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Result<VerbResponse> {
     if call.query.field_manager.is_none() {
         let error = FieldError::required("fieldManager", "is required for apply patch");
         return Err(Status::invalid_kind(
@@ -273,7 +273,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
         ));
     }
     let (document, _) = call.document()?;
-    let what = format!(
+    let object_key = format!(
         "{}/{}",
         object::meta(&document, "namespace"),
         object::name(&document)
@@ -287,10 +287,10 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     }
     let schema = call.resource.schema().ok_or_else(|| unsupported(call))?;
     let api_version = call.resource.api_version();
-    let mut unused = Some(config);
+    let mut first_attempt = Some(config);
     let mut compute = |live: Option<&Live>| {
         // Another attempt is rare, so it reads the body again instead of keeping a copy.
-        let mut config = match unused.take() {
+        let mut config = match first_attempt.take() {
             Some(config) => config,
             None => create::decode_applied(call, call.document()?.0)?,
         };
@@ -298,11 +298,11 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             return Err(Status::not_found(&call.resource, name));
         }
         if live.is_none() && !object::uid(&config).is_empty() {
-            let why = format!(
+            let reason = format!(
                 "uid mismatch: the provided object specified uid {}, and no existing object was found",
                 object::uid(&config)
             );
-            return Err(Status::conflict(&call.resource, name, &why));
+            return Err(Status::conflict(&call.resource, name, &reason));
         }
         let served = live.map(|live| as_served(call, &live.value));
         let revision = object::metadata_mut(&mut config).remove("resourceVersion");
@@ -318,16 +318,17 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             },
             force: call.query.force.unwrap_or(false),
         };
-        let mut wanted = apply::apply(request).map_err(|error| refused(call, &what, error))?;
-        wanted = conversion::to_stored(&call.resource, wanted);
+        let mut desired =
+            apply::apply(request).map_err(|error| apply_error_status(call, &object_key, error))?;
+        desired = conversion::to_stored(&call.resource, desired);
         match live {
             Some(live) => {
                 if let Some(Value::String(revision)) = revision {
-                    object::set_meta(&mut wanted, "resourceVersion", json!(revision));
+                    object::set_meta(&mut desired, "resourceVersion", json!(revision));
                 }
-                update::change(server, call, live, wanted, part, WriteKind::Applied)
+                update::change(server, call, live, desired, part, WriteKind::Applied)
             }
-            None => create::prepare(server, call, wanted, WriteKind::Applied, &mut Vec::new())
+            None => create::prepare(server, call, desired, WriteKind::Applied, &mut Vec::new())
                 .map(WriteAction::Put),
         }
     };
@@ -339,7 +340,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
-    update::reply(call, &outcome, Vec::new())
+    update::response(call, &outcome, Vec::new())
 }
 
 /// Restricts an applied configuration to the requested part. The main path ignores the status, and the status path ignores everything else.
@@ -361,10 +362,10 @@ fn only_part(call: &Call, mut config: Value, part: Part) -> Value {
     config
 }
 
-fn refused(call: &Call, what: &str, error: ApplyError) -> Status {
+fn apply_error_status(call: &Call, object_key: &str, error: ApplyError) -> Status {
     match error {
-        ApplyError::Malformed(why) => Status::unclassified(format!(
-            "failed to create typed patch object ({what}; {}, Kind={}): {why}",
+        ApplyError::Malformed(reason) => Status::unclassified(format!(
+            "failed to create typed patch object ({object_key}; {}, Kind={}): {reason}",
             call.resource.group_version(),
             call.resource.kind
         )),

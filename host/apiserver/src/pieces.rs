@@ -77,10 +77,10 @@ impl Pieces {
 }
 
 impl From<Bytes> for Pieces {
-    fn from(whole: Bytes) -> Self {
+    fn from(bytes: Bytes) -> Self {
         let mut pieces = Self::default();
-        if !whole.is_empty() {
-            pieces.pieces.push_back(whole);
+        if !bytes.is_empty() {
+            pieces.pieces.push_back(bytes);
         }
         pieces
     }
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn small_pieces_are_joined_and_large_ones_stay() {
+    fn small_pieces_are_joined_and_large_ones_stay_separate() {
         check(&[], &[]);
         check(&[0], &[]);
         check(&[1, 2, 3], &[6]);

@@ -1,7 +1,7 @@
 //! Responses in protobuf.
 
 use bytes::Bytes;
-use configurator_background::work::LARGE;
+use configurator_background::work::LARGE_DOCUMENT_BYTES;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, Response};
 
@@ -30,12 +30,12 @@ pub(crate) async fn in_protobuf(
         return Ok(response);
     }
     let (mut head, body) = response.into_parts();
-    let json = match body.into_whole() {
+    let json = match body.into_bytes() {
         Ok(json) => json,
         Err(stream) => return Ok(Response::from_parts(head, stream)),
     };
     let text = json.clone();
-    let encoded = match json.len() < LARGE {
+    let encoded = match json.len() < LARGE_DOCUMENT_BYTES {
         true => wire::encode(&text),
         false => {
             let encoding = server.background.run(0, move || wire::encode(&text));
@@ -43,13 +43,13 @@ pub(crate) async fn in_protobuf(
         }
     };
     let Some(encoded) = encoded.map_err(Status::internal)? else {
-        return Ok(Response::from_parts(head, ApiBody::whole(json)));
+        return Ok(Response::from_parts(head, ApiBody::full(json)));
     };
     head.headers
         .insert(CONTENT_TYPE, HeaderValue::from_static(PROTOBUF));
     Ok(Response::from_parts(
         head,
-        ApiBody::whole(Bytes::from(encoded)),
+        ApiBody::full(Bytes::from(encoded)),
     ))
 }
 

@@ -15,18 +15,18 @@ use crate::write::WriteAction;
 use crate::{object, read};
 
 /// The names under which a quota limits the number of Pods.
-const COUNTS: [&str; 2] = ["count/pods", "pods"];
+const POD_COUNT_NAMES: [&str; 2] = ["count/pods", "pods"];
 
 /// Returns whether a write would create a Pod in a namespace that has quotas.
 pub(crate) fn applies_to(server: &Inner, call: &Call, name: &str) -> Result<bool> {
     Ok(call.resource.is("", "pods")
         && server.live(&call.target(name))?.is_none()
-        && !read::neighbors(server, call, "v1", "ResourceQuota")?.is_empty())
+        && !read::list_in_namespace(server, call, "v1", "ResourceQuota")?.is_empty())
 }
 
 /// Charges a new Pod to the quotas of its namespace.
 pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Result<()> {
-    let quotas = read::neighbors(server, call, "v1", "ResourceQuota")?;
+    let quotas = read::list_in_namespace(server, call, "v1", "ResourceQuota")?;
     let active = active_pods(server, call)?;
     // Check all quotas first, so that none is charged for a Pod that another quota rejects.
     for (_, quota) in &quotas {
@@ -48,7 +48,7 @@ pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Resul
 
 /// Counts the Pods of the namespace that have not finished.
 fn active_pods(server: &Inner, call: &Call) -> Result<i64> {
-    let pods = read::neighbors(server, call, "v1", "Pod")?;
+    let pods = read::list_in_namespace(server, call, "v1", "Pod")?;
     let phases = pods
         .iter()
         .map(|(_, pod)| object::text(pod, "/status/phase"));
@@ -58,7 +58,7 @@ fn active_pods(server: &Inner, call: &Call) -> Result<i64> {
 
 fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<WriteAction> {
     let mut charged = quota.clone();
-    for count in COUNTS {
+    for count in POD_COUNT_NAMES {
         let number = |pointer: &str| {
             Quantity::from_json(quota.pointer(pointer)?.get(count)?)
                 .ok()?
@@ -71,10 +71,10 @@ fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<WriteAct
         let used = used.max(active);
         if used >= hard {
             let quota = object::name(quota);
-            let why = format!(
+            let reason = format!(
                 "exceeded quota: {quota}, requested: {count}=1, used: {count}={used}, limited: {count}={hard}"
             );
-            return Err(Status::forbidden(&call.resource, pod, &why));
+            return Err(Status::forbidden(&call.resource, pod, &reason));
         }
         if let Some(usage) = charged.pointer_mut("/status/used") {
             object::set_field(usage, count, Some(json!((used + 1).to_string())));

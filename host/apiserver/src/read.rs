@@ -16,7 +16,7 @@ use crate::continuation::Continuation;
 use crate::history::ChangeKind;
 use crate::keys;
 use crate::object::{self, SelectableFields};
-use crate::output::{ListMeta, Output, traits_of};
+use crate::output::{ListMeta, Output, selectable_fields_of};
 use crate::pieces::Pieces;
 use crate::query::Query;
 use crate::request::ResourcePath;
@@ -27,7 +27,7 @@ use crate::status::{Result, Status};
 use crate::target::Target;
 
 /// Returns one object in its stored form.
-pub(crate) fn one(
+pub(crate) fn get(
     server: &Inner,
     resource: &Resource,
     namespace: &str,
@@ -41,7 +41,7 @@ pub(crate) fn one(
 }
 
 /// Returns all selected objects and the current revision.
-pub(crate) fn all(
+pub(crate) fn list_all(
     server: &Inner,
     resource: &Resource,
     path: &ResourcePath,
@@ -52,7 +52,7 @@ pub(crate) fn all(
         namespace: path.namespace.as_deref(),
         name: path.name.as_deref(),
         selector,
-        left: Cell::new(usize::MAX),
+        remaining_bytes: Cell::new(usize::MAX),
     };
     server.store.read(|state| {
         let mut items = Vec::new();
@@ -82,10 +82,10 @@ pub(crate) fn list(
     let selector = Selector::parse(&query.label_selector, &query.field_selector, resource)?;
     let start = Start::of(query)?;
     let now = server.now();
-    let begun = match &start.page {
+    let started_at = match &start.page {
         Some(page) => {
             page.check_age(now, server.options.continue_age)?;
-            page.begun().unwrap_or(now)
+            page.started_at().unwrap_or(now)
         }
         None => now,
     };
@@ -94,7 +94,7 @@ pub(crate) fn list(
         namespace: path.namespace.as_deref(),
         name: None,
         selector: &selector,
-        left: Cell::new(limit),
+        remaining_bytes: Cell::new(limit),
     };
     let channel = server.history.channel(&resource.storage);
     let (items, meta) = server.store.read(|state| {
@@ -115,7 +115,7 @@ pub(crate) fn list(
         };
         collect(&scope, state, &start, query.limit, past).map(|(items, next, remaining)| {
             let continue_token =
-                next.map(|after| Continuation::new(revision, after, begun).encode());
+                next.map(|after| Continuation::new(revision, after, started_at).encode());
             let remaining = (selector.is_empty() && continue_token.is_some()).then_some(remaining);
             (
                 items,
@@ -127,7 +127,7 @@ pub(crate) fn list(
             )
         })
     })??;
-    match scope.left.get() {
+    match scope.remaining_bytes.get() {
         0 => Ok(None),
         _ => output.list(resource, &items, &meta).map(Some),
     }
@@ -142,7 +142,7 @@ struct Scope<'a> {
     name: Option<&'a str>,
     selector: &'a Selector,
     /// The number of object bytes that the scan may still read. The scan stops at 0.
-    left: Cell<usize>,
+    remaining_bytes: Cell<usize>,
 }
 
 impl Scope<'_> {
@@ -160,15 +160,15 @@ impl Scope<'_> {
         {
             return Ok(false);
         }
-        if !self.selector.needs_traits() {
+        if !self.selector.needs_content() {
             return Ok(true);
         }
-        let traits = if self.selector.needs_labels_only() {
+        let fields = if self.selector.needs_labels_only() {
             SelectableFields::labels_of(value)?
         } else {
-            traits_of(value, self.resource)?
+            selectable_fields_of(value, self.resource)?
         };
-        Ok(self.selector.matches(namespace, name, &traits))
+        Ok(self.selector.matches(namespace, name, &fields))
     }
 
     /// Visits the selected objects after a key, until `visit` returns false.
@@ -198,13 +198,14 @@ impl Scope<'_> {
             }
             return Ok(());
         }
-        let mut fault = None;
+        let mut error = None;
         state.scan(
             prefix.as_bytes(),
             after.map(str::as_bytes),
             &mut |key, value| {
-                self.left.set(self.left.get().saturating_sub(value.len()));
-                if self.left.get() == 0 {
+                self.remaining_bytes
+                    .set(self.remaining_bytes.get().saturating_sub(value.len()));
+                if self.remaining_bytes.get() == 0 {
                     return ControlFlow::Break(());
                 }
                 let Some((namespace, name)) = keys::namespace_and_name(key) else {
@@ -217,13 +218,13 @@ impl Scope<'_> {
                         _ => ControlFlow::Continue(()),
                     },
                     Err(status) => {
-                        fault = Some(status);
+                        error = Some(status);
                         ControlFlow::Break(())
                     }
                 }
             },
         )?;
-        fault.map_or(Ok(()), Err)
+        error.map_or(Ok(()), Err)
     }
 }
 
@@ -286,27 +287,27 @@ fn collect(
     let limit = if limit == 0 { usize::MAX } else { limit };
     let mut items: Vec<Bytes> = Vec::new();
     let mut last = String::new();
-    let (mut more, mut left) = (false, 0usize);
+    let (mut has_more, mut remaining) = (false, 0usize);
     let after = start.page.as_ref().map(Continuation::after);
     if let Some(after) = after {
         past.deleted.retain(|key, _| key.as_str() > after);
     }
-    let count_rest = scope.selector.is_empty();
+    let counts_remaining = scope.selector.is_empty();
     let mut take = |key: &str, value: Bytes| {
         if items.len() < limit {
             items.push(value);
             key.clone_into(&mut last);
             true
         } else {
-            more = true;
-            left += 1;
-            count_rest
+            has_more = true;
+            remaining += 1;
+            counts_remaining
         }
     };
-    let mut gone = std::mem::take(&mut past.deleted).into_iter().peekable();
+    let mut deleted = std::mem::take(&mut past.deleted).into_iter().peekable();
     let mut stopped = false;
     scope.scan(state, after, &mut |key, value| {
-        while let Some((old, bytes)) = gone.next_if(|(old, _)| old.as_str() <= key) {
+        while let Some((old, bytes)) = deleted.next_if(|(old, _)| old.as_str() <= key) {
             if !take(&old, bytes) {
                 stopped = true;
                 return false;
@@ -319,23 +320,23 @@ fn collect(
         !stopped
     })?;
     if !stopped {
-        for (old, bytes) in gone {
+        for (old, bytes) in deleted {
             if !take(&old, bytes) {
                 break;
             }
         }
     }
-    Ok((items, more.then_some(last), left))
+    Ok((items, has_more.then_some(last), remaining))
 }
 
 /// The starting point of a list.
 struct Start {
     /// The continue token, if this page follows another.
     page: Option<Continuation>,
-    wanted: Wanted,
+    revision_match: RevisionMatch,
 }
 
-enum Wanted {
+enum RevisionMatch {
     Newest,
     NotOlderThan(u64),
     Exactly(u64),
@@ -376,20 +377,22 @@ impl Start {
             }
             let page = Continuation::decode(&query.continue_token)?;
             return Ok(Self {
-                wanted: page.revision().map_or(Wanted::Newest, Wanted::Exactly),
+                revision_match: page
+                    .revision()
+                    .map_or(RevisionMatch::Newest, RevisionMatch::Exactly),
                 page: Some(page),
             });
         }
-        let wanted = match (query.resource_version_match.as_str(), revision) {
-            (_, None) => Wanted::Newest,
+        let revision_match = match (query.resource_version_match.as_str(), revision) {
+            (_, None) => RevisionMatch::Newest,
             ("Exact", Some(0)) => {
                 return invalid(&[FieldError::forbidden(
                     "resourceVersionMatch",
                     "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"",
                 )]);
             }
-            ("Exact", Some(revision)) => Wanted::Exactly(revision),
-            ("" | "NotOlderThan", Some(revision)) => Wanted::NotOlderThan(revision),
+            ("Exact", Some(revision)) => RevisionMatch::Exactly(revision),
+            ("" | "NotOlderThan", Some(revision)) => RevisionMatch::NotOlderThan(revision),
             (other, Some(_)) => {
                 return invalid(&[FieldError::not_supported(
                     "resourceVersionMatch",
@@ -398,25 +401,30 @@ impl Start {
                 )]);
             }
         };
-        Ok(Self { page: None, wanted })
+        Ok(Self {
+            page: None,
+            revision_match,
+        })
     }
 
     fn revision(&self, current: u64) -> Result<u64> {
-        match self.wanted {
-            Wanted::Newest => Ok(current),
-            Wanted::NotOlderThan(wanted) | Wanted::Exactly(wanted) if wanted > current => {
+        match self.revision_match {
+            RevisionMatch::Newest => Ok(current),
+            RevisionMatch::NotOlderThan(requested) | RevisionMatch::Exactly(requested)
+                if requested > current =>
+            {
                 let mut status = Status::new(
                     StatusCode::GATEWAY_TIMEOUT,
                     "Timeout",
-                    format!("Too large resource version: {wanted}, current: {current}"),
+                    format!("Too large resource version: {requested}, current: {current}"),
                 );
                 status.details = Some(
                     json!({"causes": [{"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}], "retryAfterSeconds": 1}),
                 );
                 Err(status)
             }
-            Wanted::NotOlderThan(_) => Ok(current),
-            Wanted::Exactly(wanted) => Ok(wanted),
+            RevisionMatch::NotOlderThan(_) => Ok(current),
+            RevisionMatch::Exactly(requested) => Ok(requested),
         }
     }
 }
@@ -434,7 +442,7 @@ pub(crate) fn parse_revision(text: &str) -> Result<Option<u64>> {
 }
 
 /// Returns the objects of another kind in the namespace of a request.
-pub(crate) fn neighbors(
+pub(crate) fn list_in_namespace(
     server: &Inner,
     call: &Call,
     api_version: &str,
@@ -447,7 +455,7 @@ pub(crate) fn neighbors(
         name: None,
         ..call.path.clone()
     };
-    let (_, items) = all(
+    let (_, items) = list_all(
         server,
         &resource,
         &path,

@@ -146,18 +146,18 @@ impl Registry {
 
 /// Returns the sort key of a version in discovery: stable before beta before alpha, newer before older.
 fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) {
-    let last = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
+    let lowest_priority = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
     let Some(rest) = version.strip_prefix('v') else {
-        return last();
+        return lowest_priority();
     };
     let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
     let (major, tail) = rest.split_at_checked(digits).unwrap_or((rest, ""));
     let Ok(major) = major.parse() else {
-        return last();
+        return lowest_priority();
     };
     let ranked = |stability: u8, minor: &str| {
         minor.parse().map_or_else(
-            |_| last(),
+            |_| lowest_priority(),
             |minor| (stability, major, minor, std::cmp::Reverse(String::new())),
         )
     };
@@ -165,7 +165,7 @@ fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) 
         ("", _, _) => (3, major, 0, std::cmp::Reverse(String::new())),
         (_, Some(minor), _) => ranked(2, minor),
         (_, _, Some(minor)) => ranked(1, minor),
-        _ => last(),
+        _ => lowest_priority(),
     }
 }
 

@@ -92,7 +92,7 @@ mod tests {
 
     #[track_caller]
     fn check(path: &str, expect: Expect) {
-        let shown = match ResourcePath::parse(path) {
+        let actual = match ResourcePath::parse(path) {
             None => "none".to_owned(),
             Some(p) => format!(
                 "{}/{} ns={:?} {} {:?} {:?}{}",
@@ -105,7 +105,7 @@ mod tests {
                 if p.watch { " watch" } else { "" }
             ),
         };
-        expect.assert_eq(&shown);
+        expect.assert_eq(&actual);
     }
 
     #[test]

@@ -79,7 +79,7 @@ pub(crate) struct SelectableField {
     /// The JSON pointer to the field.
     pub(crate) pointer: String,
     /// The value to use if the field is absent: empty, or the zero value of its type.
-    pub(crate) absent: &'static str,
+    pub(crate) default_value: &'static str,
 }
 
 /// The settings that a CRD specifies for one version.
@@ -153,11 +153,11 @@ impl Resource {
     }
 
     pub(crate) fn table(&self) -> Arc<Table> {
-        let make = || match &self.custom {
+        let build = || match &self.custom {
             Some(custom) => Arc::clone(&custom.table),
             None => Arc::new(Table::builtin(&self.group, &self.version, &self.kind)),
         };
-        Arc::clone(self.table.get_or_init(make))
+        Arc::clone(self.table.get_or_init(build))
     }
 
     pub(crate) fn is(&self, group: &str, plural: &str) -> bool {

@@ -3,12 +3,12 @@
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
-use crate::call::{Call, Reply};
+use crate::call::{Call, VerbResponse};
 use crate::media::Form;
 use crate::object;
 use crate::status::{Result, Status};
 
-pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
+pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<VerbResponse> {
     let resource = &call.resource;
     if call.output.form == Form::Table {
         let message = "only the following media types are accepted: application/json, application/yaml, application/vnd.kubernetes.protobuf";
@@ -51,9 +51,9 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
     );
     object::metadata_mut(&mut review);
     object::set_field(&mut review, "status", Some(status));
-    Ok(Reply {
+    Ok(VerbResponse {
         code: StatusCode::CREATED,
-        ..Reply::value(&review)?
+        ..VerbResponse::value(&review)?
     })
 }
 

@@ -6,7 +6,7 @@ use configurator_schema::{FieldError, patch as patches};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::call::{Call, Part, Reply};
+use crate::call::{Call, Part, VerbResponse};
 use crate::create::WriteKind;
 use crate::json_body::Purpose;
 use crate::object::{self, Live};
@@ -15,18 +15,18 @@ use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::{read, update};
 
-pub(crate) async fn answer(
+pub(crate) async fn handle(
     server: &Arc<Inner>,
     method: &Method,
     call: &Call,
     name: &str,
-) -> Result<Reply> {
+) -> Result<VerbResponse> {
     let resource = &call.resource;
     let paths = resource.scale.as_ref().ok_or_else(Status::no_such_path)?;
     if *method == Method::GET {
         let target = call.target(name);
-        let stored = read::one(server, resource, &target.namespace, name)?;
-        return Reply::value(&scale_of(paths, &object::parse_stored(&stored)?));
+        let stored = read::get(server, resource, &target.namespace, name)?;
+        return VerbResponse::value(&scale_of(paths, &object::parse_stored(&stored)?));
     }
     if *method != Method::PUT && *method != Method::PATCH {
         return Err(Status::method_not_allowed());
@@ -45,19 +45,19 @@ pub(crate) async fn answer(
             } else {
                 patched(call, scale_of(paths, &live.value), &document)?
             };
-            let wanted = scaled(resource, paths, live, &scale)?;
-            update::change(server, call, live, wanted, Part::Scale, WriteKind::Update)
+            let desired = scaled(resource, paths, live, &scale)?;
+            update::change(server, call, live, desired, Part::Scale, WriteKind::Update)
         })
         .await?;
     let body = scale_of(paths, &object::parse_stored(&outcome.object)?);
-    Ok(Reply {
+    Ok(VerbResponse {
         code: StatusCode::OK,
-        ..Reply::value(&body)?
+        ..VerbResponse::value(&body)?
     })
 }
 
 fn patched(call: &Call, mut scale: Value, patch: &Value) -> Result<Value> {
-    match call.media.as_str() {
+    match call.media_type.as_str() {
         "application/json-patch+json" => patches::json(&mut scale, patch)
             .map_err(|error| Status::bad_request(error.to_string()))?,
         // A Scale has no lists, so the remaining three patch types behave the same.
@@ -84,26 +84,26 @@ fn scaled(resource: &Resource, paths: &ScalePaths, live: &Live, scale: &Value) -
         );
         return Err(Status::invalid_kind("autoscaling", "Scale", name, &[error]));
     }
-    let mut wanted = live.value.clone();
+    let mut desired = live.value.clone();
     let (parent, field) = paths
         .spec_replicas
         .rsplit_once('/')
         .unwrap_or(("", &paths.spec_replicas));
-    let mut place = &mut wanted;
+    let mut target = &mut desired;
     for segment in parent.split('/').filter(|segment| !segment.is_empty()) {
-        object::child_mut(place, segment);
-        place = place.get_mut(segment).ok_or_else(|| {
+        object::child_mut(target, segment);
+        target = target.get_mut(segment).ok_or_else(|| {
             Status::internal(format!("{} has no place for replicas", resource.kind))
         })?;
     }
-    object::set_field(place, field, Some(replicas));
+    object::set_field(target, field, Some(replicas));
     for field in ["resourceVersion", "uid"] {
         let given = object::meta(scale, field);
         if !given.is_empty() {
-            object::set_meta(&mut wanted, field, json!(given));
+            object::set_meta(&mut desired, field, json!(given));
         }
     }
-    Ok(wanted)
+    Ok(desired)
 }
 
 fn scale_of(paths: &ScalePaths, object: &Value) -> Value {

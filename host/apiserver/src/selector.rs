@@ -62,7 +62,7 @@ impl Selector {
     }
 
     /// Returns whether matching needs more than the object's key.
-    pub(crate) fn needs_traits(&self) -> bool {
+    pub(crate) fn needs_content(&self) -> bool {
         !self.labels.is_empty()
             || self
                 .fields
@@ -96,22 +96,27 @@ impl Selector {
             .map(|r| r.value.as_str())
     }
 
-    pub(crate) fn matches(&self, namespace: &str, name: &str, traits: &SelectableFields) -> bool {
+    pub(crate) fn matches(
+        &self,
+        namespace: &str,
+        name: &str,
+        selectable: &SelectableFields,
+    ) -> bool {
         self.matches_key(namespace, name)
             && self
                 .fields
                 .iter()
                 .all(|requirement| match requirement.field {
                     Field::Name | Field::Namespace => true,
-                    Field::Other(at) => traits
+                    Field::Other(index) => selectable
                         .fields
-                        .get(at)
+                        .get(index)
                         .is_some_and(|value| (*value == requirement.value) == requirement.equal),
                 })
             && self
                 .labels
                 .iter()
-                .all(|requirement| requirement.matches(traits))
+                .all(|requirement| requirement.matches(selectable))
     }
 }
 
@@ -134,7 +139,7 @@ fn parse_fields(text: &str, resource: &Resource) -> Result<Vec<FieldRequirement>
             "metadata.name" => Field::Name,
             "metadata.namespace" if resource.namespaced => Field::Namespace,
             other => match resource.fields.iter().position(|field| field.name == other) {
-                Some(at) => Field::Other(at),
+                Some(index) => Field::Other(index),
                 None => {
                     return Err(Status::bad_request(format!(
                         "field label not supported: {other}"
@@ -188,7 +193,7 @@ mod tests {
 
     #[track_caller]
     fn check(labels: &str, fields: &str, expected: bool) {
-        let traits = SelectableFields {
+        let selectable = SelectableFields {
             labels: vec![("app".into(), "web".into()), ("tier".into(), "3".into())],
             fields: pods()
                 .fields
@@ -204,14 +209,14 @@ mod tests {
         };
         let selector = Selector::parse(labels, fields, &pods()).unwrap();
         assert_eq!(
-            selector.matches("default", "a", &traits),
+            selector.matches("default", "a", &selectable),
             expected,
             "{labels} {fields}"
         );
     }
 
     #[test]
-    fn selectors_select() {
+    fn label_and_field_selectors_match_objects() {
         check("", "", true);
         check("app=web", "", true);
         check("app==web,tier", "", true);

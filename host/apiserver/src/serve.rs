@@ -35,11 +35,11 @@ use crate::status::Status;
 /// The paths that the embedded API serves without a token.
 const HEALTH_PATHS: [&str; 3] = ["/healthz", "/livez", "/readyz"];
 /// The maximum number of open connections. Further connections wait.
-const CONNECTIONS: usize = 512;
+const MAX_CONNECTIONS: usize = 512;
 /// The timeout for the TLS handshake, and for reading the headers of a request.
-const HANDSHAKE: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The grace period for in-flight requests when the server stops.
-const GRACE: Duration = Duration::from_secs(5);
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
 /// The listen address and bearer token for serving the API.
 #[derive(Debug, Clone)]
@@ -52,7 +52,7 @@ pub struct ServeOptions {
 
 /// The address and credentials of a served API.
 #[derive(Debug, Clone)]
-pub struct ServedAt {
+pub struct Endpoint {
     /// The URL, such as `https://127.0.0.1:6443`.
     pub url: String,
     /// The address, with the port that was bound.
@@ -63,7 +63,7 @@ pub struct ServedAt {
     pub token: String,
 }
 
-impl ServedAt {
+impl Endpoint {
     /// Returns a kubeconfig file with which kubectl and other clients connect to the API.
     pub fn kubeconfig(&self) -> String {
         format!(
@@ -89,10 +89,10 @@ impl ApiServer {
         self,
         options: ServeOptions,
         shutdown: S,
-    ) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
+    ) -> Result<(Endpoint, impl Future<Output = ()> + Send + 'static), ServeError> {
         // A new identity is stored, so a port in use must fail first.
         let bound = bind(options.addr).await?;
-        let identity = Identity::of(&self.inner.store, &self.inner.options).await?;
+        let identity = Identity::load_or_create(&self.inner.store, &self.inner.options).await?;
         let server = self.clone();
         let shutdown = async move {
             shutdown.await;
@@ -117,8 +117,8 @@ pub async fn serve_proxy<A: Servable, S: Future<Output = ()> + Send + 'static>(
     api: A,
     options: ServeOptions,
     shutdown: S,
-) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
-    let identity = Identity::make(&ApiServerOptions::new(jiff::Timestamp::default))?;
+) -> Result<(Endpoint, impl Future<Output = ()> + Send + 'static), ServeError> {
+    let identity = Identity::generate(&ApiServerOptions::new(jiff::Timestamp::default))?;
     let bound = bind(options.addr).await?;
     listen(api, &[], identity, bound, options.token, shutdown)
 }
@@ -165,22 +165,22 @@ fn listen<A: Servable, S: Future<Output = ()> + Send + 'static>(
     (listener, addr): (TcpListener, SocketAddr),
     token: Option<String>,
     shutdown: S,
-) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
+) -> Result<(Endpoint, impl Future<Output = ()> + Send + 'static), ServeError> {
     let token = token.unwrap_or_else(|| identity.token.clone());
-    let door = TlsServer {
+    let server = TlsServer {
         api,
         open_paths,
         acceptor: TlsAcceptor::from(Arc::new(identity.server_config()?)),
-        expected: Arc::from(format!("Bearer {token}")),
+        expected_authorization: Arc::from(format!("Bearer {token}")),
         graceful: GracefulShutdown::new(),
     };
-    let served = ServedAt {
+    let served = Endpoint {
         url: format!("https://{addr}"),
         addr,
         ca_pem: identity.ca_pem,
         token,
     };
-    Ok((served, door.run(listener, shutdown)))
+    Ok((served, server.run(listener, shutdown)))
 }
 
 /// The acceptor of TLS connections.
@@ -189,20 +189,20 @@ struct TlsServer<A> {
     /// The paths that need no token.
     open_paths: &'static [&'static str],
     acceptor: TlsAcceptor,
-    expected: Arc<str>,
+    expected_authorization: Arc<str>,
     graceful: GracefulShutdown,
 }
 
 impl<A: Servable> TlsServer<A> {
     async fn run(self, listener: TcpListener, shutdown: impl Future<Output = ()> + Send) {
-        let places = Arc::new(Semaphore::new(CONNECTIONS));
+        let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
         let mut shutdown = std::pin::pin!(shutdown);
         loop {
             let accept = async {
-                let place = Arc::clone(&places).acquire_owned().await;
-                (listener.accept().await, place)
+                let permit = Arc::clone(&permits).acquire_owned().await;
+                (listener.accept().await, permit)
             };
-            let (accepted, place) = tokio::select! {
+            let (accepted, permit) = tokio::select! {
                 () = &mut shutdown => break,
                 accepted = accept => accepted,
             };
@@ -211,7 +211,7 @@ impl<A: Servable> TlsServer<A> {
                     let connection = self.connection(stream);
                     tokio::spawn(async move {
                         connection.await;
-                        drop(place);
+                        drop(permit);
                     });
                 }
                 // The process has most likely run out of file descriptors. Wait for other connections to close.
@@ -222,7 +222,7 @@ impl<A: Servable> TlsServer<A> {
             }
         }
         drop(listener);
-        if tokio::time::timeout(GRACE, self.graceful.shutdown())
+        if tokio::time::timeout(GRACE_PERIOD, self.graceful.shutdown())
             .await
             .is_err()
         {
@@ -232,30 +232,31 @@ impl<A: Servable> TlsServer<A> {
 
     fn connection(&self, stream: TcpStream) -> impl Future<Output = ()> + Send + 'static {
         let open_paths = self.open_paths;
-        let (api, acceptor, expected) = (
+        let (api, acceptor, expected_authorization) = (
             self.api.clone(),
             self.acceptor.clone(),
-            Arc::clone(&self.expected),
+            Arc::clone(&self.expected_authorization),
         );
         let watcher = self.graceful.watcher();
         async move {
             // Watch events are small, and Nagle's algorithm would delay them.
             let _ = stream.set_nodelay(true);
-            let stream = match tokio::time::timeout(HANDSHAKE, acceptor.accept(stream)).await {
-                Ok(Ok(stream)) => stream,
-                Ok(Err(error)) => return tracing::debug!("a TLS handshake failed: {error}"),
-                Err(_) => return tracing::debug!("a TLS handshake took too long"),
-            };
+            let stream =
+                match tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
+                    Ok(Ok(stream)) => stream,
+                    Ok(Err(error)) => return tracing::debug!("a TLS handshake failed: {error}"),
+                    Err(_) => return tracing::debug!("a TLS handshake took too long"),
+                };
             let service = service_fn(move |request: Request<Incoming>| {
-                let is_allowed =
-                    open_paths.contains(&request.uri().path()) || has_token(&request, &expected);
-                answer(is_allowed.then(|| api.clone()), request)
+                let is_allowed = open_paths.contains(&request.uri().path())
+                    || has_token(&request, &expected_authorization);
+                handle(is_allowed.then(|| api.clone()), request)
             });
             let mut builder = auto::Builder::new(TokioExecutor::new());
             builder
                 .http1()
                 .timer(TokioTimer::new())
-                .header_read_timeout(HANDSHAKE);
+                .header_read_timeout(HANDSHAKE_TIMEOUT);
             builder
                 .http2()
                 .timer(TokioTimer::new())
@@ -272,7 +273,7 @@ impl<A: Servable> TlsServer<A> {
 }
 
 /// Passes a request to the API. Responds with 401 if `api` is `None`.
-fn answer<A: Servable>(
+fn handle<A: Servable>(
     api: Option<A>,
     request: Request<Incoming>,
 ) -> BoxFuture<'static, io::Result<Response<UnsyncBoxBody<Bytes, io::Error>>>> {
@@ -292,15 +293,15 @@ fn answer<A: Servable>(
 }
 
 /// Returns whether a request has the expected token. The comparison takes the same time wherever the first difference is.
-fn has_token(request: &Request<Incoming>, expected: &str) -> bool {
+fn has_token(request: &Request<Incoming>, expected_authorization: &str) -> bool {
     let given = request
         .headers()
         .get(AUTHORIZATION)
         .map_or(&b""[..], |value| value.as_bytes());
-    given.len() == expected.len()
+    given.len() == expected_authorization.len()
         && given
             .iter()
-            .zip(expected.as_bytes())
+            .zip(expected_authorization.as_bytes())
             .fold(0, |difference, (a, b)| difference | (a ^ b))
             == 0
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use configurator_background::work::LARGE;
+use configurator_background::work::LARGE_DOCUMENT_BYTES;
 use configurator_store::Store;
 use futures::StreamExt as _;
 use http::header::USER_AGENT;
@@ -16,7 +16,7 @@ use http_body::Body;
 use http_body_util::{BodyExt, Limited};
 
 use crate::body::ApiBody;
-use crate::call::{Call, Part, Reply, refuse, respond};
+use crate::call::{Call, Part, VerbResponse, refuse, respond};
 use crate::error::OpenServerError;
 use crate::media::{self, Accepted, Encoding};
 use crate::options::ApiServerOptions;
@@ -75,7 +75,7 @@ impl ApiServer {
         options: ApiServerOptions,
     ) -> Result<Self, OpenServerError> {
         let inner = Arc::new(Inner::new(store, registry, options)?);
-        bootstrap::namespaces(&inner)
+        bootstrap::create_namespaces(&inner)
             .await
             .map_err(|status| OpenServerError::Damaged(status.message))?;
         if inner.options.namespace_defaults {
@@ -126,7 +126,7 @@ where
             // Watches and reads normally have no body. If they send one, the limit applies to it too.
             let response = match Limited::new(body, limit).collect().await {
                 Ok(collected) => {
-                    answer(
+                    handle(
                         &inner,
                         &parts.method,
                         parts.uri.path(),
@@ -155,7 +155,7 @@ where
     }
 }
 
-async fn answer(
+async fn handle(
     server: &Arc<Inner>,
     method: &Method,
     path: &str,
@@ -174,7 +174,7 @@ async fn answer(
             ),
         ));
     }
-    if let Some(response) = discovery::answer(server, method, path, headers)? {
+    if let Some(response) = discovery::handle(server, method, path, headers)? {
         return Ok(response);
     }
     let path = ResourcePath::parse(path).ok_or_else(Status::page_not_found)?;
@@ -201,8 +201,8 @@ async fn answer(
     };
     let call = Call {
         manager: manager(&query, headers),
-        media: document::media_type(headers).to_owned(),
-        depth: server.options.document_depth,
+        media_type: document::media_type(headers).to_owned(),
+        max_depth: server.options.document_depth,
         is_patch: *method == Method::PATCH,
         resource,
         path,
@@ -212,7 +212,7 @@ async fn answer(
     };
     if call.resource.review {
         return if *method == Method::POST && call.path.name.is_none() {
-            review::create(&call, headers).map(Reply::into_response)
+            review::create(&call, headers).map(VerbResponse::into_response)
         } else {
             Err(Status::method_not_allowed())
         };
@@ -247,14 +247,14 @@ async fn answer(
     }
     dispatch(server, method, &call)
         .await
-        .map(Reply::into_response)
+        .map(VerbResponse::into_response)
 }
 
-async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<Reply> {
+async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<VerbResponse> {
     let name = call.path.name.as_deref();
     let subresource = call.path.subresource.as_deref();
     let mut reply = match (method.as_str(), name, subresource) {
-        ("GET", None, None) => list(server, call).await.map(Reply::ok)?,
+        ("GET", None, None) => list(server, call).await.map(VerbResponse::ok)?,
         ("GET", Some(name), None) => get(server, call, name)?,
         ("GET", Some(name), Some("status")) if call.resource.status => get(server, call, name)?,
         ("POST", None, None) => create::create(server, call).await?,
@@ -269,10 +269,10 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<R
         ("PATCH", Some(name), Some("status")) if call.resource.status => {
             patch::patch(server, call, name, Part::Status).await?
         }
-        ("DELETE", Some(name), None) => delete::one(server, call, name).await?,
+        ("DELETE", Some(name), None) => delete::by_name(server, call, name).await?,
         ("DELETE", None, None) => delete::collection(server, call).await?,
         (_, Some(name), Some("scale")) if call.resource.scale.is_some() => {
-            scale::answer(server, method, call, name).await?
+            scale::handle(server, method, call, name).await?
         }
         ("POST", Some(name), Some("binding")) if call.resource.is("", "pods") => {
             create::bind(server, call, name).await?
@@ -311,7 +311,7 @@ async fn list(server: &Arc<Inner>, call: &Call) -> Result<Pieces> {
         output,
         ..
     } = call;
-    if let Some(list) = read::list(server, resource, path, query, output, LARGE)? {
+    if let Some(list) = read::list(server, resource, path, query, output, LARGE_DOCUMENT_BYTES)? {
         return Ok(list);
     }
     let (server, resource) = (Arc::clone(server), Arc::clone(resource));
@@ -324,7 +324,7 @@ async fn list(server: &Arc<Inner>, call: &Call) -> Result<Pieces> {
     list.ok_or_else(|| Status::internal("the list was cut short without a limit"))
 }
 
-fn get(server: &Inner, call: &Call, name: &str) -> Result<Reply> {
+fn get(server: &Inner, call: &Call, name: &str) -> Result<VerbResponse> {
     read::parse_revision(&call.query.resource_version).map_err(|status| {
         Status::unclassified(
             status
@@ -333,8 +333,10 @@ fn get(server: &Inner, call: &Call, name: &str) -> Result<Reply> {
         )
     })?;
     let target = call.target(name);
-    let stored = read::one(server, &target.resource, &target.namespace, name)?;
-    call.output.one(&call.resource, &stored).map(Reply::ok)
+    let stored = read::get(server, &target.resource, &target.namespace, name)?;
+    call.output
+        .object(&call.resource, &stored)
+        .map(VerbResponse::ok)
 }
 
 fn has_subresource(resource: &Resource, name: &str) -> bool {

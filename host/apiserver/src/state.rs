@@ -76,7 +76,7 @@ impl Inner {
             .write()
             .unwrap_or_else(PoisonError::into_inner);
         *registry = Arc::new(change(&registry));
-        self.openapi.forget();
+        self.openapi.clear();
     }
 
     pub(crate) fn now(&self) -> Timestamp {

@@ -36,7 +36,7 @@ impl Status {
         }
     }
 
-    fn about(mut self, resource: &Resource, name: &str) -> Self {
+    fn with_details(mut self, resource: &Resource, name: &str) -> Self {
         self.details = Some(details(&resource.group, &resource.plural, name));
         self
     }
@@ -74,7 +74,7 @@ impl Status {
             "NotFound",
             format!("{} {name:?} not found", resource.qualified()),
         )
-        .about(resource, name)
+        .with_details(resource, name)
     }
 
     pub(crate) fn namespace_not_found(name: &str) -> Self {
@@ -93,19 +93,19 @@ impl Status {
             "AlreadyExists",
             format!("{} {name:?} already exists", resource.qualified()),
         )
-        .about(resource, name)
+        .with_details(resource, name)
     }
 
-    pub(crate) fn conflict(resource: &Resource, name: &str, why: &str) -> Self {
+    pub(crate) fn conflict(resource: &Resource, name: &str, cause: &str) -> Self {
         Self::new(
             StatusCode::CONFLICT,
             "Conflict",
             format!(
-                "Operation cannot be fulfilled on {} {name:?}: {why}",
+                "Operation cannot be fulfilled on {} {name:?}: {cause}",
                 resource.qualified()
             ),
         )
-        .about(resource, name)
+        .with_details(resource, name)
     }
 
     pub(crate) fn modified(resource: &Resource, name: &str) -> Self {
@@ -116,13 +116,13 @@ impl Status {
         )
     }
 
-    pub(crate) fn forbidden(resource: &Resource, name: &str, why: &str) -> Self {
+    pub(crate) fn forbidden(resource: &Resource, name: &str, cause: &str) -> Self {
         Self::new(
             StatusCode::FORBIDDEN,
             "Forbidden",
-            format!("{} {name:?} is forbidden: {why}", resource.qualified()),
+            format!("{} {name:?} is forbidden: {cause}", resource.qualified()),
         )
-        .about(resource, name)
+        .with_details(resource, name)
     }
 
     pub(crate) fn invalid(resource: &Resource, name: &str, errors: &[FieldError]) -> Self {
@@ -144,7 +144,7 @@ impl Status {
             }
         }
         let all = match list.as_slice() {
-            [one] => one.clone(),
+            [single] => single.clone(),
             many => format!("[{}]", many.join(", ")),
         };
         let qualified = if group.is_empty() {

@@ -14,8 +14,8 @@ pub(crate) fn read(stored: &[u8]) -> serde_json::Result<Labels> {
         path: &["metadata", "labels"],
         found: &mut found,
     };
-    let ended = search.deserialize(&mut serde_json::Deserializer::from_slice(stored));
-    found.map_or_else(|| ended.map(|()| Labels::new()), Ok)
+    let result = search.deserialize(&mut serde_json::Deserializer::from_slice(stored));
+    found.map_or_else(|| result.map(|()| Labels::new()), Ok)
 }
 
 /// Follows a path of field names to the labels.

@@ -15,25 +15,25 @@ const JSON_PATCH: &str = "json patch ";
 /// A real server decodes JSON of a built-in kind in one pass: it reports unknown and repeated fields in the order of the document, and
 /// ignores the content of unknown fields. In all other cases it reports repeated fields first. For a custom kind, unknown metadata fields
 /// precede other unknown fields.
-pub(crate) fn messages(call: &Call, repeated: &[String], unknown: &[String]) -> Vec<String> {
+pub(crate) fn messages(call: &Call, duplicates: &[String], unknown: &[String]) -> Vec<String> {
     let is_custom = call.resource.custom.is_some();
-    let prefix = match call.media.as_str() {
-        "application/json" if !is_custom => return in_order(&call.body, unknown),
+    let prefix = match call.media_type.as_str() {
+        "application/json" if !is_custom => return in_document_order(&call.body, unknown),
         "application/json-patch+json" => JSON_PATCH,
         _ => "",
     };
     match is_custom {
-        true => repeated_first(prefix, repeated, &metadata_first(unknown)),
-        false => repeated_first(prefix, repeated, unknown),
+        true => duplicates_first(prefix, duplicates, &metadata_first(unknown)),
+        false => duplicates_first(prefix, duplicates, unknown),
     }
 }
 
 /// `prefix` precedes the messages about repeated fields.
-fn repeated_first(prefix: &str, repeated: &[String], unknown: &[String]) -> Vec<String> {
+fn duplicates_first(prefix: &str, duplicates: &[String], unknown: &[String]) -> Vec<String> {
     let mut seen = HashSet::new();
-    let repeated = repeated.iter().filter(|path| seen.insert(path.as_str()));
-    repeated
-        .map(|path| format!("{prefix}{}", duplicate(path)))
+    let duplicates = duplicates.iter().filter(|path| seen.insert(path.as_str()));
+    duplicates
+        .map(|path| format!("{prefix}{}", duplicate_field(path)))
         .chain(unknown.iter().map(|path| unknown_field(path)))
         .collect()
 }
@@ -44,15 +44,15 @@ fn metadata_first(unknown: &[String]) -> Vec<String> {
     sorted
 }
 
-fn in_order(body: &[u8], unknown: &[String]) -> Vec<String> {
+fn in_document_order(body: &[u8], unknown: &[String]) -> Vec<String> {
     let unknown: HashSet<&str> = unknown.iter().map(String::as_str).collect();
     let mut seen = HashSet::new();
     let mut messages = Vec::new();
-    let walked = json::walk(body, &mut |path, is_repeated| {
+    let walked = json::walk(body, &mut |path, is_duplicate| {
         let is_unknown = unknown.contains(path);
         let message = match is_unknown {
             true => unknown_field(path),
-            false if is_repeated => duplicate(path),
+            false if is_duplicate => duplicate_field(path),
             false => return true,
         };
         if messages.len() < MAX_MESSAGES && seen.insert(message.clone()) {
@@ -65,7 +65,7 @@ fn in_order(body: &[u8], unknown: &[String]) -> Vec<String> {
     messages
 }
 
-fn duplicate(path: &str) -> String {
+fn duplicate_field(path: &str) -> String {
     format!("duplicate field {path:?}")
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     fn check(body: &str, unknown: &[&str], expected: &Expect) {
         let unknown: Vec<String> = unknown.iter().map(|path| (*path).to_owned()).collect();
-        let messages = in_order(body.as_bytes(), &unknown);
+        let messages = in_document_order(body.as_bytes(), &unknown);
         expected.assert_eq(&messages.join("\n"));
     }
 
@@ -115,6 +115,9 @@ mod tests {
         let names: Vec<String> = (0..200).map(|number| format!("n{number}")).collect();
         let fields: Vec<String> = names.iter().map(|name| format!("{name:?}:1")).collect();
         let body = format!("{{{}}}", fields.join(","));
-        assert_eq!(in_order(body.as_bytes(), &names).len(), MAX_MESSAGES);
+        assert_eq!(
+            in_document_order(body.as_bytes(), &names).len(),
+            MAX_MESSAGES
+        );
     }
 }

@@ -6,7 +6,7 @@ use configurator_schema::FieldError;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::call::{Call, Part, Reply};
+use crate::call::{Call, Part, VerbResponse};
 use crate::create::{self, WriteKind};
 use crate::object::{self, Live};
 use crate::resource::Resource;
@@ -20,16 +20,16 @@ pub(crate) async fn replace(
     call: &Call,
     name: &str,
     part: Part,
-) -> Result<Reply> {
+) -> Result<VerbResponse> {
     let mut warnings = Vec::new();
-    let (document, repeated) = call.document()?;
-    let document = create::decode(call, document, repeated, &mut warnings)?;
+    let (document, duplicates) = call.document()?;
+    let document = create::decode(call, document, duplicates, &mut warnings)?;
     check_name(&document, name)?;
     let creates = call.resource.rules.create_on_update && part == Part::Main;
-    let mut unused = Some(document);
+    let mut first_attempt = Some(document);
     let compute = |live: Option<&Live>| {
         // Another attempt is rare, so it reads the body again instead of keeping a copy.
-        let document = match unused.take() {
+        let document = match first_attempt.take() {
             Some(document) => document,
             None => create::decode(call, call.document()?.0, Vec::new(), &mut Vec::new())?,
         };
@@ -68,7 +68,7 @@ pub(crate) async fn replace(
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
-    reply(call, &outcome, warnings)
+    response(call, &outcome, warnings)
 }
 
 /// Checks that an object has the name that the URL gives.
@@ -85,58 +85,65 @@ pub(crate) fn check_name(document: &Value, name: &str) -> Result<()> {
 }
 
 /// Returns the response to a PUT or PATCH, with the object as it was written.
-pub(crate) fn reply(call: &Call, outcome: &Outcome, warnings: Vec<String>) -> Result<Reply> {
+pub(crate) fn response(
+    call: &Call,
+    outcome: &Outcome,
+    warnings: Vec<String>,
+) -> Result<VerbResponse> {
     let code = if outcome.created {
         StatusCode::CREATED
     } else {
         StatusCode::OK
     };
-    Ok(Reply {
+    Ok(VerbResponse {
         code,
-        body: call.output.one(&call.resource, &outcome.object)?.into(),
+        body: call.output.object(&call.resource, &outcome.object)?.into(),
         warnings,
     })
 }
 
-/// Computes the write that updates a stored object to `wanted`.
+/// Computes the write that updates a stored object to `desired`.
 ///
-/// `wanted` is a whole object, but only `part` is taken from it. Nothing is written if only the timestamps of managed fields would change.
+/// `desired` is a whole object, but only `part` is taken from it. Nothing is written if only the timestamps of managed fields would change.
 pub(crate) fn change(
     server: &Inner,
     call: &Call,
     live: &Live,
-    mut wanted: Value,
+    mut desired: Value,
     part: Part,
-    recording: WriteKind,
+    write_kind: WriteKind,
 ) -> Result<WriteAction> {
     let resource = &call.resource;
     let old = &live.value;
     let name = object::name(old);
-    let revision = object::meta(&wanted, "resourceVersion");
+    let revision = object::meta(&desired, "resourceVersion");
     if !revision.is_empty() && revision != object::meta(old, "resourceVersion") {
         return Err(Status::modified(resource, name));
     }
-    let uid = object::uid(&wanted);
+    let uid = object::uid(&desired);
     if !uid.is_empty() && uid != object::uid(old) {
         return Err(if call.is_patch {
             let error = FieldError::invalid("metadata.uid", &json!(uid), "field is immutable");
             Status::invalid(resource, name, &[error.clone(), error])
         } else {
-            let why = format!(
+            let reason = format!(
                 "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: \
                  UID in precondition: {uid}, UID in object meta: {}",
                 registry_key(call, name),
                 object::uid(old)
             );
-            Status::conflict(resource, name, &why)
+            Status::conflict(resource, name, &reason)
         });
     }
-    let sent = object::metadata_mut(&mut wanted).remove("managedFields");
-    let sent_entries = sent.as_ref().and_then(Value::as_array).map(Vec::as_slice);
+    let sent_fields = object::metadata_mut(&mut desired).remove("managedFields");
+    let sent_entries = sent_fields
+        .as_ref()
+        .and_then(Value::as_array)
+        .map(Vec::as_slice);
     let has_entries = sent_entries.is_some_and(|entries| !entries.is_empty());
-    let cleared = recording == WriteKind::Update
+    let cleared = write_kind == WriteKind::Update
         && sent_entries.is_some_and(|entries| entries.is_empty() || entries == [json!({})]);
-    wanted = keep_other_parts(resource, old, wanted, part);
+    desired = keep_other_parts(resource, old, desired, part);
     // Only the server sets these fields.
     for field in [
         "uid",
@@ -148,25 +155,25 @@ pub(crate) fn change(
         "name",
         "namespace",
     ] {
-        let kept = old.get("metadata").and_then(|metadata| metadata.get(field));
-        if kept.is_none() || object::metadata_mut(&mut wanted).get(field) != kept {
-            object::set_meta(&mut wanted, field, kept.cloned().unwrap_or_default());
+        let stored = old.get("metadata").and_then(|metadata| metadata.get(field));
+        if stored.is_none() || object::metadata_mut(&mut desired).get(field) != stored {
+            object::set_meta(&mut desired, field, stored.cloned().unwrap_or_default());
         }
     }
-    object::set_meta(&mut wanted, "selfLink", Value::Null);
+    object::set_meta(&mut desired, "selfLink", Value::Null);
     if part == Part::Main || part == Part::Scale {
-        admission::prepare_update(server, resource, old, &mut wanted)?;
+        admission::prepare_update(server, resource, old, &mut desired)?;
     }
-    create::set_defaults(resource, &mut wanted);
+    create::set_defaults(resource, &mut desired);
     if &*resource.storage == crd::STORAGE {
-        crd::prepare_update(server, old, &mut wanted, call.now());
+        crd::prepare_update(server, old, &mut desired, call.now());
     }
     if object::is_terminating(old) {
-        refuse_new_finalizers(resource, old, &wanted)?;
+        refuse_new_finalizers(resource, old, &desired)?;
     }
-    let mut errors = admission::metadata_errors(resource, &wanted);
-    errors.extend(create::validate(resource, &wanted, Some(old)));
-    errors.extend(crd::validate(resource, &wanted, Some(old)));
+    let mut errors = admission::metadata_errors(resource, &desired);
+    errors.extend(create::validate(resource, &desired, Some(old)));
+    errors.extend(crd::validate(resource, &desired, Some(old)));
     let mut seen = Vec::new();
     errors.retain(|error| {
         !seen.contains(error) && {
@@ -178,27 +185,35 @@ pub(crate) fn change(
         return Err(Status::invalid(resource, name, &errors));
     }
     if (resource.custom.is_some() || resource.rules.generation)
-        && generation_counts(resource, old, &wanted, part)
+        && increments_generation(resource, old, &desired, part)
     {
         let generation = object::at(old, "/metadata/generation")
             .and_then(Value::as_i64)
             .unwrap_or(0);
-        object::set_meta(&mut wanted, "generation", json!(generation + 1));
+        object::set_meta(&mut desired, "generation", json!(generation + 1));
     }
     if cleared {
-        object::set_meta(&mut wanted, "managedFields", Value::Null);
-    } else if recording == WriteKind::Update {
+        object::set_meta(&mut desired, "managedFields", Value::Null);
+    } else if write_kind == WriteKind::Update {
         if part == Part::Main && has_entries {
-            object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
+            object::set_meta(
+                &mut desired,
+                "managedFields",
+                sent_fields.unwrap_or_default(),
+            );
         }
-        create::record(call, Some(old), &mut wanted, part);
+        create::record_ownership(call, Some(old), &mut desired, part);
     } else {
-        object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
+        object::set_meta(
+            &mut desired,
+            "managedFields",
+            sent_fields.unwrap_or_default(),
+        );
     }
-    if equal_ignoring_timestamps(old, &wanted) {
+    if equal_ignoring_timestamps(old, &desired) {
         return Ok(WriteAction::Keep);
     }
-    Ok(settle(resource, wanted))
+    Ok(put_or_finish(resource, desired))
 }
 
 /// Returns the etcd key under which a Kubernetes server would store the object.
@@ -216,7 +231,7 @@ fn registry_key(call: &Call, name: &str) -> String {
 }
 
 /// Returns the write for an object: a removal if it is terminating and has no finalizers left, otherwise a put.
-pub(crate) fn settle(resource: &Resource, object: Value) -> WriteAction {
+pub(crate) fn put_or_finish(resource: &Resource, object: Value) -> WriteAction {
     let held_by_namespace = resource.is("", "namespaces")
         && object
             .pointer("/spec/finalizers")
@@ -229,18 +244,18 @@ pub(crate) fn settle(resource: &Resource, object: Value) -> WriteAction {
     }
 }
 
-/// Returns the stored object with the requested part taken from `wanted`.
-fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part) -> Value {
+/// Returns the stored object with the requested part taken from `desired`.
+fn keep_other_parts(resource: &Resource, old: &Value, desired: Value, part: Part) -> Value {
     match part {
         Part::Main => {
-            let mut merged = wanted;
+            let mut merged = desired;
             if resource.status {
                 object::set_field(&mut merged, "status", old.get("status").cloned());
             }
             merged
         }
         Part::Status => {
-            let mut merged = wanted;
+            let mut merged = desired;
             restore_except(&mut merged, old, &["metadata", "status"]);
             // For a built-in kind, a status update may also change labels, annotations and finalizers.
             let changeable: &[&str] = match resource.custom {
@@ -257,14 +272,14 @@ fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part)
         }
         Part::Finalize => {
             let mut merged = old.clone();
-            let finalizers = wanted
+            let finalizers = desired
                 .pointer("/spec/finalizers")
                 .cloned()
                 .unwrap_or_else(|| json!([]));
             object::child_mut(&mut merged, "spec").insert("finalizers".to_owned(), finalizers);
             merged
         }
-        Part::Scale => wanted,
+        Part::Scale => desired,
     }
 }
 
@@ -281,14 +296,14 @@ fn restore_except(object: &mut Value, old: &Value, kept: &[&str]) {
     }
 }
 
-fn refuse_new_finalizers(resource: &Resource, old: &Value, wanted: &Value) -> Result<()> {
-    let added: Vec<&str> = object::finalizers(wanted)
+fn refuse_new_finalizers(resource: &Resource, old: &Value, desired: &Value) -> Result<()> {
+    let added: Vec<&str> = object::finalizers(desired)
         .filter(|new| object::finalizers(old).all(|old| old != *new))
         .collect();
     if added.is_empty() {
         return Ok(());
     }
-    let why = format!(
+    let reason = format!(
         "no new finalizers can be added if the object is being deleted, found new finalizers []string{{{}}}",
         added
             .iter()
@@ -297,7 +312,7 @@ fn refuse_new_finalizers(resource: &Resource, old: &Value, wanted: &Value) -> Re
             .join(", ")
     );
     // A Kubernetes server detects this error twice and lists it twice in the causes.
-    let error = FieldError::forbidden("metadata.finalizers", &why);
+    let error = FieldError::forbidden("metadata.finalizers", &reason);
     Err(Status::invalid(
         resource,
         object::name(old),
@@ -306,13 +321,13 @@ fn refuse_new_finalizers(resource: &Resource, old: &Value, wanted: &Value) -> Re
 }
 
 /// Returns whether a change increments the generation, because it affects the desired state rather than the status or metadata.
-fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) -> bool {
+fn increments_generation(resource: &Resource, old: &Value, new: &Value, part: Part) -> bool {
     let empty = serde_json::Map::new();
     let (old, new) = (
         old.as_object().unwrap_or(&empty),
         new.as_object().unwrap_or(&empty),
     );
-    let counts = |key: &str| {
+    let affects_generation = |key: &str| {
         !(matches!(key, "apiVersion" | "kind" | "metadata") || key == "status" && resource.status)
     };
     let annotations = |object: &serde_json::Map<String, Value>| {
@@ -327,8 +342,10 @@ fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) 
         return true;
     }
     old.iter()
-        .any(|(key, value)| counts(key) && new.get(key) != Some(value))
-        || new.keys().any(|key| counts(key) && !old.contains_key(key))
+        .any(|(key, value)| affects_generation(key) && new.get(key) != Some(value))
+        || new
+            .keys()
+            .any(|key| affects_generation(key) && !old.contains_key(key))
 }
 
 /// Returns whether two objects are equal apart from their `apiVersion` and the timestamps of their managed fields.
@@ -350,10 +367,11 @@ fn equal_ignoring_timestamps(old: &Value, new: &Value) -> bool {
 
 /// Returns whether two objects have the same fields, except for the `ignored` ones.
 fn same_except(old: &Value, new: &Value, ignored: &[&str]) -> bool {
-    let is_within = |part: &Value, whole: &Value| {
-        let mut fields = part.as_object().into_iter().flatten();
-        fields
-            .all(|(name, value)| ignored.contains(&name.as_str()) || whole.get(name) == Some(value))
+    let is_subset = |subset: &Value, superset: &Value| {
+        let mut fields = subset.as_object().into_iter().flatten();
+        fields.all(|(name, value)| {
+            ignored.contains(&name.as_str()) || superset.get(name) == Some(value)
+        })
     };
-    is_within(old, new) && is_within(new, old)
+    is_subset(old, new) && is_subset(new, old)
 }

@@ -22,7 +22,7 @@ use crate::status::{Result, Status};
 use crate::{query::Query, read};
 
 /// The number of changes to read from the ring buffer at a time.
-const BATCH: usize = 64;
+const BATCH_SIZE: usize = 64;
 
 /// A placeholder for the newest revision.
 const NEWEST: u64 = u64::MAX;
@@ -41,7 +41,7 @@ pub(crate) fn start(
             Status::too_many_requests("too many watches are open; close some, or try again later")
         })?;
     let selector = Selector::parse(&query.label_selector, &query.field_selector, resource)?;
-    let initial = Initial::of(query)?;
+    let initial = WatchStart::of(query)?;
     let channel = server.history.channel(&resource.storage);
     let timeout = query
         .timeout_seconds
@@ -71,7 +71,7 @@ pub(crate) fn start(
         _permit: permit,
     };
     match initial {
-        Initial::From(revision) => {
+        WatchStart::From(revision) => {
             watcher.cursor = revision;
             // The revision belongs to another store, such as one that has since been wiped. The client must list again.
             let current = server.store.revision()?;
@@ -81,8 +81,8 @@ pub(crate) fn start(
                 )));
             }
         }
-        Initial::State { bookmark } => {
-            let (revision, items) = read::all(server, resource, path, &watcher.selector)?;
+        WatchStart::State { bookmark } => {
+            let (revision, items) = read::list_all(server, resource, path, &watcher.selector)?;
             watcher.cursor = revision;
             for item in items {
                 let line = watcher.line("ADDED", &item)?;
@@ -99,14 +99,14 @@ pub(crate) fn start(
 }
 
 /// The starting point of a watch.
-enum Initial {
+enum WatchStart {
     /// The changes after this revision.
     From(u64),
     /// The current state as `ADDED` events, followed by a bookmark if the client requested one.
     State { bookmark: bool },
 }
 
-impl Initial {
+impl WatchStart {
     fn of(query: &Query) -> Result<Self> {
         // Unlike a list, a watch reports this error without a reason.
         let revision = read::parse_revision(&query.resource_version).map_err(|_| {
@@ -157,8 +157,8 @@ impl Initial {
     }
 }
 
-fn invalid_list_options(field: &str, why: &str) -> Status {
-    let error = FieldError::forbidden(field, why);
+fn invalid_list_options(field: &str, reason: &str) -> Status {
+    let error = FieldError::forbidden(field, reason);
     Status::invalid_kind("meta.k8s.io", "ListOptions", "", &[error])
 }
 
@@ -195,7 +195,7 @@ impl Watcher {
             if self.cursor == NEWEST {
                 self.cursor = published;
             }
-            match self.channel.since(self.cursor, BATCH) {
+            match self.channel.since(self.cursor, BATCH_SIZE) {
                 Err(compacted) => self.expire(&compacted),
                 Ok(changes) if changes.is_empty() => {
                     // Every change that is published later has a higher revision.
@@ -251,14 +251,14 @@ impl Watcher {
         {
             return Ok(None);
         }
-        let matches = |traits| {
+        let matches = |fields| {
             self.selector.is_empty()
                 || self
                     .selector
-                    .matches(&change.namespace, &change.name, traits)
+                    .matches(&change.namespace, &change.name, fields)
         };
         let before = change.before.as_ref().is_some_and(matches);
-        let after = change.kind != ChangeKind::Deleted && matches(&change.traits);
+        let after = change.kind != ChangeKind::Deleted && matches(&change.selectable);
         let kind = match (before, after) {
             (false, true) => "ADDED",
             (true, true) => "MODIFIED",
@@ -268,8 +268,8 @@ impl Watcher {
         if kind == change.kind.event() && self.output.is_native(&self.resource) {
             return Ok(Some(change.line.clone()));
         }
-        let object = match (&change.left, after) {
-            (Some(left), false) => left,
+        let object = match (&change.previous_object, after) {
+            (Some(previous), false) => previous,
             _ => &change.object,
         };
         self.line(kind, object).map(Some)
@@ -285,7 +285,7 @@ impl Watcher {
                     columns,
                 )?)?
             }
-            Form::Object | Form::Metadata => self.output.one(&self.resource, stored)?,
+            Form::Object | Form::Metadata => self.output.object(&self.resource, stored)?,
         };
         Ok(line(kind, &object))
     }

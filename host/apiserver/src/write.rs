@@ -42,7 +42,7 @@ pub(crate) struct Outcome {
 }
 
 /// The maximum number of attempts for a write that conflicts with concurrent writes.
-const ATTEMPTS: usize = 64;
+const MAX_ATTEMPTS: usize = 64;
 
 impl Inner {
     /// Returns the current state of the object.
@@ -60,9 +60,9 @@ impl Inner {
         dry_run: bool,
         mut compute: impl FnMut(Option<&Live>) -> Result<WriteAction>,
     ) -> Result<Outcome> {
-        for _ in 0..ATTEMPTS {
+        for _ in 0..MAX_ATTEMPTS {
             let live = self.live(target)?;
-            let mut answer = None;
+            let mut response_object = None;
             let (value, remove) = match compute(live.as_ref())? {
                 WriteAction::Keep => {
                     let live =
@@ -82,7 +82,7 @@ impl Inner {
                     let revision = object::stored_revision(&live.bytes)
                         .and_then(|revision| revision.parse().ok())
                         .unwrap_or_default();
-                    answer = Some(
+                    response_object = Some(
                         Encoded::new(&value, &target.resource.stored_api_version)?
                             .with_revision(revision),
                     );
@@ -94,7 +94,7 @@ impl Inner {
             if dry_run {
                 let object = self.store.read(|state| plan.dry_run_write(state))??;
                 return Ok(Outcome {
-                    object: answer.unwrap_or(object),
+                    object: response_object.unwrap_or(object),
                     created,
                     removed: remove,
                 });
@@ -110,7 +110,7 @@ impl Inner {
             {
                 Ok(written) => {
                     return Ok(Outcome {
-                        object: answer.unwrap_or_else(|| written.change.object.clone()),
+                        object: response_object.unwrap_or_else(|| written.change.object.clone()),
                         created,
                         removed: remove,
                     });
@@ -186,18 +186,18 @@ impl Inner {
         if self.options.namespace_defaults {
             tasks.extend(cleanup::defaults_task_for(target, old.is_none(), remove));
         }
-        let traits = SelectableFields::of(value, resource);
+        let selectable = SelectableFields::of(value, resource);
         let before = old.as_ref().map(|old| SelectableFields::of(old, resource));
-        let left = match (&old, &before) {
-            (Some(old), Some(before)) if !remove && *before != traits => {
+        let previous_object = match (&old, &before) {
+            (Some(old), Some(before)) if !remove && *before != selectable => {
                 Some(Encoded::new(old, &resource.stored_api_version)?)
             }
             _ => None,
         };
         Ok(Plan {
             before,
-            left,
-            traits,
+            previous_object,
+            selectable,
             index_add: added_owners
                 .iter()
                 .map(|owner| keys::dependent(&owner.uid, &key))
@@ -303,9 +303,9 @@ struct Plan {
     encoded: Encoded,
     remove: bool,
     uid: String,
-    traits: SelectableFields,
+    selectable: SelectableFields,
     before: Option<SelectableFields>,
-    left: Option<Encoded>,
+    previous_object: Option<Encoded>,
     index_add: Vec<String>,
     index_remove: Vec<String>,
     claims_add: Vec<admission::Claim>,
@@ -400,9 +400,11 @@ impl Plan {
             name: self.target.name,
             revision: tx.revision(),
             object,
-            traits: self.traits,
+            selectable: self.selectable,
             before: self.before,
-            left: self.left.map(|left| left.with_revision(tx.revision())),
+            previous_object: self
+                .previous_object
+                .map(|previous_object| previous_object.with_revision(tx.revision())),
             line,
         });
         Ok(Written { change, has_tasks })
@@ -412,14 +414,14 @@ impl Plan {
     fn all_tasks(&self, tx: &Transaction<'_>) -> Result<Vec<String>, StoreError> {
         let mut tasks = self.tasks.clone();
         if !self.owner_keys.is_empty() {
-            let mut any = false;
+            let mut has_owner = false;
             for (key, uid) in self.owner_keys.iter().flatten() {
-                any |= tx
+                has_owner |= tx
                     .get(key.as_bytes())?
                     .is_some_and(|owner| stored_metadata::has_uid(&owner, uid));
             }
             // An owner's kind may be served later. Collect the object only if all its owners are certainly absent.
-            if !any && self.owner_keys.iter().all(Option::is_some) {
+            if !has_owner && self.owner_keys.iter().all(Option::is_some) {
                 tasks.push(cleanup::absent_owner_task(&self.key));
             }
         }
@@ -472,10 +474,10 @@ impl Plan {
 
 /// Returns the error for creating an object in a terminating namespace.
 fn namespace_terminating(resource: &Resource, name: &str, namespace: &str) -> Status {
-    let why = format!(
+    let reason = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
     );
-    let mut status = Status::forbidden(resource, name, &why);
+    let mut status = Status::forbidden(resource, name, &reason);
     if let Some(details) = &mut status.details {
         let cause = json!({"reason": "NamespaceTerminating", "message": format!("namespace {namespace} is being terminated"), "field": "metadata.namespace"});
         object::set_field(details, "causes", Some(json!([cause])));

@@ -30,11 +30,14 @@ async fn objects_are_created_read_replaced_patched_and_deleted() {
         .await
         .unwrap();
     assert!(created.uid().is_some() && created.creation_timestamp().is_some());
-    let again = api
+    let duplicate = api
         .create(&PostParams::default(), &config_map("a", "1"))
         .await
         .unwrap_err();
-    assert!(again.to_string().contains("already exists"), "{again}");
+    assert!(
+        duplicate.to_string().contains("already exists"),
+        "{duplicate}"
+    );
 
     let mut changed = api.get("a").await.unwrap();
     assert_eq!(changed, created);
@@ -110,7 +113,7 @@ async fn a_reflector_follows_every_change() {
 }
 
 #[tokio::test]
-async fn long_lists_come_in_pages() {
+async fn long_lists_are_paginated() {
     let server = support::Api::new().await;
     let api: Api<ConfigMap> = Api::default_namespaced(server.client());
     for number in 0..25 {
@@ -155,9 +158,9 @@ async fn server_side_apply_is_idempotent_and_reports_conflicts() {
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"key": value}}),
         )
     };
-    let one = PatchParams::apply("one");
-    let first = api.patch("a", &one, &config("1")).await.unwrap();
-    let second = api.patch("a", &one, &config("1")).await.unwrap();
+    let params = PatchParams::apply("one");
+    let first = api.patch("a", &params, &config("1")).await.unwrap();
+    let second = api.patch("a", &params, &config("1")).await.unwrap();
     assert_eq!(first, second);
     let conflict = api
         .patch("a", &PatchParams::apply("two"), &config("2"))
@@ -179,7 +182,7 @@ async fn server_side_apply_is_idempotent_and_reports_conflicts() {
 }
 
 #[tokio::test]
-async fn status_is_written_apart() {
+async fn status_is_written_separately() {
     let server = support::Api::new().await;
     let api: Api<Pod> = Api::default_namespaced(server.client());
     let pod: Pod = serde_json::from_value(support::pod("a")).unwrap();

@@ -116,7 +116,7 @@ async fn objects_are_validated_and_pruned() {
 }
 
 #[tokio::test]
-async fn status_and_scale_are_apart() {
+async fn status_and_scale_are_separate_subresources() {
     let api = with_definition().await;
     let mut object = shirt("a", json!({"color": "red", "replicas": 1}));
     object["status"] = json!({"phase": "ignored"});
@@ -154,16 +154,16 @@ async fn status_and_scale_are_apart() {
 }
 
 #[tokio::test]
-async fn all_versions_show_the_same_objects() {
+async fn all_versions_serve_the_same_objects() {
     let api = with_definition().await;
     api.post(SHIRTS, shirt("a", json!({"color": "red"})))
         .await
         .ok();
     let beta = "/apis/stable.example.com/v1beta1/namespaces/default/shirts";
-    let answer = api.get(&format!("{beta}/a")).await;
-    assert_eq!(answer.body["apiVersion"], "stable.example.com/v1beta1");
+    let response = api.get(&format!("{beta}/a")).await;
+    assert_eq!(response.body["apiVersion"], "stable.example.com/v1beta1");
     assert_eq!(
-        answer.warnings,
+        response.warnings,
         ["299 - \"stable.example.com/v1beta1 Shirt is deprecated\""]
     );
     let mut lines = Lines::of(api.send("GET", &format!("{beta}?watch=1"), &[], "").await);
@@ -185,7 +185,7 @@ async fn all_versions_show_the_same_objects() {
 }
 
 #[tokio::test]
-async fn a_deleted_definition_takes_its_objects_along() {
+async fn deleting_a_definition_deletes_its_objects() {
     let api = with_definition().await;
     api.post(SHIRTS, shirt("a", json!({"color": "red"})))
         .await
@@ -197,7 +197,7 @@ async fn a_deleted_definition_takes_its_objects_along() {
         .ok();
     assert_eq!(lines.next().await.unwrap()["type"], "DELETED");
     assert_eq!(lines.next().await, None);
-    api.gone(&format!("{DEFINITIONS}/shirts.stable.example.com"))
+    api.wait_until_deleted(&format!("{DEFINITIONS}/shirts.stable.example.com"))
         .await;
     assert_eq!(api.get(SHIRTS).await.code, 404);
     api.post(DEFINITIONS, definition()).await.ok();
@@ -207,17 +207,21 @@ async fn a_deleted_definition_takes_its_objects_along() {
 #[tokio::test]
 async fn definitions_survive_a_restart() {
     let store = Store::memory();
-    let api = Api::on(store.clone()).await;
+    let api = Api::with_store(store.clone()).await;
     api.post(DEFINITIONS, definition()).await.ok();
     api.post(SHIRTS, shirt("a", json!({"color": "red"})))
         .await
         .ok();
     drop(api);
-    Api::on(store).await.get(&format!("{SHIRTS}/a")).await.ok();
+    Api::with_store(store)
+        .await
+        .get(&format!("{SHIRTS}/a"))
+        .await
+        .ok();
 }
 
 #[tokio::test]
-async fn unfit_definitions_are_refused() {
+async fn invalid_definitions_are_refused() {
     let api = Api::new().await;
     let refused = |change: fn(&mut Value)| {
         let mut definition = definition();

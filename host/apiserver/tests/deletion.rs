@@ -30,7 +30,7 @@ async fn settle() {
 }
 
 #[tokio::test]
-async fn finalizers_hold_an_object() {
+async fn finalizers_delay_a_deletion() {
     let api = Api::new().await;
     create(
         &api,
@@ -38,10 +38,10 @@ async fn finalizers_hold_an_object() {
     )
     .await;
     let path = format!("{MAPS}/a");
-    let held = api.delete(&path).await.ok();
-    assert!(held["metadata"]["deletionTimestamp"].is_string());
-    assert_eq!(api.delete(&path).await.ok(), held);
-    let more = api
+    let terminating = api.delete(&path).await.ok();
+    assert!(terminating["metadata"]["deletionTimestamp"].is_string());
+    assert_eq!(api.delete(&path).await.ok(), terminating);
+    let added = api
         .patch(
             "merge",
             &path,
@@ -49,7 +49,8 @@ async fn finalizers_hold_an_object() {
         )
         .await;
     assert!(
-        more.refused(422)
+        added
+            .refused(422)
             .contains("no new finalizers can be added if the object is being deleted")
     );
     api.patch("merge", &path, json!({"metadata": {"finalizers": null}}))
@@ -59,7 +60,7 @@ async fn finalizers_hold_an_object() {
 }
 
 #[tokio::test]
-async fn preconditions_protect() {
+async fn a_deletion_checks_its_uid_precondition() {
     let api = Api::new().await;
     let uid = create(&api, config_map("a", json!({}))).await;
     let path = format!("{MAPS}/a");
@@ -80,7 +81,7 @@ async fn preconditions_protect() {
         refused.contains("the UID in the precondition (other) does not match the UID in record"),
         "{refused}"
     );
-    let gone = api
+    let deleted = api
         .request(
             "DELETE",
             &path,
@@ -90,13 +91,13 @@ async fn preconditions_protect() {
         .await
         .ok();
     assert_eq!(
-        (&gone["status"], &gone["details"]["uid"]),
+        (&deleted["status"], &deleted["details"]["uid"]),
         (&json!("Success"), &json!(uid))
     );
 }
 
 #[tokio::test]
-async fn dependents_go_with_their_last_owner() {
+async fn dependents_are_deleted_with_their_last_owner() {
     let api = Api::new().await;
     let (a, b) = (
         create(&api, config_map("a", json!({}))).await,
@@ -106,7 +107,7 @@ async fn dependents_go_with_their_last_owner() {
     let child = create(&api, owned("child", &[("a", &a)], false)).await;
     create(&api, owned("grandchild", &[("child", &child)], false)).await;
     api.delete(&format!("{MAPS}/a")).await.ok();
-    api.gone(&format!("{MAPS}/grandchild")).await;
+    api.wait_until_deleted(&format!("{MAPS}/grandchild")).await;
     assert_eq!(api.get(&format!("{MAPS}/child")).await.code, 404);
     let both = api.get(&format!("{MAPS}/both")).await.ok();
     assert_eq!(
@@ -117,24 +118,24 @@ async fn dependents_go_with_their_last_owner() {
         1
     );
     api.delete(&format!("{MAPS}/b")).await.ok();
-    api.gone(&format!("{MAPS}/both")).await;
+    api.wait_until_deleted(&format!("{MAPS}/both")).await;
 }
 
 #[tokio::test]
-async fn an_owner_is_known_by_its_uid() {
+async fn an_owner_is_identified_by_its_uid() {
     let api = Api::new().await;
     let old = create(&api, config_map("a", json!({}))).await;
     api.delete(&format!("{MAPS}/a")).await.ok();
     let new = create(&api, config_map("a", json!({}))).await;
     create(&api, owned("of-the-old", &[("a", &old)], false)).await;
     create(&api, owned("of-the-new", &[("a", &new)], false)).await;
-    api.gone(&format!("{MAPS}/of-the-old")).await;
+    api.wait_until_deleted(&format!("{MAPS}/of-the-old")).await;
     settle().await;
     api.get(&format!("{MAPS}/of-the-new")).await.ok();
 }
 
 #[tokio::test]
-async fn foreground_waits_for_the_dependents() {
+async fn a_foreground_deletion_waits_for_the_dependents() {
     let api = Api::new().await;
     let a = create(&api, config_map("a", json!({}))).await;
     let mut child = owned("child", &[("a", &a)], true);
@@ -158,18 +159,18 @@ async fn foreground_waits_for_the_dependents() {
     )
     .await
     .ok();
-    api.gone(&format!("{MAPS}/a")).await;
+    api.wait_until_deleted(&format!("{MAPS}/a")).await;
 }
 
 #[tokio::test]
-async fn orphans_are_let_go() {
+async fn the_orphan_policy_keeps_the_dependents() {
     let api = Api::new().await;
     let a = create(&api, config_map("a", json!({}))).await;
     create(&api, owned("child", &[("a", &a)], false)).await;
     api.delete(&format!("{MAPS}/a?propagationPolicy=Orphan"))
         .await
         .ok();
-    api.gone(&format!("{MAPS}/a")).await;
+    api.wait_until_deleted(&format!("{MAPS}/a")).await;
     settle().await;
     assert!(
         api.get(&format!("{MAPS}/child")).await.ok()["metadata"]
@@ -179,7 +180,7 @@ async fn orphans_are_let_go() {
 }
 
 #[tokio::test]
-async fn a_namespace_goes_with_its_content() {
+async fn deleting_a_namespace_deletes_its_content() {
     let api = Api::new().await;
     let namespace = api
         .post("/api/v1/namespaces", json!({"metadata": {"name": "team"}}))
@@ -210,7 +211,7 @@ async fn a_namespace_goes_with_its_content() {
         refused,
         "Forbidden: configmaps \"late\" is forbidden: unable to create new content in namespace team because it is being terminated"
     );
-    api.gone(&format!("{maps}/plain")).await;
+    api.wait_until_deleted(&format!("{maps}/plain")).await;
     settle().await;
     api.get("/api/v1/namespaces/team").await.ok();
     api.patch(
@@ -220,7 +221,7 @@ async fn a_namespace_goes_with_its_content() {
     )
     .await
     .ok();
-    api.gone("/api/v1/namespaces/team").await;
+    api.wait_until_deleted("/api/v1/namespaces/team").await;
     api.post("/api/v1/namespaces", json!({"metadata": {"name": "team"}}))
         .await
         .ok();
@@ -254,17 +255,17 @@ async fn collections_are_deleted_by_selector() {
 }
 
 #[tokio::test]
-async fn what_a_stop_left_undone_is_done_at_the_next_start() {
+async fn interrupted_garbage_collection_resumes_at_the_next_start() {
     let store = Store::memory();
-    let api = Api::on(store.clone()).await;
+    let api = Api::with_store(store.clone()).await;
     let a = create(&api, config_map("a", json!({}))).await;
     create(&api, owned("child", &[("a", &a)], false)).await;
     // The server is dropped before the collector has run.
     api.delete(&format!("{MAPS}/a")).await.ok();
     assert_eq!(api.get(&format!("{MAPS}/child")).await.code, 200);
     drop(api);
-    let api = Api::on(store).await;
-    api.gone(&format!("{MAPS}/child")).await;
+    let api = Api::with_store(store).await;
+    api.wait_until_deleted(&format!("{MAPS}/child")).await;
 }
 
 #[tokio::test]
@@ -295,7 +296,7 @@ async fn a_namespace_deletes_its_pods_first() {
     let mut pod = api.get(&format!("{SHOP}/pods/a")).await.ok();
     pod["metadata"]["finalizers"] = json!([]);
     api.put(&format!("{SHOP}/pods/a"), pod).await.ok();
-    api.gone(SHOP).await;
+    api.wait_until_deleted(SHOP).await;
 }
 
 #[tokio::test]
@@ -326,14 +327,14 @@ async fn jobs_and_replication_controllers_orphan_by_default() {
             let warns = kind == "Job" && query.is_empty();
             assert_eq!(deleted.warnings.len(), usize::from(warns), "{kind}{query}");
             deleted.ok();
-            api.gone(&format!("{owners}/a")).await;
+            api.wait_until_deleted(&format!("{owners}/a")).await;
             let child = format!("{MAPS}/child");
             if orphans {
                 let orphan = api.get(&child).await.ok();
                 assert_eq!(orphan["metadata"]["ownerReferences"], Value::Null, "{kind}");
                 api.delete(&child).await.ok();
             }
-            api.gone(&child).await;
+            api.wait_until_deleted(&child).await;
         }
     }
 }

@@ -18,20 +18,20 @@ struct Cluster {
     folder: tempfile::TempDir,
     api: Api,
     stop: Option<oneshot::Sender<()>>,
-    served: tokio::task::JoinHandle<()>,
+    server_task: tokio::task::JoinHandle<()>,
 }
 
 impl Cluster {
     async fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("api.redb"), StoreOptions::default()).unwrap();
-        let api = Api::on(store).await;
+        let api = Api::with_store(store).await;
         let (stop, stopped) = oneshot::channel::<()>();
         let options = ServeOptions {
             addr: "127.0.0.1:0".parse().unwrap(),
             token: None,
         };
-        let (at, serving) = api
+        let (endpoint, serving) = api
             .server
             .clone()
             .serve(options, async {
@@ -39,13 +39,13 @@ impl Cluster {
             })
             .await
             .unwrap();
-        std::fs::write(folder.path().join("kubeconfig"), at.kubeconfig()).unwrap();
-        let served = tokio::spawn(serving);
+        std::fs::write(folder.path().join("kubeconfig"), endpoint.kubeconfig()).unwrap();
+        let server_task = tokio::spawn(serving);
         Self {
             folder,
             api,
             stop: Some(stop),
-            served,
+            server_task,
         }
     }
 
@@ -76,18 +76,18 @@ impl Cluster {
 
     #[track_caller]
     fn kubectl(&self, arguments: &str) -> impl Future<Output = String> {
-        let place = std::panic::Location::caller();
+        let caller = std::panic::Location::caller();
         let arguments = arguments.to_owned();
         async move {
-            let (fine, text) = self.output(&arguments).await;
-            assert!(fine, "{place}: kubectl {arguments}: {text}");
+            let (succeeded, text) = self.output(&arguments).await;
+            assert!(succeeded, "{caller}: kubectl {arguments}: {text}");
             text
         }
     }
 
     async fn stop(mut self) {
         self.stop.take();
-        self.served.await.unwrap();
+        self.server_task.await.unwrap();
     }
 }
 
@@ -120,9 +120,9 @@ async fn a_real_application_is_applied_twice_and_changes_once() {
         let apply = format!("apply {flags} -f {}", path.display());
         let first = cluster.kubectl(&apply).await;
         assert_eq!(first.lines().count(), 35, "{first}");
-        let before = cluster.api.server.clone();
+        let server = cluster.api.server.clone();
         let state = |_: &ApiServer| async { cluster.kubectl("get all,sa,cm -A -o json").await };
-        let one = state(&before).await;
+        let first_state = state(&server).await;
         let second = cluster.kubectl(&apply).await;
         assert!(
             second
@@ -131,8 +131,8 @@ async fn a_real_application_is_applied_twice_and_changes_once() {
             "{second}"
         );
         assert_eq!(
-            one,
-            state(&before).await,
+            first_state,
+            state(&server).await,
             "the second apply changed something"
         );
         cluster.stop().await;
@@ -178,7 +178,7 @@ async fn the_quick_start_of_kube_prometheus_runs_twice() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn people_work_with_a_real_application() {
+async fn a_real_application_is_inspected_edited_and_deleted() {
     let Some(path) = application() else { return };
     let c = Cluster::start().await;
     c.kubectl(&format!("apply -f {}", path.display())).await;
@@ -208,8 +208,8 @@ async fn people_work_with_a_real_application() {
         .await;
     c.kubectl("delete deployment frontend --wait --timeout=20s")
         .await;
-    let (_, gone) = c.output("get deployment frontend").await;
-    assert!(gone.contains("NotFound"), "{gone}");
+    let (_, message) = c.output("get deployment frontend").await;
+    assert!(message.contains("NotFound"), "{message}");
 
     c.kubectl(&format!(
         "delete -f {} --ignore-not-found --wait --timeout=60s",
@@ -325,11 +325,14 @@ async fn the_usual_commands_work() {
     c.kubectl("get events -n team").await;
     let wait = c.kubectl("wait --for=delete pod/one -n team --timeout=20s");
     let delete = c.kubectl("delete pod one -n team");
-    let (waits, deletes) = tokio::join!(wait, delete);
-    assert!(deletes.contains("deleted"), "{waits}{deletes}");
+    let (wait_output, delete_output) = tokio::join!(wait, delete);
+    assert!(
+        delete_output.contains("deleted"),
+        "{wait_output}{delete_output}"
+    );
     c.kubectl("delete namespace team --timeout=20s").await;
-    let (fine, text) = c.output("get deploy web -n team").await;
-    assert!(!fine && text.contains("NotFound"), "{text}");
+    let (succeeded, text) = c.output("get deploy web -n team").await;
+    assert!(!succeeded && text.contains("NotFound"), "{text}");
     cluster.stop().await;
 }
 
@@ -466,7 +469,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn mistakes_are_named_before_anything_is_written() {
+async fn errors_are_reported_before_anything_is_written() {
     let cluster = Cluster::start().await;
     let path = cluster.folder.path().join("typo.yaml");
     std::fs::write(
@@ -474,25 +477,28 @@ async fn mistakes_are_named_before_anything_is_written() {
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: typo}\ndate: {a: b}\n",
     )
     .unwrap();
-    let (fine, text) = cluster
+    let (succeeded, text) = cluster
         .output(&format!("apply -f {}", path.display()))
         .await;
-    assert!(!fine && text.contains("unknown field \"date\""), "{text}");
-    let (fine, text) = cluster.output("get configmap typo").await;
-    assert!(!fine && text.contains("NotFound"), "{text}");
-    let (fine, text) = cluster.output("get things").await;
     assert!(
-        !fine && text.contains("the server doesn't have a resource type \"things\""),
+        !succeeded && text.contains("unknown field \"date\""),
+        "{text}"
+    );
+    let (succeeded, text) = cluster.output("get configmap typo").await;
+    assert!(!succeeded && text.contains("NotFound"), "{text}");
+    let (succeeded, text) = cluster.output("get things").await;
+    assert!(
+        !succeeded && text.contains("the server doesn't have a resource type \"things\""),
         "{text}"
     );
     cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn strangers_are_refused() {
+async fn a_wrong_token_is_refused() {
     let cluster = Cluster::start().await;
-    let (fine, text) = cluster.output("get pods --token=wrong").await;
-    assert!(!fine && text.contains("must be logged in"), "{text}");
+    let (succeeded, text) = cluster.output("get pods --token=wrong").await;
+    assert!(!succeeded && text.contains("must be logged in"), "{text}");
     cluster.stop().await;
 }
 
@@ -509,7 +515,7 @@ async fn addresses_are_checked_before_anything_is_served() {
             server
                 .serve(options, std::future::pending())
                 .await
-                .map(|(at, _)| at)
+                .map(|(endpoint, _)| endpoint)
         }
     };
     assert!(

@@ -4,7 +4,7 @@ use configurator_apiserver::ApiServer;
 use configurator_store::Store;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, Api, options};
+use crate::support::{Api, ApiResponse, options};
 
 const NAMESPACES: &str = "/api/v1/namespaces";
 
@@ -16,12 +16,12 @@ async fn open(store: Store) -> Api {
     }
 }
 
-/// Waits for a response that satisfies `holds`.
-async fn until(api: &Api, path: &str, holds: impl Fn(&Answer) -> bool) -> Value {
+/// Waits for a response that satisfies `predicate`.
+async fn wait_until(api: &Api, path: &str, predicate: impl Fn(&ApiResponse) -> bool) -> Value {
     for _ in 0..10_000 {
-        let answer = api.get(path).await;
-        if holds(&answer) {
-            return answer.body;
+        let response = api.get(path).await;
+        if predicate(&response) {
+            return response.body;
         }
         tokio::task::yield_now().await;
     }
@@ -30,7 +30,7 @@ async fn until(api: &Api, path: &str, holds: impl Fn(&Answer) -> bool) -> Value 
 
 /// Waits for an object.
 async fn read(api: &Api, path: &str) -> Value {
-    until(api, path, |answer| answer.code == 200).await
+    wait_until(api, path, |response| response.code == 200).await
 }
 
 fn root_ca(namespace: &str) -> String {
@@ -46,17 +46,17 @@ fn certificate(map: &Value) -> &str {
 }
 
 #[tokio::test]
-async fn each_namespace_has_an_account_and_the_authority() {
+async fn each_namespace_has_a_service_account_and_the_root_ca() {
     let api = open(Store::memory()).await;
     api.post(NAMESPACES, json!({"metadata": {"name": "new"}}))
         .await
         .ok();
-    let of_first = read(&api, &root_ca("kube-system")).await;
+    let first_map = read(&api, &root_ca("kube-system")).await;
     for namespace in ["default", "new"] {
         read(&api, &account(namespace)).await;
         let map = read(&api, &root_ca(namespace)).await;
         assert!(certificate(&map).starts_with("-----BEGIN CERTIFICATE-----"));
-        assert_eq!(map["data"], of_first["data"]);
+        assert_eq!(map["data"], first_map["data"]);
     }
 }
 
@@ -72,8 +72,8 @@ async fn deleted_and_changed_defaults_are_restored() {
     )
     .await
     .ok();
-    let is_restored = |answer: &Answer| answer.body["data"] == map["data"];
-    let changed = until(&api, &path, is_restored).await;
+    let is_restored = |response: &ApiResponse| response.body["data"] == map["data"];
+    let changed = wait_until(&api, &path, is_restored).await;
     assert_eq!(changed["metadata"]["labels"], json!({"a": "b"}));
     api.delete(&path).await.ok();
     api.delete(&account("default")).await.ok();
@@ -90,13 +90,13 @@ async fn a_namespace_with_defaults_can_be_deleted() {
         .ok();
     read(&api, &root_ca("new")).await;
     api.delete(&path).await.ok();
-    until(&api, &path, |answer| answer.code == 404).await;
+    wait_until(&api, &path, |response| response.code == 404).await;
 }
 
 #[tokio::test]
 async fn existing_namespaces_get_the_defaults() {
     let store = Store::memory();
-    let api = Api::on(store.clone()).await;
+    let api = Api::with_store(store.clone()).await;
     api.post(NAMESPACES, json!({"metadata": {"name": "old"}}))
         .await
         .ok();

@@ -47,7 +47,7 @@ fn name(list: &Value) -> &str {
 }
 
 #[tokio::test]
-async fn pages_are_of_one_state_for_five_minutes() {
+async fn pages_are_consistent_for_five_minutes() {
     let (api, seconds) = start().await;
     let first = page(&api, "").await;
     create(&api, "b").await;

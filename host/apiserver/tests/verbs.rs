@@ -16,7 +16,7 @@ fn deployment(name: &str) -> Value {
 }
 
 #[tokio::test]
-async fn refusals_use_the_words_of_kubernetes() {
+async fn refusals_use_the_messages_of_kubernetes() {
     let api = Api::new().await;
     let mut refusals = Vec::new();
     refusals.push(api.get(&format!("{MAPS}/none")).await.refused(404));
@@ -148,26 +148,26 @@ async fn refusals_use_the_words_of_kubernetes() {
 }
 
 #[tokio::test]
-async fn a_conflict_names_its_object() {
+async fn an_error_names_its_object_and_field() {
     let api = Api::new().await;
-    let answer = api.get(&format!("{DEPLOYMENTS}/none")).await;
+    let response = api.get(&format!("{DEPLOYMENTS}/none")).await;
     assert_eq!(
-        answer.body["details"],
+        response.body["details"],
         json!({"name": "none", "group": "apps", "kind": "deployments"})
     );
-    let answer = api.post(MAPS, config_map("A", json!({}))).await;
+    let response = api.post(MAPS, config_map("A", json!({}))).await;
     assert_eq!(
-        answer.body["details"]["causes"][0]["field"],
+        response.body["details"]["causes"][0]["field"],
         "metadata.name"
     );
     assert_eq!(
-        answer.body["details"]["causes"][0]["reason"],
+        response.body["details"]["causes"][0]["reason"],
         "FieldValueInvalid"
     );
 }
 
 #[tokio::test]
-async fn generation_follows_what_is_wanted() {
+async fn the_generation_changes_only_with_the_spec() {
     let api = Api::new().await;
     let created = api.post(DEPLOYMENTS, deployment("web")).await.ok();
     assert_eq!(created["metadata"]["generation"], 1);
@@ -257,16 +257,19 @@ async fn scale_changes_replicas() {
 }
 
 #[tokio::test]
-async fn a_dry_run_leaves_no_trace() {
+async fn a_dry_run_changes_nothing() {
     let api = Api::new().await;
     let before = api.get(MAPS).await.ok();
-    let tried = api
+    let dry_run = api
         .post(
             &format!("{MAPS}?dryRun=All"),
             config_map("a", json!({"k": "v"})),
         )
         .await;
-    assert_eq!((tried.code, &tried.body["data"]["k"]), (201, &json!("v")));
+    assert_eq!(
+        (dry_run.code, &dry_run.body["data"]["k"]),
+        (201, &json!("v"))
+    );
     assert_eq!(api.get(MAPS).await.ok(), before);
     api.post(MAPS, config_map("a", json!({}))).await.ok();
     assert_eq!(
@@ -290,7 +293,7 @@ async fn a_dry_run_leaves_no_trace() {
 }
 
 #[tokio::test]
-async fn unknown_fields_are_handled_as_asked() {
+async fn unknown_fields_follow_the_field_validation_parameter() {
     let api = Api::new().await;
     let mut object = pod("a");
     object["spec"]["containers"][0]["imagePullPolcy"] = json!("Always");
@@ -364,8 +367,10 @@ async fn services_get_addresses_and_ports() {
     );
     api.delete(&format!("{services}/a")).await.ok();
     api.post(services, taken).await.ok();
-    let balanced = api.post(services, service("c", "LoadBalancer")).await.ok();
-    let port = balanced["spec"]["ports"][0]["nodePort"].as_u64().unwrap();
+    let load_balancer = api.post(services, service("c", "LoadBalancer")).await.ok();
+    let port = load_balancer["spec"]["ports"][0]["nodePort"]
+        .as_u64()
+        .unwrap();
     assert!((30_000..32_768).contains(&port));
     // An update that omits the cluster IP and node port keeps them.
     let kept = api
@@ -377,7 +382,7 @@ async fn services_get_addresses_and_ports() {
             &kept["spec"]["clusterIP"],
             &kept["spec"]["ports"][0]["nodePort"]
         ),
-        (&balanced["spec"]["clusterIP"], &json!(port))
+        (&load_balancer["spec"]["clusterIP"], &json!(port))
     );
 }
 
@@ -455,7 +460,7 @@ async fn only_the_newest_events_are_kept() {
         let event = json!({"metadata": {"name": format!("e{number}")}, "involvedObject": {"kind": "Pod", "name": "p", "namespace": "default"}});
         api.post(events, event).await.ok();
     }
-    api.gone(&format!("{events}/e1")).await;
+    api.wait_until_deleted(&format!("{events}/e1")).await;
     let names: Vec<Value> = api.get(events).await.ok()["items"]
         .as_array()
         .unwrap()
@@ -483,11 +488,11 @@ async fn tables_and_metadata_are_given_on_request() {
         (&json!("Table"), &json!("Name"), &json!("a"))
     );
     assert_eq!(table["rows"][0]["object"]["kind"], "PartialObjectMetadata");
-    let one = api
+    let single = api
         .request("GET", &format!("{PODS}/a"), &accept, "")
         .await
         .ok();
-    assert_eq!(one["rows"].as_array().unwrap().len(), 1);
+    assert_eq!(single["rows"].as_array().unwrap().len(), 1);
     let accept = [(
         "accept",
         "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
@@ -501,7 +506,7 @@ async fn tables_and_metadata_are_given_on_request() {
 }
 
 #[tokio::test]
-async fn discovery_names_everything() {
+async fn discovery_lists_groups_resources_and_schemas() {
     let api = Api::new().await;
     assert_eq!(api.get("/healthz").await.body, "ok");
     assert_eq!(api.get("/version").await.ok()["major"], "1");
@@ -657,17 +662,17 @@ async fn a_local_api_service_is_created_read_and_deleted() {
 }
 
 #[tokio::test]
-async fn rights_are_answered() {
+async fn an_access_review_allows_everything() {
     let api = Api::new().await;
     let review = json!({"kind": "SelfSubjectAccessReview", "apiVersion": "authorization.k8s.io/v1", "spec": {"resourceAttributes": {"verb": "get", "resource": "pods"}}});
-    let answer = api
+    let response = api
         .post(
             "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
             review,
         )
         .await
         .ok();
-    assert_eq!(answer["status"]["allowed"], true);
+    assert_eq!(response["status"]["allowed"], true);
     assert_eq!(
         api.get("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")
             .await
@@ -684,25 +689,25 @@ async fn a_user_can_look_up_its_identity() {
     let review = json!({"kind": "SelfSubjectReview", "apiVersion": "authentication.k8s.io/v1"});
     let path = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
     let account = "system:serviceaccount:team-a:default";
-    let mut answers = Vec::new();
+    let mut identities = Vec::new();
     for user in [None, Some(account), Some("jane")] {
         let mut headers = vec![("content-type", "application/json")];
         headers.extend(user.map(|user| ("impersonate-user", user)));
-        let answer = api
+        let response = api
             .request("POST", path, &headers, review.to_string())
             .await
             .ok();
-        let user = &answer["status"]["userInfo"];
-        answers.push(format!("{} of {}", user["username"], user["groups"]));
+        let user = &response["status"]["userInfo"];
+        identities.push(format!("{} of {}", user["username"], user["groups"]));
     }
     expect![[r#"
         "kubernetes-admin" of ["system:masters","system:authenticated"]
         "system:serviceaccount:team-a:default" of ["system:serviceaccounts","system:serviceaccounts:team-a","system:authenticated"]
-        "jane" of ["system:authenticated"]"#]].assert_eq(&answers.join("\n"));
+        "jane" of ["system:authenticated"]"#]].assert_eq(&identities.join("\n"));
 }
 
 #[tokio::test]
-async fn secrets_take_plain_text() {
+async fn string_data_of_a_secret_moves_into_data() {
     let api = Api::new().await;
     let secret = json!({"metadata": {"name": "s"}, "stringData": {"password": "secret"}});
     let stored = api
@@ -716,7 +721,7 @@ async fn secrets_take_plain_text() {
 }
 
 #[tokio::test]
-async fn large_numbers_survive() {
+async fn large_numbers_are_preserved() {
     let api = Api::new().await;
     let map = json!({"metadata": {"name": "a", "annotations": {"n": "1"}}});
     api.post(MAPS, map).await.ok();

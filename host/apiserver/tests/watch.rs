@@ -5,13 +5,13 @@ use configurator_store::Store;
 use expect_test::{Expect, expect};
 use serde_json::json;
 
-use crate::support::{self, Api, Lines, config_map, pod, shown};
+use crate::support::{self, Api, Lines, config_map, pod, summarize};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[track_caller]
 fn check(events: &[serde_json::Value], expect: Expect) {
-    expect.assert_eq(&shown(events));
+    expect.assert_eq(&summarize(events));
 }
 
 async fn revision(api: &Api) -> String {
@@ -22,10 +22,10 @@ async fn revision(api: &Api) -> String {
 }
 
 #[tokio::test]
-async fn a_watch_goes_on_from_a_revision() {
+async fn a_watch_resumes_from_a_revision() {
     let api = Api::new().await;
     api.post(MAPS, config_map("a", json!({}))).await.ok();
-    let from = revision(&api).await;
+    let start_revision = revision(&api).await;
     api.post(MAPS, config_map("b", json!({}))).await.ok();
     api.patch("merge", &format!("{MAPS}/b"), json!({"data": {"x": "1"}}))
         .await
@@ -36,7 +36,10 @@ async fn a_watch_goes_on_from_a_revision() {
     let last = api.get(&format!("{MAPS}/b")).await.ok();
     api.delete(&format!("{MAPS}/b")).await.ok();
     let events = api
-        .watch(&format!("{MAPS}?watch=1&resourceVersion={from}"), 3)
+        .watch(
+            &format!("{MAPS}?watch=1&resourceVersion={start_revision}"),
+            3,
+        )
         .await;
     check(
         &events,
@@ -47,13 +50,13 @@ async fn a_watch_goes_on_from_a_revision() {
     );
     assert_eq!(events[1]["object"], last);
     // A deleted object is reported in its last state, with the revision of its deletion.
-    let (gone, was) = (
+    let (deletion_revision, last_revision) = (
         &events[2]["object"]["metadata"]["resourceVersion"],
         &last["metadata"]["resourceVersion"],
     );
     assert!(
-        gone.as_str().unwrap().parse::<u64>().unwrap()
-            > was.as_str().unwrap().parse::<u64>().unwrap()
+        deletion_revision.as_str().unwrap().parse::<u64>().unwrap()
+            > last_revision.as_str().unwrap().parse::<u64>().unwrap()
     );
 }
 
@@ -94,7 +97,7 @@ async fn a_watch_without_a_revision_begins_with_the_state() {
 }
 
 #[tokio::test]
-async fn objects_come_and_go_with_a_selector() {
+async fn objects_are_added_and_deleted_as_they_start_and_stop_matching() {
     let api = Api::new().await;
     let pods = "/api/v1/namespaces/default/pods";
     let mut lines = Lines::of(
@@ -153,7 +156,7 @@ async fn objects_come_and_go_with_a_selector() {
 }
 
 #[tokio::test]
-async fn what_is_forgotten_is_gone() {
+async fn a_compacted_revision_is_refused_with_410() {
     let store = Store::memory();
     let mut options = support::options();
     options.history_events = 2;
@@ -161,7 +164,7 @@ async fn what_is_forgotten_is_gone() {
         server: ApiServer::open(store.clone(), options).await.unwrap(),
     };
     api.post(MAPS, config_map("a", json!({}))).await.ok();
-    let from = revision(&api).await;
+    let start_revision = revision(&api).await;
     let first = api.get(&format!("{MAPS}?limit=1")).await.ok();
     assert!(first["metadata"]["continue"].is_null());
     api.post(MAPS, config_map("b", json!({}))).await.ok();
@@ -170,7 +173,10 @@ async fn what_is_forgotten_is_gone() {
         api.post(MAPS, config_map(name, json!({}))).await.ok();
     }
     let events = api
-        .watch(&format!("{MAPS}?watch=1&resourceVersion={from}"), 9)
+        .watch(
+            &format!("{MAPS}?watch=1&resourceVersion={start_revision}"),
+            9,
+        )
         .await;
     assert_eq!(
         (
@@ -196,7 +202,7 @@ async fn what_is_forgotten_is_gone() {
     );
     let message = api
         .get(&format!(
-            "{MAPS}?resourceVersion={from}&resourceVersionMatch=Exact"
+            "{MAPS}?resourceVersion={start_revision}&resourceVersionMatch=Exact"
         ))
         .await
         .refused(410);
@@ -206,16 +212,19 @@ async fn what_is_forgotten_is_gone() {
     );
 
     // After a restart the earlier history is lost, but a watch can resume from the current revision.
-    let now = revision(&api).await;
-    let api = Api::on(store).await;
+    let current = revision(&api).await;
+    let api = Api::with_store(store).await;
     let events = api
-        .watch(&format!("{MAPS}?watch=1&resourceVersion={from}"), 9)
+        .watch(
+            &format!("{MAPS}?watch=1&resourceVersion={start_revision}"),
+            9,
+        )
         .await;
     assert_eq!(events[0]["object"]["code"], 410);
     let mut lines = Lines::of(
         api.send(
             "GET",
-            &format!("{MAPS}?watch=1&resourceVersion={now}"),
+            &format!("{MAPS}?watch=1&resourceVersion={current}"),
             &[],
             "",
         )
@@ -226,20 +235,20 @@ async fn what_is_forgotten_is_gone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn bookmarks_come_and_the_timeout_ends_it() {
+async fn a_watch_sends_bookmarks_and_ends_at_its_timeout() {
     let api = Api::new().await;
-    let from = revision(&api).await;
+    let start_revision = revision(&api).await;
     api.post(
         "/api/v1/namespaces",
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "other"}}),
     )
     .await
     .ok();
-    let now = revision(&api).await;
+    let current = revision(&api).await;
     let events = api
         .watch(
             &format!(
-                "{MAPS}?watch=1&resourceVersion={from}&allowWatchBookmarks=true&timeoutSeconds=150"
+                "{MAPS}?watch=1&resourceVersion={start_revision}&allowWatchBookmarks=true&timeoutSeconds=150"
             ),
             9,
         )
@@ -250,7 +259,7 @@ async fn bookmarks_come_and_the_timeout_ends_it() {
         BOOKMARK -
         BOOKMARK -"#]],
     );
-    assert_eq!(events[0]["object"]["metadata"]["resourceVersion"], now);
+    assert_eq!(events[0]["object"]["metadata"]["resourceVersion"], current);
 }
 
 #[tokio::test]

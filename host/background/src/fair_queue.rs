@@ -19,12 +19,12 @@ pub struct FairQueue {
 }
 
 struct State {
-    free: u32,
+    free_turns: u32,
     owners: Owners,
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<Waiter>,
 }
 
-struct Waiting {
+struct Waiter {
     owner: Owner,
     expected: Duration,
     overtaken: u32,
@@ -35,7 +35,7 @@ struct Waiting {
 pub struct Turn {
     queue: Arc<FairQueue>,
     owner: Owner,
-    since: Instant,
+    started_at: Instant,
 }
 
 impl FairQueue {
@@ -44,7 +44,7 @@ impl FairQueue {
     pub fn new(turns: u32) -> Arc<Self> {
         Arc::new(Self {
             state: Mutex::new(State {
-                free: turns,
+                free_turns: turns,
                 owners: Owners::default(),
                 waiting: VecDeque::new(),
             }),
@@ -56,24 +56,24 @@ impl FairQueue {
     pub fn try_take(self: &Arc<Self>, owner: impl Into<Owner>) -> Option<Turn> {
         let owner = owner.into();
         let mut state = self.state();
-        if state.free == 0 {
+        if state.free_turns == 0 {
             return None;
         }
-        state.begin(owner);
+        state.start(owner);
         Some(self.turn(owner))
     }
 
     /// Returns whether another owner had a turn recently.
     #[must_use]
-    pub fn has_rivals(&self, owner: Owner) -> bool {
-        self.state().owners.has_rivals(owner)
+    pub fn is_contended(&self, owner: Owner) -> bool {
+        self.state().owners.is_contended(owner)
     }
 
     fn turn(self: &Arc<Self>, owner: Owner) -> Turn {
         Turn {
             queue: Arc::clone(self),
             owner,
-            since: Instant::now(),
+            started_at: Instant::now(),
         }
     }
 
@@ -86,7 +86,7 @@ impl FairQueue {
                 return turn;
             }
             let (grant, granted) = oneshot::channel();
-            self.state().waiting.push_back(Waiting {
+            self.state().waiting.push_back(Waiter {
                 owner,
                 expected,
                 overtaken: 0,
@@ -122,44 +122,44 @@ impl FairQueue {
 }
 
 impl State {
-    fn next(&mut self) -> Option<Waiting> {
+    fn next(&mut self) -> Option<Waiter> {
         self.waiting.retain(|waiting| !waiting.grant.is_closed());
-        if self.free == 0 {
+        if self.free_turns == 0 {
             return None;
         }
         let waiting = self.waiting.iter().enumerate();
-        let (at, _) = waiting.min_by_key(|(at, waiting)| {
+        let (index, _) = waiting.min_by_key(|(index, waiting)| {
             let may_be_overtaken = waiting.overtaken < MAX_OVERTAKES;
             let expected = may_be_overtaken.then_some(waiting.expected);
-            (self.owners.rank(waiting.owner), expected, *at)
+            (self.owners.rank(waiting.owner), expected, *index)
         })?;
-        let next = self.waiting.remove(at)?;
-        let overtaken = self.waiting.iter_mut().take(at);
+        let next = self.waiting.remove(index)?;
+        let overtaken = self.waiting.iter_mut().take(index);
         for waiting in overtaken.filter(|waiting| waiting.owner.id == next.owner.id) {
             waiting.overtaken = waiting.overtaken.saturating_add(1);
         }
-        self.begin(next.owner);
+        self.start(next.owner);
         Some(next)
     }
 
-    fn begin(&mut self, owner: Owner) {
-        self.free = self.free.saturating_sub(1);
-        self.owners.begin(owner);
+    fn start(&mut self, owner: Owner) {
+        self.free_turns = self.free_turns.saturating_sub(1);
+        self.owners.start(owner);
     }
 }
 
 impl Turn {
     /// Restarts the measurement of the turn's duration.
     pub fn restart(&mut self) {
-        self.since = Instant::now();
+        self.started_at = Instant::now();
     }
 }
 
 impl Drop for Turn {
     fn drop(&mut self) {
         let mut state = self.queue.state();
-        state.free = state.free.saturating_add(1);
-        state.owners.end(self.owner, self.since.elapsed());
+        state.free_turns = state.free_turns.saturating_add(1);
+        state.owners.end(self.owner, self.started_at.elapsed());
         drop(state);
         self.queue.grant();
     }
@@ -231,7 +231,7 @@ mod tests {
         let mut held = queue.try_take(0);
         let mut long = Box::pin(queue.take(1, Duration::from_secs(1)));
         assert!(long.as_mut().now_or_never().is_none());
-        let mut passed = 0;
+        let mut overtakes = 0;
         loop {
             let mut short = Box::pin(queue.take(1, EXPECTED));
             assert!(short.as_mut().now_or_never().is_none());
@@ -240,9 +240,9 @@ mod tests {
                 None => break,
                 turn => held = turn,
             }
-            passed += 1;
+            overtakes += 1;
         }
         assert!(long.now_or_never().is_some());
-        assert_eq!(passed, MAX_OVERTAKES);
+        assert_eq!(overtakes, MAX_OVERTAKES);
     }
 }

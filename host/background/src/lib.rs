@@ -9,6 +9,6 @@ pub mod owners;
 
 pub mod priority;
 
-pub mod rest;
+pub mod pause;
 
 pub mod work;

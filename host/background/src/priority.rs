@@ -97,13 +97,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_thread_that_gives_way_has_a_lower_priority_and_others_do_not() {
+    fn lowering_the_priority_affects_only_the_calling_thread() {
         let before = getpriority_process(None).unwrap();
-        let given = std::thread::spawn(|| {
+        let lowered = std::thread::spawn(|| {
             lower_priority(CpuShare::Quarter);
             getpriority_process(None).unwrap()
         });
-        assert!(given.join().unwrap() > before);
+        assert!(lowered.join().unwrap() > before);
         assert_eq!(getpriority_process(None).unwrap(), before);
     }
 

@@ -9,12 +9,12 @@ use tokio::sync::oneshot;
 
 use crate::fair_queue::FairQueue;
 use crate::owners::Owner;
+use crate::pause;
 use crate::priority::{CpuShare, lower_priority};
-use crate::rest;
 
 /// Size in bytes from which a document is processed in the background. Parsing such a document takes several times as long as handing it to
 /// another thread.
-pub const LARGE: usize = 256 << 10;
+pub const LARGE_DOCUMENT_BYTES: usize = 256 << 10;
 
 /// Runs CPU-bound work, a limited number of jobs at a time. Cloning is cheap, and clones share the limit.
 #[derive(Clone)]
@@ -91,7 +91,7 @@ impl Background {
         self.turns.waiting()
     }
 
-    /// Processes a document of this size: in the background if it is [large](LARGE), otherwise at once.
+    /// Processes a document of this size: in the background if it is [large](LARGE_DOCUMENT_BYTES), otherwise at once.
     ///
     /// # Errors
     /// See [`run`](Self::run).
@@ -101,7 +101,7 @@ impl Background {
         owner: impl Into<Owner>,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, BackgroundError> {
-        match size < LARGE {
+        match size < LARGE_DOCUMENT_BYTES {
             true => Ok(work()),
             false => self.run(owner, work).await,
         }
@@ -121,13 +121,13 @@ impl Background {
             return Ok(work());
         }
         let turn = self.turns.take(owner, Duration::ZERO).await;
-        let (reply, result) = oneshot::channel();
+        let (sender, result) = oneshot::channel();
         self.threads.pool()?.spawn(move || {
-            rest::begin();
-            let done = work();
+            pause::start_job();
+            let output = work();
             drop(turn);
             // The caller may have dropped the future.
-            let _ = reply.send(done);
+            let _ = sender.send(output);
         });
         result.await.map_err(|_| BackgroundError::Panicked)
     }
@@ -167,9 +167,9 @@ mod tests {
     #[tokio::test]
     async fn work_is_done_on_another_thread_when_there_is_a_turn() {
         let background = Background::new(1);
-        let here = std::thread::current().id();
-        let there = background.run(0, || std::thread::current().id()).await;
-        assert_ne!(there.unwrap(), here);
+        let caller = std::thread::current().id();
+        let worker = background.run(0, || std::thread::current().id()).await;
+        assert_ne!(worker.unwrap(), caller);
         let held = background.turns.take(0, Duration::ZERO).await;
         let mut waiting = Box::pin(background.run(1, || 1));
         assert!(waiting.as_mut().now_or_never().is_none());
@@ -179,7 +179,7 @@ mod tests {
 
     /// With two processors, two separate executors in one process would leave no processor for other work.
     #[tokio::test]
-    async fn the_default_is_one_for_the_whole_process() {
+    async fn the_default_executor_is_shared_by_the_process() {
         let turns = spare_processors();
         let held: Vec<_> = (0..turns)
             .map(|_| Background::default().turns.try_take(0).unwrap())
@@ -190,14 +190,14 @@ mod tests {
 
     #[tokio::test]
     async fn small_work_is_done_where_it_is_awaited() {
-        let here = std::thread::current().id();
-        for (background, size, is_here) in [
-            (Background::new(1), LARGE - 1, true),
-            (Background::new(1), LARGE, false),
-            (Background::inline(), LARGE, true),
+        let caller = std::thread::current().id();
+        for (background, size, is_inline) in [
+            (Background::new(1), LARGE_DOCUMENT_BYTES - 1, true),
+            (Background::new(1), LARGE_DOCUMENT_BYTES, false),
+            (Background::inline(), LARGE_DOCUMENT_BYTES, true),
         ] {
-            let done = background.run_for(size, 0, || std::thread::current().id());
-            assert_eq!(done.await.unwrap() == here, is_here);
+            let output = background.run_for(size, 0, || std::thread::current().id());
+            assert_eq!(output.await.unwrap() == caller, is_inline);
         }
     }
 

@@ -7,11 +7,11 @@ use std::process::Command;
 use serde::Deserialize;
 use wit_bindgen_core::Files;
 
-use crate::answer::answer;
 use crate::component::{self, Imports};
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{Compiled, Workshop};
+use crate::module::{BuildContext, Compiled};
+use crate::output::stdout_of;
 use crate::{contract, sdk, tool, venv};
 
 /// The command that installs a compiler into a module's folder.
@@ -66,14 +66,14 @@ fn sdk() -> PathBuf {
     "sdk".into()
 }
 
-pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError> {
-    let manifest: Manifest = workshop.manifest("module.toml")?;
-    let folder = workshop.folder.to_owned();
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+    let manifest: Manifest = context.manifest("module.toml")?;
+    let folder = context.folder.to_owned();
     let sources = sources(&folder, &manifest.sdk)?;
-    let (mut command, compiler) = compiler(workshop)?;
-    workshop.step(&compiler);
-    let bindings = bindings(workshop)?;
-    let core = workshop.work.join("core.wasm");
+    let (mut command, compiler) = compiler(context)?;
+    context.step(&compiler);
+    let bindings = bindings(context)?;
+    let core = context.work.join("core.wasm");
     command
         // Keep assertions: they are cheap, and explain why a module traps.
         .args(["-mexec-model=reactor", "-O2", "-UNDEBUG", "-g0"])
@@ -89,7 +89,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         .arg("-o")
         .arg(&core)
         .current_dir(&folder);
-    workshop.run(&mut command)?;
+    context.run(&mut command)?;
     let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
     let component = component::encode(&core, imports(&core));
     let header = folder
@@ -97,7 +97,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         .join("include/configurator_sdk.h");
     let sdk = sdk::of_sources([header], "#define CONFIGURATOR_SDK_VERSION ");
     Ok(Compiled {
-        component: component.map_err(|message| workshop.refused(&manifest.name, message))?,
+        component: component.map_err(|message| context.component_error(&manifest.name, message))?,
         name: manifest.name,
         version: manifest.version,
         compiler,
@@ -106,13 +106,13 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
 }
 
 /// Writes the generated bindings and the glue for the SDK to a folder, and returns that folder.
-fn bindings(workshop: &mut Workshop<'_>) -> Result<PathBuf, BuildError> {
-    let (mut resolve, world) = contract::resolve(&workshop.contract()?)?;
+fn bindings(context: &mut BuildContext<'_>) -> Result<PathBuf, BuildError> {
+    let (mut resolve, world) = contract::resolve(&context.contract()?)?;
     let mut files = Files::default();
     wit_bindgen_c::Opts::default()
         .build()
         .generate(&mut resolve, world, &mut files)
-        .map_err(|error| workshop.refused("the contract", format!("{error:#}")))?;
+        .map_err(|error| context.component_error("the contract", format!("{error:#}")))?;
     for (name, content) in files.iter() {
         let mut content = content.to_vec();
         if name.ends_with(".c") {
@@ -122,12 +122,12 @@ fn bindings(workshop: &mut Workshop<'_>) -> Result<PathBuf, BuildError> {
                 *b"#pragma clang diagnostic ignored \"-Weverything\"\n",
             );
         }
-        workshop.write(&format!("bindings/{name}"), &content)?;
+        context.write(&format!("bindings/{name}"), &content)?;
     }
     for (name, content) in GLUE {
-        workshop.write(&format!("bindings/{name}"), content.as_bytes())?;
+        context.write(&format!("bindings/{name}"), content.as_bytes())?;
     }
-    Ok(workshop.work.join("bindings"))
+    Ok(context.work.join("bindings"))
 }
 
 /// Returns what the module imports besides logging. It imports WASI only if it calls a C library function that makes a system call.
@@ -142,45 +142,45 @@ fn imports(core: &[u8]) -> Imports {
 /// is the same on every machine.
 fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     let manifest = folder.join("module.toml");
-    let mut sources = in_c(folder, Path::new(""));
-    sources.extend(in_c(folder, Path::new("src")));
+    let mut sources = c_files(folder, Path::new(""));
+    sources.extend(c_files(folder, Path::new("src")));
     if sources.is_empty() {
-        let why = "no .c source file found in this folder or in src";
-        return Err(BuildError::manifest(manifest, why));
+        let reason = "no .c source file found in this folder or in src";
+        return Err(BuildError::manifest(manifest, reason));
     }
-    let of_sdk = in_c(folder, &sdk.join("src"));
-    if of_sdk.is_empty() {
-        let why = format!(
+    let sdk_sources = c_files(folder, &sdk.join("src"));
+    if sdk_sources.is_empty() {
+        let reason = format!(
             "the SDK is not in {}: set `sdk` to the path of the SDK",
             sdk.display()
         );
-        return Err(BuildError::manifest(manifest, why));
+        return Err(BuildError::manifest(manifest, reason));
     }
-    sources.extend(of_sdk);
+    sources.extend(sdk_sources);
     Ok(sources)
 }
 
 /// Returns the C sources in a subfolder. They are sorted, so that every machine builds the same component.
-fn in_c(folder: &Path, below: &Path) -> Vec<PathBuf> {
+fn c_files(folder: &Path, subfolder: &Path) -> Vec<PathBuf> {
     let files = folder
-        .join(below)
+        .join(subfolder)
         .read_dir()
         .into_iter()
         .flatten()
         .flatten();
-    let files = files.map(|file| below.join(file.file_name()));
-    let is_c = |file: &PathBuf| file.extension().is_some_and(|ending| ending == "c");
+    let files = files.map(|file| subfolder.join(file.file_name()));
+    let is_c = |file: &PathBuf| file.extension().is_some_and(|extension| extension == "c");
     let mut sources: Vec<PathBuf> = files.filter(is_c).collect();
     sources.sort();
     sources
 }
 
 /// Returns the command of a compiler that supports the target, with its compiler-specific arguments, and the compiler's version string.
-fn compiler(workshop: &Workshop<'_>) -> Result<(Command, String), BuildError> {
-    let folder = workshop.folder;
+fn compiler(context: &BuildContext<'_>) -> Result<(Command, String), BuildError> {
+    let folder = context.folder;
     if let Some(sdk) = std::env::var_os("WASI_SDK_PATH") {
         let clang = Path::new(&sdk).join("bin/clang");
-        let version = answer(&clang, &["--version"], folder);
+        let version = stdout_of(&clang, &["--version"], folder);
         if let Some(version) = version {
             let mut command = Command::new(clang);
             // Place the stack below the data, as zig does. A stack overflow then traps instead of overwriting data.
@@ -189,18 +189,21 @@ fn compiler(workshop: &Workshop<'_>) -> Result<(Command, String), BuildError> {
             return Ok((command, version));
         }
     }
-    let venvs = venv::of(folder, workshop.tools.python_venv.as_deref());
+    let venvs = venv::of(folder, context.tools.python_venv.as_deref());
     let installed = venvs.iter().map(|venv| venv.join("bin/python-zig"));
     let zigs: Vec<PathBuf> = installed
         .chain(["zig", "python-zig"].map(PathBuf::from))
         .collect();
     let zig = tool::find(&zigs).ok_or_else(|| BuildError::MissingTool {
         language: Language::C,
-        what: "zig or a WASI SDK".to_owned(),
-        why: format!("zig was not found in {}, or on the PATH", venv::PLACE),
+        subject: "zig or a WASI SDK".to_owned(),
+        reason: format!(
+            "zig was not found in {}, or on the PATH",
+            venv::SEARCH_LOCATIONS
+        ),
         install: INSTALL.to_owned(),
     })?;
-    let version = answer(&zig, &["version"], folder).unwrap_or_default();
+    let version = stdout_of(&zig, &["version"], folder).unwrap_or_default();
     let mut command = Command::new(zig);
     command.args(["cc", "-target", "wasm32-wasi"]);
     Ok((command, format!("zig {version}")))
@@ -222,7 +225,7 @@ mod tests {
         let found = match sources(folder.path(), Path::new("sdk")) {
             Ok(sources) => sources
                 .iter()
-                .map(|one| format!("{}\n", one.display()))
+                .map(|source| format!("{}\n", source.display()))
                 .collect(),
             Err(error) => error.to_string(),
         };
@@ -265,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_asks_the_system_gets_wasi() {
+    fn only_a_module_that_makes_system_calls_gets_wasi() {
         assert_eq!(imports(b"\0asm env log"), Imports::Nothing);
         assert_eq!(
             imports(b"\0asm wasi_snapshot_preview1 fd_write"),

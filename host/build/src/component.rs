@@ -83,7 +83,7 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
     let Some(world) = resolve.worlds.get(world) else {
         return Err("the component has no world".to_owned());
     };
-    let mut strays = Vec::new();
+    let mut forbidden = Vec::new();
     for (key, item) in &world.imports {
         let name = resolve.name_world_key(key);
         match item {
@@ -96,16 +96,16 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
                     && !is_wasi
                     && interface.is_some_and(|interface| !interface.functions.is_empty())
                 {
-                    strays.push(name);
+                    forbidden.push(name);
                 }
             }
-            WorldItem::Function(_) => strays.push(name),
+            WorldItem::Function(_) => forbidden.push(name),
         }
     }
-    if !strays.is_empty() {
-        let strays = strays.join(", ");
+    if !forbidden.is_empty() {
+        let forbidden = forbidden.join(", ");
         return Err(format!(
-            "it imports {strays}, but a module may import only {LOG}: find and remove the dependency that needs the import"
+            "it imports {forbidden}, but a module may import only {LOG}: find and remove the dependency that needs the import"
         ));
     }
     let mut exports = world.exports.keys();
@@ -157,10 +157,10 @@ pub fn write(path: &Path, bytes: &[u8]) -> Result<(), BuildError> {
         return Ok(());
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let aside = path.with_file_name(format!(".{name}.{}", std::process::id()));
-    let written = fs::write(&aside, bytes).and_then(|()| fs::rename(&aside, path));
+    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
+    let written = fs::write(&temporary, bytes).and_then(|()| fs::rename(&temporary, path));
     if written.is_err() {
-        let _ = fs::remove_file(&aside);
+        let _ = fs::remove_file(&temporary);
     }
     written.map_err(BuildError::file("write", path))
 }
@@ -171,7 +171,7 @@ mod tests {
 
     use super::*;
 
-    fn answer(world: &str, imports: Imports) -> String {
+    fn verdict(world: &str, imports: Imports) -> String {
         let text = format!(
             "package configurator:handler@0.1.0;
              interface types {{ type json = string; }}
@@ -190,7 +190,7 @@ mod tests {
     }
 
     fn check(world: &str, expected: Expect) {
-        expected.assert_eq(&answer(world, Imports::Nothing));
+        expected.assert_eq(&verdict(world, Imports::Nothing));
     }
 
     #[test]
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_module_is_refused() {
+    fn invalid_or_empty_wasm_is_refused() {
         assert!(encode(b"hello", Imports::Nothing).is_err());
         let empty = b"\0asm\x01\0\0\0";
         assert!(encode(empty, Imports::Nothing).is_err(), "no handlers");

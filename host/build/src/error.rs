@@ -47,7 +47,7 @@ pub enum BuildError {
     },
     /// The folder for a new module is not empty.
     #[error("{folder} is not empty: create the module in a new or empty folder")]
-    Taken {
+    NotEmpty {
         /// The folder.
         folder: PathBuf,
     },
@@ -60,14 +60,14 @@ pub enum BuildError {
         message: String,
     },
     /// A program is missing.
-    #[error("cannot build a module in {language} without {what}: {why}\n{install}")]
+    #[error("cannot build a module in {language} without {subject}: {reason}\n{install}")]
     MissingTool {
         /// The language of the module.
         language: Language,
         /// The program.
-        what: String,
+        subject: String,
         /// The reason why the program counts as missing.
-        why: String,
+        reason: String,
         /// Commands that install it.
         install: String,
     },
@@ -82,18 +82,18 @@ pub enum BuildError {
         output: String,
     },
     /// The compiler's output is not a valid module.
-    #[error("cannot build a module from {what}: {message}")]
+    #[error("cannot build a module from {subject}: {message}")]
     Component {
         /// The name of the input that was compiled.
-        what: String,
+        subject: String,
         /// The problem, and how to fix it.
         message: String,
     },
     /// A file or folder cannot be read or written.
-    #[error("cannot {what} {path}: {source}")]
+    #[error("cannot {subject} {path}: {source}")]
     File {
         /// The operation that failed.
-        what: &'static str,
+        subject: &'static str,
         /// The file.
         path: PathBuf,
         /// The I/O error.
@@ -111,14 +111,18 @@ pub enum BuildError {
 
 impl BuildError {
     pub(crate) fn file(
-        what: &'static str,
+        operation: &'static str,
         path: impl Into<PathBuf>,
     ) -> impl FnOnce(std::io::Error) -> Self {
         use std::io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
         let path = path.into();
         move |source| match source.kind() {
             StorageFull | QuotaExceeded | FileTooLarge => Self::NoSpace { path, source },
-            _ => Self::File { what, path, source },
+            _ => Self::File {
+                subject: operation,
+                path,
+                source,
+            },
         }
     }
 

@@ -2,16 +2,16 @@
 
 use std::path::Path;
 
-use crate::answer::answer;
+use crate::output::stdout_of;
 
 /// Returns the revision of the sources, if git tracks them. Appends `-dirty` if anything in the repository has uncommitted changes.
 ///
 /// A folder inside a repository has no revision if git does not track its manifest.
 pub(crate) fn revision(folder: &Path, manifest: &str) -> Option<String> {
-    answer("git", &["ls-files", "--error-unmatch", manifest], folder)?;
-    let revision = answer("git", &["rev-parse", "HEAD"], folder)?;
+    stdout_of("git", &["ls-files", "--error-unmatch", manifest], folder)?;
+    let revision = stdout_of("git", &["rev-parse", "HEAD"], folder)?;
     // Check the whole repository, because a module may depend on files outside its folder.
-    let changes = answer("git", &["status", "--porcelain"], folder)?;
+    let changes = stdout_of("git", &["status", "--porcelain"], folder)?;
     Some(match changes.is_empty() {
         true => revision,
         false => format!("{revision}-dirty"),
@@ -20,7 +20,7 @@ pub(crate) fn revision(folder: &Path, manifest: &str) -> Option<String> {
 
 /// Returns the URL of the remote `origin`, without credentials.
 pub(crate) fn source(folder: &Path) -> Option<String> {
-    let url = answer("git", &["remote", "get-url", "origin"], folder)?;
+    let url = stdout_of("git", &["remote", "get-url", "origin"], folder)?;
     let (scheme, rest) = url.split_once("://")?;
     let rest = rest.rsplit_once('@').map_or(rest, |(_, rest)| rest);
     matches!(scheme, "http" | "https" | "ssh" | "git").then(|| format!("{scheme}://{rest}"))
@@ -36,20 +36,20 @@ pub(crate) fn version(folder: &Path) -> Option<String> {
         "--sort=-version:refname",
         "v*",
     ];
-    let tags = answer("git", &newest_first, folder)?;
+    let tags = stdout_of("git", &newest_first, folder)?;
     if let Some(tag) = tags.lines().next() {
         return Some(tag.trim_start_matches('v').to_owned());
     }
-    let made = [
+    let pseudo_version = [
         "log",
         "-1",
         "--date=format-local:%Y%m%d%H%M%S",
         "--abbrev=12",
         "--format=0.0.0-%cd-%h",
     ];
-    answer(
+    stdout_of(
         "env",
-        &[["TZ=UTC", "git"].as_slice(), &made].concat(),
+        &[["TZ=UTC", "git"].as_slice(), &pseudo_version].concat(),
         folder,
     )
 }
@@ -61,8 +61,8 @@ mod tests {
     use super::*;
 
     fn git(folder: &Path, arguments: &[&str]) {
-        let named = ["-c", "user.name=a", "-c", "user.email=a@b.c"];
-        answer("git", &[&named, arguments].concat(), folder).unwrap();
+        let identity = ["-c", "user.name=a", "-c", "user.email=a@b.c"];
+        stdout_of("git", &[&identity, arguments].concat(), folder).unwrap();
     }
 
     #[test]
@@ -90,9 +90,9 @@ mod tests {
         let dirty = revision(&folder, "go.mod").unwrap();
         assert_eq!(dirty, format!("{clean}-dirty"));
 
-        let unknown = root.path().join("two");
-        fs::create_dir(&unknown).unwrap();
-        fs::write(unknown.join("go.mod"), "module two").unwrap();
-        assert_eq!(revision(&unknown, "go.mod"), None);
+        let untracked = root.path().join("two");
+        fs::create_dir(&untracked).unwrap();
+        fs::write(untracked.join("go.mod"), "module two").unwrap();
+        assert_eq!(revision(&untracked, "go.mod"), None);
     }
 }

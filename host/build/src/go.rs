@@ -8,12 +8,12 @@ use serde::Deserialize;
 use wit_bindgen_core::Files;
 use wit_component::StringEncoding;
 
-use crate::answer::answer;
 use crate::component::{self, Imports};
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{Compiled, Workshop};
-use crate::preinitialise::preinitialise;
+use crate::module::{BuildContext, Compiled};
+use crate::output::stdout_of;
+use crate::preinitialize::preinitialize;
 use crate::{contract, sdk, tool};
 
 const INSTALL: &str = "see https://go.dev/doc/install, or, on Debian: sudo apt-get install golang";
@@ -57,14 +57,14 @@ const FILES: [(&str, &str); 11] = [
 const SDK: &str = "configurator.dev/sdk";
 
 /// The oldest Go version that the generated support code compiles with.
-const LANGUAGE: &str = "1.24";
+const MIN_GO_VERSION: &str = "1.24";
 
 /// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. Defined in `go/pkg/ready.go.in`.
 const READY: &str = "configurator_ready";
 
 /// The package that generated code imports to keep memory alive, and its replacement, which is in `go/pkg/memory.go.in`.
 const RUNTIME: &str = "\"runtime\"";
-const OWN_RUNTIME: &str = "runtime \"go.bytecodealliance.org/pkg/wit/runtime\"";
+const REPLACEMENT_RUNTIME: &str = "runtime \"go.bytecodealliance.org/pkg/wit/runtime\"";
 
 /// The output of `go mod edit -json`.
 #[derive(Deserialize)]
@@ -80,36 +80,36 @@ struct Module {
     path: String,
 }
 
-pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError> {
-    let folder = workshop.folder.to_owned();
-    let go = tool::need(
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+    let folder = context.folder.to_owned();
+    let go = tool::require(
         Language::Go,
         "Go",
         &["go".into(), PathBuf::from("/usr/local/go/bin/go")],
         INSTALL,
     )?;
-    let version = answer(&go, &["env", "GOVERSION"], &folder).unwrap_or_default();
-    let own = version.trim_start_matches("go");
-    if version.starts_with("go1") && later(own, LANGUAGE) != own {
+    let version = stdout_of(&go, &["env", "GOVERSION"], &folder).unwrap_or_default();
+    let installed = version.trim_start_matches("go");
+    if version.starts_with("go1") && later(installed, MIN_GO_VERSION) != installed {
         return Err(BuildError::MissingTool {
             language: Language::Go,
-            what: format!("Go {LANGUAGE} or newer"),
-            why: format!("{} is {version}", go.display()),
+            subject: format!("Go {MIN_GO_VERSION} or newer"),
+            reason: format!("{} is {version}", go.display()),
             install: INSTALL.to_owned(),
         });
     }
-    workshop.step(&version);
+    context.step(&version);
     let mut describe = Command::new(&go);
     describe.args(["mod", "edit", "-json"]).current_dir(&folder);
-    let stdout = workshop.run(&mut describe)?;
+    let stdout = context.run(&mut describe)?;
     let manifest: Manifest = serde_json::from_str(&stdout)
         .map_err(|error| BuildError::manifest(folder.join("go.mod"), error))?;
     let path = manifest.module.path;
     let name = name_of(&path).to_owned();
 
     // Remove files from other versions of this program, which would otherwise be compiled too.
-    let _ = fs::remove_dir_all(workshop.work.join("go"));
-    let (mut resolve, world) = contract::resolve(&workshop.contract()?)?;
+    let _ = fs::remove_dir_all(context.work.join("go"));
+    let (mut resolve, world) = contract::resolve(&context.contract()?)?;
     let mut files = Files::default();
     wit_bindgen_go::Opts {
         format: wit_bindgen_go::Format::False,
@@ -117,45 +117,45 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     }
     .build()
     .generate(&mut resolve, world, &mut files)
-    .map_err(|error| workshop.refused("the contract", format!("{error:#}")))?;
+    .map_err(|error| context.component_error("the contract", format!("{error:#}")))?;
     for (file, content) in files.iter() {
         // The generated `go.mod` has its own Go version, which may be newer than the module's.
         if file != "go.mod" {
-            let content = String::from_utf8_lossy(content).replace(RUNTIME, OWN_RUNTIME);
-            workshop.write(&format!("go/{file}"), content.as_bytes())?;
+            let content = String::from_utf8_lossy(content).replace(RUNTIME, REPLACEMENT_RUNTIME);
+            context.write(&format!("go/{file}"), content.as_bytes())?;
         }
     }
-    let language = later(manifest.go.as_deref().unwrap_or_default(), LANGUAGE);
+    let language = later(manifest.go.as_deref().unwrap_or_default(), MIN_GO_VERSION);
     for (file, content) in FILES {
         let content = content
             .replace("MODULE", &path)
             .replace("LANGUAGE", language);
-        workshop.write(&format!("go/{file}"), content.as_bytes())?;
+        context.write(&format!("go/{file}"), content.as_bytes())?;
     }
     let quoted = serde_json::to_string(&folder).unwrap_or_default();
     // The workspace inherits the replacements of the user's module, including the one for the SDK.
     let work = format!(
         "go {language}\n\nuse .\n\nuse {quoted}\n\nreplace go.bytecodealliance.org/pkg => ./pkg\n"
     );
-    workshop.write("go/go.work", work.as_bytes())?;
-    let core = workshop.work.join("core.wasm");
-    let found = answer(&go, &["list", "-m", "-f", "{{.Dir}}", SDK], &folder);
-    let version_of = found.map(|sdk| Path::new(&sdk).join("version.go"));
-    let sdk = sdk::of_sources(version_of, "const Version = ");
+    context.write("go/go.work", work.as_bytes())?;
+    let core = context.work.join("core.wasm");
+    let found = stdout_of(&go, &["list", "-m", "-f", "{{.Dir}}", SDK], &folder);
+    let version_file = found.map(|sdk| Path::new(&sdk).join("version.go"));
+    let sdk = sdk::of_sources(version_file, "const Version = ");
     let mut command = Command::new(go);
     command
         .args(["build", "-buildmode=c-shared", "-trimpath"])
         .args(["-ldflags=-s -w -checklinkname=0", "-o"])
         .arg(&core)
         .arg(".")
-        .current_dir(workshop.work.join("go"))
+        .current_dir(context.work.join("go"))
         .env("GOOS", "wasip1")
         .env("GOARCH", "wasm")
-        .env("GOWORK", workshop.work.join("go/go.work"))
+        .env("GOWORK", context.work.join("go/go.work"))
         .env("GOFLAGS", "");
-    workshop.run(&mut command)?;
+    context.run(&mut command)?;
     let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
-    let mut core = started(workshop, &name, core)?;
+    let mut core = snapshot(context, &name, core)?;
     let component = wit_component::embed_component_metadata(
         &mut core,
         &resolve,
@@ -166,7 +166,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     .map_err(|error| format!("{error:#}"))
     .and_then(|()| component::encode(&core, Imports::Wasi));
     Ok(Compiled {
-        component: component.map_err(|message| workshop.refused(&name, message))?,
+        component: component.map_err(|message| context.component_error(&name, message))?,
         name,
         version: None,
         compiler: version.trim_start_matches("go").to_owned(),
@@ -175,15 +175,19 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
 }
 
 /// Returns the module with its runtime already started. Otherwise the startup would take most of the time of each call.
-fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec<u8>, BuildError> {
-    workshop.step("runtime initialization");
-    let (started, written) =
-        preinitialise(&core, READY).map_err(|message| workshop.refused(name, message))?;
+fn snapshot(
+    context: &mut BuildContext<'_>,
+    name: &str,
+    core: Vec<u8>,
+) -> Result<Vec<u8>, BuildError> {
+    context.step("runtime initialization");
+    let (snapshot, written) =
+        preinitialize(&core, READY).map_err(|message| context.component_error(name, message))?;
     for line in written.lines() {
-        workshop.report_line(line);
+        context.report_line(line);
     }
-    Ok(started.unwrap_or_else(|| {
-        workshop.report_line(
+    Ok(snapshot.unwrap_or_else(|| {
+        context.report_line(
             "this version of Go seeds its random number generators only once, so every call starts the runtime again",
         );
         core
@@ -205,7 +209,7 @@ fn name_of(path: &str) -> &str {
 }
 
 /// Returns the later of two Go versions.
-fn later<'v>(one: &'v str, other: &'v str) -> &'v str {
+fn later<'v>(left: &'v str, right: &'v str) -> &'v str {
     let numbers = |version: &str| -> Vec<u32> {
         let parts = version.split('.');
         // A part may have a suffix, as in `25rc1`.
@@ -213,9 +217,9 @@ fn later<'v>(one: &'v str, other: &'v str) -> &'v str {
         let number = |digits: Option<&str>| digits.and_then(|digits| digits.parse().ok());
         digits.map(|digits| number(digits).unwrap_or(0)).collect()
     };
-    match numbers(one) > numbers(other) {
-        true => one,
-        false => other,
+    match numbers(left) > numbers(right) {
+        true => left,
+        false => right,
     }
 }
 
@@ -224,7 +228,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_module_is_called_as_the_last_part_of_its_path() {
+    fn a_module_is_named_after_the_last_part_of_its_path() {
         for (path, expected) in [
             ("greeter", "greeter"),
             ("example.com/greeter", "greeter"),

@@ -7,12 +7,12 @@ use std::process::Command;
 
 use serde::Deserialize;
 
-use crate::answer::answer;
 use crate::component::{self, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{Compiled, Workshop};
+use crate::module::{BuildContext, Compiled};
+use crate::output::stdout_of;
 use crate::{sdk, tool};
 
 const INSTALL_NODE: &str =
@@ -35,33 +35,33 @@ struct Manifest {
     dependencies: HashMap<String, String>,
 }
 
-pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError> {
-    let folder = workshop.folder.to_owned();
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+    let folder = context.folder.to_owned();
     let path = folder.join("package.json");
     let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
     let manifest: Manifest =
         serde_json::from_str(&text).map_err(|error| BuildError::manifest(&path, error))?;
     let main = main_of(&folder, manifest.main)?;
-    let node = tool::need(
+    let node = tool::require(
         Language::JavaScript,
         "Node.js",
         &["node".into()],
         INSTALL_NODE,
     )?;
-    let compiler = answer(&node, &["--version"], &folder).unwrap_or_default();
+    let compiler = stdout_of(&node, &["--version"], &folder).unwrap_or_default();
     if is_older(&compiler, OLDEST_NODE) {
         return Err(BuildError::MissingTool {
             language: Language::JavaScript,
-            what: format!("Node.js {OLDEST_NODE} or newer"),
-            why: format!("{} is {compiler}", node.display()),
+            subject: format!("Node.js {OLDEST_NODE} or newer"),
+            reason: format!("{} is {compiler}", node.display()),
             install: INSTALL_NODE.to_owned(),
         });
     }
-    let modules = node_modules(&folder, workshop.tools.node_modules.as_deref())?;
-    workshop.step(&format!("node {compiler}"));
-    let wit = workshop.contract()?;
+    let modules = node_modules(&folder, context.tools.node_modules.as_deref())?;
+    context.step(&format!("node {compiler}"));
+    let wit = context.contract()?;
     let script = write_script(&modules)?;
-    let made = workshop.work.join("module.wasm");
+    let output = context.work.join("module.wasm");
     let mut command = Command::new(node);
     command
         .arg(script)
@@ -69,13 +69,13 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         .arg(main)
         .arg(&wit)
         .arg(WORLD)
-        .arg(workshop.work)
-        .arg(&made)
+        .arg(context.work)
+        .arg(&output)
         .current_dir(&folder);
-    workshop.run(&mut command)?;
-    let component = fs::read(&made).map_err(BuildError::file("read", &made))?;
+    context.run(&mut command)?;
+    let component = fs::read(&output).map_err(BuildError::file("read", &output))?;
     component::check(&component, Imports::Wasi)
-        .map_err(|message| workshop.refused(&manifest.name, message))?;
+        .map_err(|message| context.component_error(&manifest.name, message))?;
     Ok(Compiled {
         component,
         name: manifest.name,
@@ -86,7 +86,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
             sdk_version(
                 &folder,
                 &manifest.dependencies,
-                workshop.tools.node_modules.as_deref(),
+                context.tools.node_modules.as_deref(),
             ),
         ),
     })
@@ -105,32 +105,32 @@ fn is_older(version: &str, oldest: u32) -> bool {
 fn sdk_version(
     folder: &Path,
     dependencies: &HashMap<String, String>,
-    given: Option<&Path>,
+    fallback: Option<&Path>,
 ) -> String {
     let installed = folder.ancestors().map(|folder| folder.join("node_modules"));
     let installed = installed.map(|modules| modules.join(sdk::NAME));
     let named = dependencies.get(sdk::NAME);
-    let named = named.and_then(|place| Some(folder.join(place.strip_prefix("file:")?)));
-    let given = given.map(|modules| modules.join(sdk::NAME));
-    let packages = installed.chain(named).chain(given);
+    let named = named.and_then(|specifier| Some(folder.join(specifier.strip_prefix("file:")?)));
+    let fallback = fallback.map(|modules| modules.join(sdk::NAME));
+    let packages = installed.chain(named).chain(fallback);
     sdk::of_packages(packages.map(|package| package.join("package.json")))
 }
 
 /// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the fallback.
-fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildError> {
-    let own = folder.ancestors().map(|folder| folder.join("node_modules"));
+fn node_modules(folder: &Path, fallback: Option<&Path>) -> Result<PathBuf, BuildError> {
+    let local = folder.ancestors().map(|folder| folder.join("node_modules"));
     let mut missing = PACKAGES[0];
-    for modules in own.chain(given.map(Path::to_owned)) {
-        let lacks = |package: &&&str| !modules.join(package).is_dir();
-        match PACKAGES.iter().find(lacks) {
+    for modules in local.chain(fallback.map(Path::to_owned)) {
+        let is_missing = |package: &&&str| !modules.join(package).is_dir();
+        match PACKAGES.iter().find(is_missing) {
             None => return Ok(modules),
             Some(package) => missing = package,
         }
     }
     Err(BuildError::MissingTool {
         language: Language::JavaScript,
-        what: format!("the package {missing}"),
-        why: format!(
+        subject: format!("the package {missing}"),
+        reason: format!(
             "it was not found in the node_modules of {} or a parent folder",
             folder.display()
         ),
@@ -151,10 +151,10 @@ fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
 
 /// Returns the file that `main` names, or the first conventional entry file that exists.
 fn main_of(folder: &Path, main: Option<String>) -> Result<PathBuf, BuildError> {
-    let usual = ["index.ts", "src/index.ts", "index.js", "src/index.js"];
+    let conventional = ["index.ts", "src/index.ts", "index.js", "src/index.js"];
     let candidates = match &main {
         Some(main) => vec![main.as_str()],
-        None => usual.to_vec(),
+        None => conventional.to_vec(),
     };
     let found = candidates.iter().map(|name| folder.join(name));
     found
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn old_versions_are_known_by_their_numbers() {
+    fn old_versions_are_detected_by_their_major_number() {
         assert!(is_older("v18.20.4", 20));
         for other in ["v20.0.0", "v100.1.0", "", "nightly"] {
             assert!(!is_older(other, 20), "{other}");
@@ -195,18 +195,18 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let module = root.path().join("modules/one");
         fs::create_dir_all(&module).unwrap();
-        let (above, given) = (root.path().join("node_modules"), root.path().join("given"));
-        with_packages(&given, &PACKAGES);
-        assert_eq!(node_modules(&module, Some(&given)).unwrap(), given);
+        let (above, fallback) = (root.path().join("node_modules"), root.path().join("given"));
+        with_packages(&fallback, &PACKAGES);
+        assert_eq!(node_modules(&module, Some(&fallback)).unwrap(), fallback);
         with_packages(&above, &PACKAGES);
-        assert_eq!(node_modules(&module, Some(&given)).unwrap(), above);
+        assert_eq!(node_modules(&module, Some(&fallback)).unwrap(), above);
         // Both packages are required.
         with_packages(&module.join("node_modules"), &PACKAGES[1..]);
-        assert_eq!(node_modules(&module, Some(&given)).unwrap(), above);
+        assert_eq!(node_modules(&module, Some(&fallback)).unwrap(), above);
     }
 
     #[test]
-    fn a_package_that_is_missing_is_asked_for() {
+    fn a_missing_package_is_reported_with_its_install_command() {
         let root = tempfile::tempdir().unwrap();
         with_packages(&root.path().join("node_modules"), &PACKAGES[..1]);
         let error = node_modules(root.path(), None).unwrap_err().to_string();
@@ -217,18 +217,18 @@ mod tests {
     }
 
     #[test]
-    fn the_handlers_are_in_the_main_file_or_a_usual_one() {
+    fn the_entry_file_is_main_or_a_conventional_file() {
         let root = tempfile::tempdir().unwrap();
-        let at = |name: &str| root.path().join(name);
+        let path = |name: &str| root.path().join(name);
         let error = main_of(root.path(), None).unwrap_err().to_string();
         assert!(
             error.ends_with("set `main` to the file that exports the handlers"),
             "{error}"
         );
-        fs::write(at("index.js"), "").unwrap();
-        assert_eq!(main_of(root.path(), None).unwrap(), at("index.js"));
-        fs::write(at("index.ts"), "").unwrap();
-        assert_eq!(main_of(root.path(), None).unwrap(), at("index.ts"));
+        fs::write(path("index.js"), "").unwrap();
+        assert_eq!(main_of(root.path(), None).unwrap(), path("index.js"));
+        fs::write(path("index.ts"), "").unwrap();
+        assert_eq!(main_of(root.path(), None).unwrap(), path("index.ts"));
         assert!(main_of(root.path(), Some("lib.js".to_owned())).is_err());
     }
 }

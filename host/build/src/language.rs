@@ -58,7 +58,7 @@ impl Language {
     /// Returns the command that installs the additional build tools into a new module's folder, if the language needs any.
     #[cfg(feature = "languages")]
     #[must_use]
-    pub fn preparation(self) -> Option<&'static str> {
+    pub fn setup_command(self) -> Option<&'static str> {
         match self {
             Self::Rust | Self::Go => None,
             Self::JavaScript => Some("npm install"),
@@ -115,13 +115,15 @@ impl FromStr for Language {
     type Err = UnknownLanguage;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let wanted = match text {
+        let canonical = match text {
             "typescript" | "ts" | "js" => "javascript",
             "py" => "python",
             "rs" => "rust",
             other => other,
         };
-        let found = Self::ALL.into_iter().find(|one| one.name() == wanted);
+        let found = Self::ALL
+            .into_iter()
+            .find(|language| language.name() == canonical);
         found.ok_or_else(|| UnknownLanguage(text.to_owned()))
     }
 }

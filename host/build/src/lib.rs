@@ -20,7 +20,6 @@ pub mod scaffold;
 #[cfg(feature = "languages")]
 pub mod template;
 
-mod answer;
 #[cfg(feature = "languages")]
 mod c;
 #[cfg(feature = "languages")]
@@ -33,8 +32,9 @@ mod go;
 mod javascript;
 #[cfg(feature = "languages")]
 mod name;
+mod output;
 #[cfg(feature = "languages")]
-mod preinitialise;
+mod preinitialize;
 #[cfg(feature = "languages")]
 mod python;
 #[cfg(feature = "languages")]

@@ -12,7 +12,7 @@ pub struct Metadata {
     /// The revision of its sources.
     pub revision: Option<String>,
     /// The tools and SDKs that built the module, such as `configurator-sdk (Go) 0.1.0`.
-    pub made_with: Vec<String>,
+    pub built_with: Vec<String>,
 }
 
 /// Reads the metadata of a component.
@@ -28,16 +28,16 @@ pub fn of(component: &[u8]) -> Metadata {
         producers,
         ..
     } = payload.metadata();
-    let mut made_with = Vec::new();
+    let mut built_with = Vec::new();
     for (_, values) in producers.iter().flat_map(|producers| producers.iter()) {
         for (name, version) in values.iter() {
-            made_with.push(format!("{name} {version}").trim_end().to_owned());
+            built_with.push(format!("{name} {version}").trim_end().to_owned());
         }
     }
     Metadata {
         name: name.clone(),
         version: version.as_ref().map(ToString::to_string),
         revision: revision.as_ref().map(ToString::to_string),
-        made_with,
+        built_with,
     }
 }

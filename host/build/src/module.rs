@@ -84,7 +84,7 @@ pub(crate) struct Compiled {
 }
 
 /// The folders, tools and progress callback of a running build.
-pub(crate) struct Workshop<'w> {
+pub(crate) struct BuildContext<'w> {
     /// The absolute path of the sources.
     pub(crate) folder: &'w Path,
     /// The folder for intermediate files.
@@ -107,25 +107,25 @@ impl Build {
         let language = self.language.map_or_else(|| Language::of(&folder), Ok)?;
         let work = self.cache.join(work_name(&folder));
         fs::create_dir_all(&work).map_err(BuildError::file("create", &work))?;
-        let _turn = turn(&work, progress)?;
-        let mut workshop = Workshop {
+        let _lock = lock_work_folder(&work, progress)?;
+        let mut context = BuildContext {
             folder: &folder,
             work: &work,
             tools: &self.tools,
             progress,
         };
         let compiled = match language {
-            Language::Rust => rust::build(&mut workshop),
-            Language::Go => go::build(&mut workshop),
-            Language::JavaScript => javascript::build(&mut workshop),
-            Language::Python => python::build(&mut workshop),
-            Language::C => c::build(&mut workshop),
+            Language::Rust => rust::build(&mut context),
+            Language::Go => go::build(&mut context),
+            Language::JavaScript => javascript::build(&mut context),
+            Language::Python => python::build(&mut context),
+            Language::C => c::build(&mut context),
         }?;
         let revision = match self.with_revision {
             true => git::revision(&folder, language.manifest()),
             false => None,
         };
-        let file = name::of_file(&compiled.name)
+        let file = name::file_stem(&compiled.name)
             .map_err(|message| BuildError::manifest(folder.join(language.manifest()), message))?;
         let metadata = Metadata {
             name: compiled.name,
@@ -139,7 +139,7 @@ impl Build {
         };
         let component = metadata
             .embed(&compiled.component)
-            .map_err(|message| workshop.refused(&metadata.name, message))?;
+            .map_err(|message| context.component_error(&metadata.name, message))?;
         let file = format!("{file}.wasm");
         let path = match &self.output {
             None => folder.join(file),
@@ -156,9 +156,9 @@ impl Build {
     }
 }
 
-impl Workshop<'_> {
-    pub(crate) fn step(&mut self, what: &str) {
-        (self.progress)(Progress::Step(what));
+impl BuildContext<'_> {
+    pub(crate) fn step(&mut self, description: &str) {
+        (self.progress)(Progress::Step(description));
     }
 
     pub(crate) fn report_line(&mut self, line: &str) {
@@ -197,14 +197,17 @@ impl Workshop<'_> {
         Ok(path)
     }
 
-    pub(crate) fn refused(&self, what: &str, message: String) -> BuildError {
-        let what = what.to_owned();
-        BuildError::Component { what, message }
+    pub(crate) fn component_error(&self, subject: &str, message: String) -> BuildError {
+        let subject = subject.to_owned();
+        BuildError::Component { subject, message }
     }
 }
 
 /// Locks the work folder. Builds of the same source folder share it, so they must run one at a time.
-fn turn(work: &Path, progress: &mut dyn FnMut(Progress<'_>)) -> Result<File, BuildError> {
+fn lock_work_folder(
+    work: &Path,
+    progress: &mut dyn FnMut(Progress<'_>),
+) -> Result<File, BuildError> {
     let path = work.join(".lock");
     let lock = File::create(&path).map_err(BuildError::file("create", &path))?;
     if lock.try_lock().is_err() {

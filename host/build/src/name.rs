@@ -56,9 +56,9 @@ pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
         Language::C => "",
     };
     // Compare in the form of the language's identifiers, with underscores.
-    let own = name.replace('-', "_");
+    let identifier = name.replace('-', "_");
     let mut reserved = reserved.split_whitespace().chain([SDK]);
-    match reserved.any(|reserved| reserved == own) {
+    match reserved.any(|reserved| reserved == identifier) {
         true => Err(BuildError::Reserved {
             name: name.to_owned(),
             language,
@@ -71,7 +71,7 @@ pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
 ///
 /// # Errors
 /// Fails if the last part is not a valid file name.
-pub(crate) fn of_file(name: &str) -> Result<String, String> {
+pub(crate) fn file_stem(name: &str) -> Result<String, String> {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     match last {
         "" | "." | ".." => Err(format!(
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_of_kubernetes() {
+    fn a_name_must_be_valid_in_kubernetes() {
         for good in ["a", "pod-config", "v2"] {
             check(good, Language::Rust).unwrap();
         }
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_means_nothing_else_in_the_language() {
+    fn a_name_that_the_language_reserves_is_refused() {
         let refused = |name: &str, language, expected: Expect| {
             expected.assert_eq(&check(name, language).unwrap_err().to_string());
         };
@@ -143,17 +143,17 @@ mod tests {
     }
 
     #[test]
-    fn files_are_called_after_the_last_part() {
+    fn files_are_named_after_the_last_part() {
         for (name, expected) in [
             ("pod-config", "pod_config"),
             ("@team/greeter", "greeter"),
             ("../../x", "x"),
             ("a\\b", "b"),
         ] {
-            assert_eq!(of_file(name).as_deref(), Ok(expected));
+            assert_eq!(file_stem(name).as_deref(), Ok(expected));
         }
         for bad in ["", "..", "a/", "a/.."] {
-            assert!(of_file(bad).is_err(), "{bad}");
+            assert!(file_stem(bad).is_err(), "{bad}");
         }
     }
 }

@@ -8,12 +8,12 @@ use std::process::Command;
 
 use serde::Deserialize;
 
-use crate::answer::answer;
 use crate::component::{self, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{Compiled, Workshop};
+use crate::module::{BuildContext, Compiled};
+use crate::output::stdout_of;
 use crate::{sdk, tool, venv};
 
 /// The command that installs the build tool into a module's folder.
@@ -40,46 +40,48 @@ struct Project {
 #[derive(Deserialize, Default)]
 struct Tools {
     #[serde(default)]
-    configurator: Own,
+    configurator: Settings,
 }
 
 /// `[tool.configurator]`.
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
-struct Own {
+struct Settings {
     /// The Python module that declares the handlers. By default named after the project.
     module: Option<String>,
     /// The search paths for Python modules, relative to the folder. Default: the folder and its `sdk`.
     paths: Option<Vec<String>>,
 }
 
-pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
     let Manifest {
         project,
-        tool: Tools { configurator: own },
-    } = workshop.manifest("pyproject.toml")?;
-    let folder = workshop.folder.to_owned();
-    let module = own
+        tool: Tools {
+            configurator: settings,
+        },
+    } = context.manifest("pyproject.toml")?;
+    let folder = context.folder.to_owned();
+    let module = settings
         .module
         .unwrap_or_else(|| project.name.replace(['-', '.'], "_"));
-    let paths = own
+    let paths = settings
         .paths
         .unwrap_or_else(|| vec![".".to_owned(), "sdk".to_owned()]);
-    let venvs = venv::of(&folder, workshop.tools.python_venv.as_deref());
+    let venvs = venv::of(&folder, context.tools.python_venv.as_deref());
     let program = program(&venvs)?;
-    let compiler = answer(&program, &["--version"], &folder).unwrap_or_default();
+    let compiler = stdout_of(&program, &["--version"], &folder).unwrap_or_default();
     let compiler = compiler.rsplit(' ').next().unwrap_or_default().to_owned();
-    workshop.step(&format!("componentize-py {compiler}"));
-    let wit = workshop.contract()?;
+    context.step(&format!("componentize-py {compiler}"));
+    let wit = context.contract()?;
     let entry = ENTRY_SOURCE.replace("MODULE", &module);
-    let entry = workshop.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;
-    let made = workshop.work.join("module.wasm");
+    let entry = context.write(&format!("python/{ENTRY}.py"), entry.as_bytes())?;
+    let output = context.work.join("module.wasm");
     let mut command = Command::new(&program);
     command
         .arg("--wit-path")
         .arg(&wit)
         .args(["--world", WORLD, "componentize", ENTRY, "--output"])
-        .arg(&made);
+        .arg(&output);
     if let Some(parent) = entry.parent() {
         command.arg("--python-path").arg(parent);
     }
@@ -96,12 +98,12 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     if let Some(venv) = venvs.iter().find(|venv| program.starts_with(venv)) {
         command.env("VIRTUAL_ENV", venv);
     }
-    workshop.run(&mut command)?;
-    let component = fs::read(&made).map_err(BuildError::file("read", &made))?;
+    context.run(&mut command)?;
+    let component = fs::read(&output).map_err(BuildError::file("read", &output))?;
     component::check(&component, Imports::Wasi)
-        .map_err(|message| workshop.refused(&project.name, message))?;
-    let component = immortal::immortalise(&component)
-        .map_err(|message| workshop.refused(&project.name, message))?;
+        .map_err(|message| context.component_error(&project.name, message))?;
+    let component = immortal::immortalize(&component)
+        .map_err(|message| context.component_error(&project.name, message))?;
     Ok(Compiled {
         component,
         name: project.name,
@@ -128,7 +130,7 @@ fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
 
 /// Finds componentize-py in an environment, or on the PATH.
 fn program(venvs: &[PathBuf]) -> Result<PathBuf, BuildError> {
-    let within = |venv: &PathBuf| {
+    let programs_in = |venv: &PathBuf| {
         [
             venv.join("bin/componentize-py"),
             venv.join("Scripts/componentize-py.exe"),
@@ -136,13 +138,16 @@ fn program(venvs: &[PathBuf]) -> Result<PathBuf, BuildError> {
     };
     let candidates: Vec<PathBuf> = venvs
         .iter()
-        .flat_map(within)
+        .flat_map(programs_in)
         .chain(["componentize-py".into()])
         .collect();
     tool::find(&candidates).ok_or_else(|| BuildError::MissingTool {
         language: Language::Python,
-        what: "componentize-py".to_owned(),
-        why: format!("it was not found in {}, or on the PATH", venv::PLACE),
+        subject: "componentize-py".to_owned(),
+        reason: format!(
+            "it was not found in {}, or on the PATH",
+            venv::SEARCH_LOCATIONS
+        ),
         install: INSTALL.to_owned(),
     })
 }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::component::{self, Imports};
 use crate::error::BuildError;
-use crate::module::{Compiled, Workshop};
+use crate::module::{BuildContext, Compiled};
 use crate::rust_toolchain::Toolchain;
 use crate::sdk;
 
@@ -35,10 +35,10 @@ struct Message {
     filenames: Vec<PathBuf>,
 }
 
-pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError> {
-    let folder = workshop.folder.to_owned();
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+    let folder = context.folder.to_owned();
     let path = folder.join("Cargo.toml");
-    let manifest: Manifest = workshop.manifest("Cargo.toml")?;
+    let manifest: Manifest = context.manifest("Cargo.toml")?;
     let package = manifest.package.ok_or_else(|| {
         BuildError::manifest(
             &path,
@@ -46,27 +46,30 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         )
     })?;
     let toolchain = Toolchain::find(&folder)?;
-    workshop.step(&format!("{toolchain}"));
+    context.step(&format!("{toolchain}"));
     let mut command = toolchain.command(&folder);
     command.args([
         "--release",
         "--lib",
         "--message-format=json-render-diagnostics",
     ]);
-    let stdout = workshop.run(&mut command)?;
+    let stdout = context.run(&mut command)?;
     let messages = stdout
         .lines()
         .filter_map(|line| serde_json::from_str(line).ok());
-    let own = messages.filter(|message: &Message| {
+    let artifacts = messages.filter(|message: &Message| {
         message.reason == "compiler-artifact" && message.manifest_path == path
     });
-    let is_core = |file: &PathBuf| file.extension().is_some_and(|ending| ending == "wasm");
-    let mut made = own.flat_map(|message| {
+    let is_core = |file: &PathBuf| {
+        file.extension()
+            .is_some_and(|extension| extension == "wasm")
+    };
+    let mut outputs = artifacts.flat_map(|message| {
         let version = version_of(&message.package_id);
         let files = message.filenames.into_iter().filter(is_core);
         files.map(move |file| (file, version.clone()))
     });
-    let (core, version) = made.next().ok_or_else(|| {
+    let (core, version) = outputs.next().ok_or_else(|| {
         BuildError::manifest(
             &path,
             "the crate produces no WebAssembly file: under [lib], set crate-type = [\"cdylib\"]",
@@ -75,7 +78,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
     let component = component::encode(&core, Imports::Nothing);
     Ok(Compiled {
-        component: component.map_err(|message| workshop.refused(&package.name, message))?,
+        component: component.map_err(|message| context.component_error(&package.name, message))?,
         name: package.name,
         version,
         compiler: toolchain.version().to_owned(),
@@ -85,8 +88,8 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
 
 /// Returns the version in a package ID. This also works if the manifest inherits the version from a workspace.
 fn version_of(package_id: &str) -> Option<String> {
-    let (_, named) = package_id.rsplit_once('#')?;
-    let version = named.rsplit('@').next()?;
+    let (_, fragment) = package_id.rsplit_once('#')?;
+    let version = fragment.rsplit('@').next()?;
     version
         .starts_with(|c: char| c.is_ascii_digit())
         .then(|| version.to_owned())

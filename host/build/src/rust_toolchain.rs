@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::answer::answer;
 use crate::error::BuildError;
 use crate::language::Language;
+use crate::output::stdout_of;
 
 /// The target of all modules.
 pub const TARGET: &str = "wasm32-unknown-unknown";
@@ -41,15 +41,15 @@ impl Toolchain {
     /// # Errors
     /// Fails if no toolchain has the target. The error includes the commands that install it.
     pub fn find(folder: &Path) -> Result<Self, BuildError> {
-        let found = match (has_target(folder), debian_misses().is_empty()) {
+        let found = match (has_target(folder), missing_debian_files().is_empty()) {
             (true, _) => Self::of(Kind::Ordinary, folder),
             (false, true) => Self::of(Kind::Debian, folder),
             (false, false) => None,
         };
         found.ok_or_else(|| {
             let rustc = rustc();
-            let is_there = answer(&rustc, &["--version"], folder).is_some();
-            missing(&rustc.to_string_lossy(), is_there)
+            let has_rustc = stdout_of(&rustc, &["--version"], folder).is_some();
+            missing(&rustc.to_string_lossy(), has_rustc)
         })
     }
 
@@ -58,7 +58,7 @@ impl Toolchain {
             Kind::Ordinary => rustc(),
             Kind::Debian => DEBIAN_RUSTC.into(),
         };
-        let output = answer(rustc, &["--version"], folder)?;
+        let output = stdout_of(rustc, &["--version"], folder)?;
         let version = version_of(&output)?.to_owned();
         Some(Self { kind, version })
     }
@@ -117,8 +117,8 @@ impl std::fmt::Display for Toolchain {
     }
 }
 
-fn missing(rustc: &str, is_there: bool) -> BuildError {
-    let (why, rustup) = match is_there {
+fn missing(rustc: &str, has_rustc: bool) -> BuildError {
+    let (reason, rustup) = match has_rustc {
         true => (format!("{rustc} does not have this target installed"), ""),
         false => (
             format!("{rustc} cannot be run"),
@@ -127,8 +127,8 @@ fn missing(rustc: &str, is_there: bool) -> BuildError {
     };
     BuildError::MissingTool {
         language: Language::Rust,
-        what: format!("rustc and the target {TARGET}"),
-        why,
+        subject: format!("rustc and the target {TARGET}"),
+        reason,
         install: format!(
             "{rustup}rustup target add {TARGET}\nor, on Debian: sudo apt-get install {}",
             Toolchain::DEBIAN_PACKAGES.join(" ")
@@ -155,11 +155,11 @@ fn rustc() -> OsString {
 /// Returns whether the ordinary toolchain of this folder has the standard library for the target.
 fn has_target(folder: &Path) -> bool {
     let arguments = ["--print", "target-libdir", "--target", TARGET];
-    let folder = answer(rustc(), &arguments, folder);
-    folder.is_some_and(|folder| holds_std(Path::new(&folder)))
+    let folder = stdout_of(rustc(), &arguments, folder);
+    folder.is_some_and(|folder| contains_std(Path::new(&folder)))
 }
 
-fn holds_std(folder: &Path) -> bool {
+fn contains_std(folder: &Path) -> bool {
     let Ok(files) = folder.read_dir() else {
         return false;
     };
@@ -170,11 +170,11 @@ fn holds_std(folder: &Path) -> bool {
 
 /// Returns the missing files of Debian's toolchain.
 #[must_use]
-pub fn debian_misses() -> Vec<PathBuf> {
+pub fn missing_debian_files() -> Vec<PathBuf> {
     let mut needed: Vec<PathBuf> = [DEBIAN_CARGO, DEBIAN_RUSTC, DEBIAN_LINKER]
         .map(PathBuf::from)
         .into();
-    if let Some(sysroot) = answer(DEBIAN_RUSTC, &["--print", "sysroot"], Path::new(".")) {
+    if let Some(sysroot) = stdout_of(DEBIAN_RUSTC, &["--print", "sysroot"], Path::new(".")) {
         needed.push(Path::new(&sysroot).join("lib/rustlib/src/rust/library/std"));
     }
     needed.retain(|path| !path.exists());
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_can_be_installed() {
+    fn a_missing_toolchain_is_reported_with_its_install_commands() {
         expect![[r#"
             cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: rustc does not have this target installed
             rustup target add wasm32-unknown-unknown
@@ -213,11 +213,11 @@ mod tests {
     }
 
     #[test]
-    fn a_target_is_there_when_its_standard_library_is() {
+    fn a_target_is_installed_if_its_standard_library_exists() {
         let folder = tempfile::tempdir().unwrap();
-        assert!(!holds_std(&folder.path().join("absent")));
-        assert!(!holds_std(folder.path()));
+        assert!(!contains_std(&folder.path().join("absent")));
+        assert!(!contains_std(folder.path()));
         fs::write(folder.path().join("libstd-0a1b.rlib"), "").unwrap();
-        assert!(holds_std(folder.path()));
+        assert!(contains_std(folder.path()));
     }
 }

@@ -76,23 +76,23 @@ impl Scaffold {
     ///
     /// # Errors
     /// Fails if the name is invalid, the folder is not empty, or a file cannot be written.
-    pub fn make(&self) -> Result<Vec<PathBuf>, BuildError> {
+    pub fn create(&self) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
         if is_taken || self.folder.is_file() {
-            return Err(BuildError::Taken {
+            return Err(BuildError::NotEmpty {
                 folder: self.folder.clone(),
             });
         }
-        let mut files = self.own();
+        let mut files = self.module_files();
         files.extend(self.sdk());
-        files.push((".gitignore".to_owned(), self.ignored().into()));
+        files.push((".gitignore".to_owned(), self.gitignore().into()));
         files.sort();
-        let was_there = self.folder.exists();
+        let existed = self.folder.exists();
         if let Err(error) = self.write(&files) {
             // Remove the partial module, which would block the next attempt.
             let _ = fs::remove_dir_all(&self.folder);
-            if was_there {
+            if existed {
                 let _ = fs::create_dir(&self.folder);
             }
             return Err(error);
@@ -112,7 +112,7 @@ impl Scaffold {
     }
 
     /// Returns the `.gitignore`. It lists build outputs, and the folder in which a host stores its files in the documentation's examples.
-    fn ignored(&self) -> &'static str {
+    fn gitignore(&self) -> &'static str {
         match self.language {
             Language::Rust => "*.wasm\n/data/\n/target/\n",
             Language::Go | Language::C => "*.wasm\n/data/\n/.venv/\n",
@@ -121,7 +121,7 @@ impl Scaffold {
         }
     }
 
-    fn own(&self) -> Vec<(String, Vec<u8>)> {
+    fn module_files(&self) -> Vec<(String, Vec<u8>)> {
         let example = format!("{}-hello", self.language.name());
         let mut files = self.renamed(embedded::<Examples>(&example), &example);
         if self.template != Template::Chain {
@@ -171,7 +171,7 @@ impl Scaffold {
     fn manifest(&self) -> String {
         let name = &self.name;
         let workspace: Table = WORKSPACE.parse().unwrap_or_default();
-        let of = |path: &[&str]| -> String {
+        let setting = |path: &[&str]| -> String {
             let start = Some(&workspace).map(|table| Value::Table(table.clone()));
             let found = path
                 .iter()
@@ -180,9 +180,9 @@ impl Scaffold {
                 .and_then(|value| Some(value.as_str()?.to_owned()))
                 .unwrap_or_default()
         };
-        let edition = of(&["workspace", "package", "edition"]);
-        let serde = of(&["workspace", "dependencies", "serde", "version"]);
-        let serde_json = of(&["workspace", "dependencies", "serde_json", "version"]);
+        let edition = setting(&["workspace", "package", "edition"]);
+        let serde = setting(&["workspace", "dependencies", "serde", "version"]);
+        let serde_json = setting(&["workspace", "dependencies", "serde_json", "version"]);
         format!(
             r#"[package]
 name = "{name}"
@@ -246,21 +246,21 @@ fn standalone(manifest: &[u8]) -> String {
 }
 
 /// Merges the keys that a crate sets next to `workspace = true` into the inherited value.
-fn merged(inherited: Value, own: &Value) -> Value {
-    let Value::Table(own) = own else {
+fn merged(inherited: Value, overrides: &Value) -> Value {
+    let Value::Table(overrides) = overrides else {
         return inherited;
     };
-    let mut own = own.clone();
-    own.remove("workspace");
-    if own.is_empty() {
+    let mut overrides = overrides.clone();
+    overrides.remove("workspace");
+    if overrides.is_empty() {
         return inherited;
     }
-    let mut all = match inherited {
-        Value::Table(all) => all,
+    let mut table = match inherited {
+        Value::Table(table) => table,
         version => Table::from_iter([("version".to_owned(), version)]),
     };
-    all.extend(own);
-    Value::Table(all)
+    table.extend(overrides);
+    Value::Table(table)
 }
 
 #[cfg(test)]
@@ -282,21 +282,21 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let mut scaffold = Scaffold::within(folder.path(), language, "my-own");
             scaffold.template = template;
-            let files = scaffold.make().unwrap();
+            let files = scaffold.create().unwrap();
             assert_eq!(Language::of(&scaffold.folder).unwrap(), language);
             assert!(files.contains(&PathBuf::from("configurator.yaml")));
             for file in files.iter().filter(|file| !file.starts_with(SDK)) {
                 let content = fs::read_to_string(scaffold.folder.join(file)).unwrap();
                 let mentions = [file.display().to_string(), content];
-                for left in ["-hello", "_hello", "my-module", "my_module", "guest-sdk"] {
+                for leftover in ["-hello", "_hello", "my-module", "my_module", "guest-sdk"] {
                     assert!(
-                        mentions.iter().all(|text| !text.contains(left)),
+                        mentions.iter().all(|text| !text.contains(leftover)),
                         "{}",
                         file.display()
                     );
                 }
             }
-            let again = scaffold.make().unwrap_err().to_string();
+            let again = scaffold.create().unwrap_err().to_string();
             assert!(again.contains("is not empty"), "{again}");
         }
     }

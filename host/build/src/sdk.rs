@@ -28,8 +28,9 @@ pub(crate) fn of_crate(folder: &Path) -> String {
     let lock = locks.find_map(|path| fs::read_to_string(path).ok());
     let lock = lock.and_then(|text| toml::from_str::<Lock>(&text).ok());
     let locked = lock.into_iter().flat_map(|lock| lock.package);
-    let mut own = locked.filter(|package| package.name == NAME);
-    own.next()
+    let mut matching = locked.filter(|package| package.name == NAME);
+    matching
+        .next()
         .map(|package| package.version)
         .unwrap_or_default()
 }
@@ -40,17 +41,18 @@ pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> Strin
         let text = fs::read(path).ok()?;
         serde_json::from_slice::<Package>(&text).ok()
     });
-    let mut own = packages.filter(|package| package.name == NAME);
-    own.next()
+    let mut matching = packages.filter(|package| package.name == NAME);
+    matching
+        .next()
         .map(|package| package.version)
         .unwrap_or_default()
 }
 
-/// Returns the quoted version from the first of these files that has a line starting with `mark`.
-pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, mark: &str) -> String {
+/// Returns the quoted version from the first of these files that has a line starting with `prefix`.
+pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, prefix: &str) -> String {
     let declared = files.into_iter().find_map(|path| {
         let text = fs::read_to_string(path).ok()?;
-        let line = text.lines().find_map(|line| line.strip_prefix(mark))?;
+        let line = text.lines().find_map(|line| line.strip_prefix(prefix))?;
         let mut parts = line.split('"');
         let version = parts.nth(1)?;
         parts.next()?;
@@ -76,15 +78,15 @@ mod tests {
         let python = file("__init__.py", "import a\n__version__ = \"1.2.3\"\n");
         let found = of_sources([absent.clone(), python], "__version__ = ");
         assert_eq!(found, "1.2.3");
-        let half = file("half.h", "#define VERSION \"1.2\n#define OTHER\n");
-        assert_eq!(of_sources([half], "#define VERSION "), "");
+        let unterminated = file("half.h", "#define VERSION \"1.2\n#define OTHER\n");
+        assert_eq!(of_sources([unterminated], "#define VERSION "), "");
 
         let other = file("other.json", r#"{"name": "other", "version": "9.9.9"}"#);
-        let own = file(
+        let sdk = file(
             "own.json",
             r#"{"name": "configurator-sdk", "version": "2.0.0"}"#,
         );
-        assert_eq!(of_packages([absent, other, own]), "2.0.0");
+        assert_eq!(of_packages([absent, other, sdk]), "2.0.0");
 
         let locked = "[[package]]\nname = \"configurator-sdk\"\nversion = \"0.3.0\"\n";
         file("Cargo.lock", locked);

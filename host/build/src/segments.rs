@@ -33,7 +33,7 @@ pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
             for data in section {
                 let data = data.map_err(text)?;
                 if let DataKind::Active { offset_expr, .. } = data.kind {
-                    add(&mut segments, gap, place(&offset_expr)?, data.data);
+                    add(&mut segments, gap, address_of(&offset_expr)?, data.data);
                 }
             }
         }
@@ -65,7 +65,9 @@ pub(crate) fn replace(core: &[u8], segments: &[Segment]) -> Result<Vec<u8>, Stri
             }
             _ => {
                 if let Some((id, range)) = payload.as_section() {
-                    let bounds = |at: u64| usize::try_from(at).map_err(|error| error.to_string());
+                    let bounds = |position: u64| {
+                        usize::try_from(position).map_err(|error| error.to_string())
+                    };
                     let range = bounds(range.start)?..bounds(range.end)?;
                     let data = core.get(range).unwrap_or_default();
                     module.section(&RawSection { id, data });
@@ -92,7 +94,7 @@ fn add(segments: &mut Vec<Segment>, gap: usize, start: usize, bytes: &[u8]) {
     });
 }
 
-fn place(offset: &wasmparser::ConstExpr<'_>) -> Result<usize, String> {
+fn address_of(offset: &wasmparser::ConstExpr<'_>) -> Result<usize, String> {
     match offset.get_operators_reader().read() {
         Ok(Operator::I32Const { value }) => Ok(value.cast_unsigned() as usize),
         _ => Err("the offset of a data segment is not a 32-bit constant".to_owned()),
@@ -124,7 +126,7 @@ mod tests {
                 let DataKind::Active { offset_expr, .. } = data.kind else {
                     panic!("unexpected passive segment")
                 };
-                let start = place(&offset_expr).unwrap();
+                let start = address_of(&offset_expr).unwrap();
                 let text = String::from_utf8_lossy(data.data);
                 let zeros = text.matches('\0').count();
                 lines.push_str(&format!(
@@ -137,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_become_one() {
+    fn adjacent_segments_are_merged() {
         check(
             r#"(data (i32.const 8) "ab") (data (i32.const 12) "cd") (data (i32.const 14) "e") (data (i32.const 4000) "f")"#,
             expect![[r#"

@@ -40,7 +40,9 @@ impl FromStr for Template {
     type Err = UnknownTemplate;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let found = Self::ALL.into_iter().find(|one| one.name() == text);
+        let found = Self::ALL
+            .into_iter()
+            .find(|template| template.name() == text);
         found.ok_or_else(|| UnknownTemplate(text.to_owned()))
     }
 }

@@ -25,9 +25,9 @@ pub(crate) fn find(candidates: &[PathBuf]) -> Option<PathBuf> {
 ///
 /// # Errors
 /// Fails if none exists. The error includes the commands that install the program.
-pub(crate) fn need(
+pub(crate) fn require(
     language: Language,
-    what: &str,
+    subject: &str,
     candidates: &[PathBuf],
     install: &str,
 ) -> Result<PathBuf, BuildError> {
@@ -38,8 +38,8 @@ pub(crate) fn need(
             .collect();
         BuildError::MissingTool {
             language,
-            what: what.to_owned(),
-            why: match names.as_slice() {
+            subject: subject.to_owned(),
+            reason: match names.as_slice() {
                 [one] => format!("{one} cannot be run"),
                 several => format!("neither {} can be run", several.join(" nor ")),
             },
@@ -53,7 +53,7 @@ pub(crate) fn need(
 /// # Errors
 /// Fails if the command cannot be run, or exits with an error.
 pub(crate) fn run(command: &mut Command, on_line: &mut OnLine<'_>) -> Result<String, BuildError> {
-    let shown = shown(command);
+    let command_line = command_line(command);
     command
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -103,13 +103,13 @@ pub(crate) fn run(command: &mut Command, on_line: &mut OnLine<'_>) -> Result<Str
         output.clone_from(&captured);
     }
     Err(BuildError::Failed {
-        command: shown,
+        command: command_line,
         status: status.to_string(),
         output,
     })
 }
 
-fn shown(command: &Command) -> String {
+fn command_line(command: &Command) -> String {
     let program = Path::new(command.get_program());
     let program = program.file_name().unwrap_or(command.get_program());
     let words = std::iter::once(program).chain(command.get_args());
@@ -139,9 +139,10 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_missing_is_asked_for() {
+    fn a_missing_program_is_reported_with_its_install_command() {
         let candidates = ["no-such-compiler", "nor-this"].map(PathBuf::from);
-        let error = need(Language::C, "a C compiler", &candidates, "pip install zig").unwrap_err();
+        let error =
+            require(Language::C, "a C compiler", &candidates, "pip install zig").unwrap_err();
         expect![[r#"
             cannot build a module in C without a C compiler: neither no-such-compiler nor nor-this can be run
             pip install zig"#]]

@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 
 /// A description of where [`of`] searches, for error messages.
-pub(crate) const PLACE: &str = "the `.venv` of the module's folder or a parent folder";
+pub(crate) const SEARCH_LOCATIONS: &str = "the `.venv` of the module's folder or a parent folder";
 
 /// Returns the environments to search: those in the folder and its ancestors, then the fallback.
-pub(crate) fn of(folder: &Path, given: Option<&Path>) -> Vec<PathBuf> {
-    let own = folder.ancestors().map(|folder| folder.join(".venv"));
-    own.filter(|venv| venv.is_dir())
-        .chain(given.map(Path::to_owned))
+pub(crate) fn of(folder: &Path, fallback: Option<&Path>) -> Vec<PathBuf> {
+    let local = folder.ancestors().map(|folder| folder.join(".venv"));
+    local
+        .filter(|venv| venv.is_dir())
+        .chain(fallback.map(Path::to_owned))
         .collect()
 }
 
@@ -26,13 +27,13 @@ mod tests {
         for folder in [&module, root.path()] {
             fs::create_dir_all(folder.join(".venv")).unwrap();
         }
-        let given = Path::new("/given");
+        let fallback = Path::new("/given");
         assert_eq!(
-            of(&module, Some(given))[..],
+            of(&module, Some(fallback))[..],
             [
                 module.join(".venv"),
                 root.path().join(".venv"),
-                given.to_owned()
+                fallback.to_owned()
             ]
         );
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
-use configurator_host::module_source::MAX_MODULE;
+use configurator_host::module_source::MAX_MODULE_SIZE;
 use configurator_host::preview::{Preview, PreviewRequest, Previewer};
 use futures::{SinkExt as _, StreamExt as _};
 use serde::{Deserialize, Serialize};
@@ -22,10 +22,10 @@ use crate::escape::Escaped;
 use crate::settings::Settings;
 
 /// The time that a client allows for the transfer, in addition to the deadline of its preview.
-const TRANSFER: Duration = Duration::from_secs(10);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Serialize, Deserialize)]
-struct Question {
+struct AdminRequest {
     request: PreviewRequest,
     has_module: bool,
     executes: bool,
@@ -66,7 +66,7 @@ pub async fn serve(settings: &Settings, previewer: Previewer) -> Option<AdminSoc
             };
             let previewer = previewer.clone();
             tokio::spawn(async move {
-                if let Err(error) = answer(stream, &previewer).await {
+                if let Err(error) = handle_connection(stream, &previewer).await {
                     tracing::warn!("a request on the admin socket failed: {error:#}");
                 }
             });
@@ -90,7 +90,7 @@ async fn bind(path: &Path) -> std::io::Result<UnixListener> {
     Ok(listener)
 }
 
-async fn answer(stream: UnixStream, previewer: &Previewer) -> Result<()> {
+async fn handle_connection(stream: UnixStream, previewer: &Previewer) -> Result<()> {
     // Another user may have connected before the permissions were set.
     let user = stream.peer_cred()?.uid();
     ensure!(
@@ -98,7 +98,7 @@ async fn answer(stream: UnixStream, previewer: &Previewer) -> Result<()> {
         "the user {user} does not own this host"
     );
     let mut frames = framed(stream);
-    let Question {
+    let AdminRequest {
         mut request,
         has_module,
         executes,
@@ -126,7 +126,7 @@ async fn answer(stream: UnixStream, previewer: &Previewer) -> Result<()> {
 ///
 /// # Errors
 /// Fails if the host is unreachable or cannot compute the preview.
-pub async fn ask(
+pub async fn request_preview(
     settings: &Settings,
     mut request: PreviewRequest,
     executes: bool,
@@ -141,31 +141,31 @@ pub async fn ask(
         )
     })?;
     let mut frames = framed(stream);
-    let deadline = Duration::from_secs(request.timeout_seconds).saturating_add(TRANSFER);
+    let deadline = Duration::from_secs(request.timeout_seconds).saturating_add(TRANSFER_TIMEOUT);
     let module = request.module.take();
-    let question = serde_json::to_vec(&Question {
+    let encoded = serde_json::to_vec(&AdminRequest {
         request,
         has_module: module.is_some(),
         executes,
     })?;
     let exchange = async {
-        for frame in [question].into_iter().chain(module) {
+        for frame in [encoded].into_iter().chain(module) {
             frames.send(Bytes::from(frame)).await?;
         }
         receive(&mut frames)
             .await
             .context("the host sent no plan; see its log")
     };
-    let answer = tokio::time::timeout(deadline, exchange)
+    let response = tokio::time::timeout(deadline, exchange)
         .await
         .context("the host does not respond")??;
-    serde_json::from_slice::<Result<Preview, String>>(&answer)?
+    serde_json::from_slice::<Result<Preview, String>>(&response)?
         .map_err(|message| anyhow!("{}", Escaped(message)))
 }
 
 fn framed(stream: UnixStream) -> Framed<UnixStream, LengthDelimitedCodec> {
     LengthDelimitedCodec::builder()
-        .max_frame_length(MAX_MODULE as usize)
+        .max_frame_length(MAX_MODULE_SIZE as usize)
         .new_framed(stream)
 }
 

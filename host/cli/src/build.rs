@@ -48,7 +48,7 @@ pub struct NewArgs {
 /// # Errors
 /// Fails if the module cannot be built. The error explains how to fix the problem.
 pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
-    let since = Instant::now();
+    let started_at = Instant::now();
     let build = Build {
         folder: args.folder.clone(),
         language: args.language,
@@ -59,7 +59,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     };
     match run_with_progress(&build) {
         Ok(built) => {
-            print_built(&built, since);
+            print_built(&built, started_at);
             Ok(ExitCode::SUCCESS)
         }
         // The compiler output was already printed above.
@@ -90,7 +90,7 @@ pub(super) fn run_with_progress(build: &Build) -> Result<Built, BuildError> {
 }
 
 /// Prints a summary of the built module.
-pub(super) fn print_built(built: &Built, since: Instant) {
+pub(super) fn print_built(built: &Built, started_at: Instant) {
     let Built {
         path,
         size,
@@ -102,7 +102,7 @@ pub(super) fn print_built(built: &Built, since: Instant) {
         "{GOOD}✓{GOOD:#} {NAME}{}{NAME:#} {version} {FAINT}({language}, {} kB, {:.1?}){FAINT:#} {}",
         metadata.name,
         size.div_ceil(1000),
-        since.elapsed(),
+        started_at.elapsed(),
         path.display()
     );
 }
@@ -123,7 +123,7 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     if let Some(folder) = folder {
         scaffold.folder.clone_from(folder);
     }
-    let files = scaffold.make()?;
+    let files = scaffold.create()?;
     schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {
         anstream::println!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
@@ -136,7 +136,7 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     }
     anstream::println!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Now:\n");
     let mut steps = vec![format!("cd {}", scaffold.folder.display())];
-    steps.extend(language.preparation().map(str::to_owned));
+    steps.extend(language.setup_command().map(str::to_owned));
     steps.push("configurator build        # compiles the module".to_owned());
     steps.push("configurator simulate .   # runs its scenarios, without a cluster".to_owned());
     for step in steps {

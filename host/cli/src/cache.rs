@@ -101,15 +101,15 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
         Command::Verify => {
             let mut code = ExitCode::SUCCESS;
             for module in &modules {
-                if module.module.is_some() && !module.fits {
-                    anstream::println!("{FAINT}- {}: {OTHER_BUILD}{FAINT:#}", named(module));
+                if module.module.is_some() && !module.is_compatible {
+                    anstream::println!("{FAINT}- {}: {OTHER_BUILD}{FAINT:#}", name_of(module));
                     continue;
                 }
                 match cache.verify(module) {
-                    None => anstream::println!("{GOOD}✓{GOOD:#} {}", named(module)),
-                    Some(why) => {
+                    None => anstream::println!("{GOOD}✓{GOOD:#} {}", name_of(module)),
+                    Some(reason) => {
                         code = ExitCode::FAILURE;
-                        anstream::println!("{BAD}✗{BAD:#} {}: {why}", named(module));
+                        anstream::println!("{BAD}✗{BAD:#} {}: {reason}", name_of(module));
                     }
                 }
             }
@@ -121,24 +121,25 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             all,
         } => {
             let oldest = unused_for.map(|span| Timestamp::now().as_second() - span.as_secs());
-            let goes = |module: &CachedModule| {
-                *all || !module.fits
-                    || oldest.is_some_and(|oldest| module.used < oldest)
+            let should_remove = |module: &CachedModule| {
+                *all || !module.is_compatible
+                    || oldest.is_some_and(|oldest| module.last_used < oldest)
                     || cache.verify(module).is_some()
             };
-            let (mut gone, mut kept): (Vec<_>, Vec<_>) = modules.into_iter().partition(goes);
+            let (mut evicted, mut kept): (Vec<_>, Vec<_>) =
+                modules.into_iter().partition(should_remove);
             let mut size: u64 = kept.iter().map(|module| module.size).sum();
-            while max_size.is_some_and(|most| size > most) && !kept.is_empty() {
+            while max_size.is_some_and(|max| size > max) && !kept.is_empty() {
                 let module = kept.remove(0);
                 size -= module.size;
-                gone.push(module);
+                evicted.push(module);
             }
-            for module in &gone {
+            for module in &evicted {
                 let removed = cache.remove(module);
                 removed.with_context(|| format!("cannot remove {}", module.file))?;
                 anstream::println!(
                     "{} {:>10} {} removed",
-                    named(module),
+                    name_of(module),
                     module.size,
                     last_used(module)
                 );
@@ -156,22 +157,26 @@ fn files(count: usize) -> String {
     }
 }
 
-fn named(module: &CachedModule) -> String {
+fn name_of(module: &CachedModule) -> String {
     let digest = module.module.as_ref().map(ToString::to_string);
     digest.unwrap_or_else(|| module.file.clone())
 }
 
 fn last_used(module: &CachedModule) -> String {
-    Timestamp::from_second(module.used)
+    Timestamp::from_second(module.last_used)
         .unwrap_or_default()
         .to_string()
 }
 
 fn row(module: &CachedModule) -> Row<5> {
-    let (name, used) = (named(module), last_used(module));
-    let note = if module.fits { "" } else { OTHER_BUILD };
+    let (name, used) = (name_of(module), last_used(module));
+    let note = if module.is_compatible {
+        ""
+    } else {
+        OTHER_BUILD
+    };
     Row {
-        item: json!({"module": name, "bytes": module.size, "lastUsed": used, "compatible": module.fits, "file": module.file}),
+        item: json!({"module": name, "bytes": module.size, "lastUsed": used, "compatible": module.is_compatible, "file": module.file}),
         cells: [
             name.clone(),
             module.size.to_string(),

@@ -17,19 +17,19 @@ use tokio::sync::watch;
 use crate::build::{print_built, run_with_progress, work_folder};
 use crate::manifests;
 use crate::run::{self, RunArgs, WatchedManifest};
-use crate::simulate::Player;
+use crate::simulate::ScenarioRunner;
 use crate::terminal::{BAD, FAINT, GOOD};
 
 /// The time without writes before a build starts. Editors save a file in several steps.
-const QUIET: Duration = Duration::from_millis(50);
+const DEBOUNCE: Duration = Duration::from_millis(50);
 /// The maximum time to wait for writes to stop.
-const MAX_QUIET: Duration = Duration::from_secs(2);
+const MAX_DEBOUNCE: Duration = Duration::from_secs(2);
 /// The interval at which the host polls the module for changes.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The name of the Configurator manifest in a module's folder.
 const DECLARATION: &str = "configurator.yaml";
 /// Folders that never contain sources. Hidden folders are ignored as well.
-const NO_SOURCES: [&str; 3] = ["target", "node_modules", "__pycache__"];
+const IGNORED_FOLDERS: [&str; 3] = ["target", "node_modules", "__pycache__"];
 
 /// Develop a module.
 #[derive(Args)]
@@ -76,26 +76,26 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
         .with_context(|| format!("cannot watch {}", folder.display()))?;
     // The scenarios and the host share compiled code, so the module is compiled only once.
     let functions = CompiledFunctions::new();
-    let (declared, renewals) = watch::channel(());
-    let made = run.settings()?.own_folders()?;
-    let mut workbench = Workbench::new(folder, language, made, functions.clone())?;
+    let (manifest_changes, manifest_changed) = watch::channel(());
+    let host_folders = run.settings()?.own_folders()?;
+    let mut session = DevSession::new(folder, language, host_folders, functions.clone())?;
     // The host has nothing to run until the first build succeeds.
-    while !workbench.work()? {
-        anyhow::ensure!(workbench.wait(&changed), "cannot watch the module's folder");
+    while !session.build_and_test()? {
+        anyhow::ensure!(session.wait(&changed), "cannot watch the module's folder");
     }
     run.with_module(
         WatchedManifest {
             file: declaration,
-            changed: renewals,
+            changed: manifest_changed,
         },
-        LOOK,
+        POLL_INTERVAL,
         functions,
     );
     thread::Builder::new().name("dev".into()).spawn(move || {
-        while workbench.wait(&changed) {
-            match workbench.work() {
-                Ok(true) if workbench.has_declaration_changed() => {
-                    declared.send_replace(());
+        while session.wait(&changed) {
+            match session.build_and_test() {
+                Ok(true) if session.has_declaration_changed() => {
+                    manifest_changes.send_replace(());
                 }
                 Ok(_) => {}
                 Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"),
@@ -125,26 +125,26 @@ fn check_source(declaration: &Path) -> anyhow::Result<()> {
 }
 
 /// The state needed to rebuild and retest the module after each change.
-struct Workbench {
+struct DevSession {
     build: Build,
-    player: Player,
+    player: ScenarioRunner,
     /// Folders in which the host keeps its files.
-    made: Vec<PathBuf>,
+    host_folders: Vec<PathBuf>,
     has_built: bool,
     /// The Configurator as it was last applied.
     declaration: Vec<u8>,
 }
 
-impl Workbench {
+impl DevSession {
     fn new(
         folder: PathBuf,
         language: Option<Language>,
-        made: Vec<PathBuf>,
+        host_folders: Vec<PathBuf>,
         functions: CompiledFunctions,
     ) -> anyhow::Result<Self> {
-        let mut workbench = Self {
-            player: Player::new(Some(functions))?,
-            made,
+        let mut session = Self {
+            player: ScenarioRunner::new(Some(functions))?,
+            host_folders,
             has_built: false,
             declaration: Vec::new(),
             build: Build {
@@ -157,29 +157,29 @@ impl Workbench {
                 tools: Tools::from_env(),
             },
         };
-        workbench.has_declaration_changed();
-        Ok(workbench)
+        session.has_declaration_changed();
+        Ok(session)
     }
 
     /// Builds the module and runs the scenarios. The host picks up the new build automatically. Returns whether the module compiles.
     ///
     /// # Errors
     /// Fails if the build fails for a reason other than an error in the sources.
-    fn work(&mut self) -> Result<bool, BuildError> {
-        let since = Instant::now();
+    fn build_and_test(&mut self) -> Result<bool, BuildError> {
+        let started_at = Instant::now();
         match run_with_progress(&self.build) {
             Ok(built) => {
-                print_built(&built, since);
+                print_built(&built, started_at);
                 self.has_built = true;
-                self.play(&built);
+                self.run_scenarios(&built);
                 Ok(true)
             }
             Err(error @ (BuildError::Failed { .. } | BuildError::Manifest { .. })) => {
-                let then = match self.has_built {
+                let consequence = match self.has_built {
                     true => "the previous build keeps running",
                     false => "the module starts after the first successful build",
                 };
-                anstream::eprintln!("{BAD}✗{BAD:#} {error}; {then}");
+                anstream::eprintln!("{BAD}✗{BAD:#} {error}; {consequence}");
                 Ok(false)
             }
             Err(error) => Err(error),
@@ -189,13 +189,13 @@ impl Workbench {
     /// Returns whether the Configurator has changed since the last call.
     fn has_declaration_changed(&mut self) -> bool {
         let now = fs::read(self.build.folder.join(DECLARATION)).unwrap_or_default();
-        let is_other = now != self.declaration;
+        let has_changed = now != self.declaration;
         self.declaration = now;
-        is_other
+        has_changed
     }
 
-    fn play(&self, built: &Built) {
-        match self.player.play_all(&self.build.folder) {
+    fn run_scenarios(&self, built: &Built) {
+        match self.player.run_all(&self.build.folder) {
             Ok((0, 0)) => anstream::println!(
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
                 self.build.folder.join("scenarios").display()
@@ -219,11 +219,13 @@ impl Workbench {
                 Err(mpsc::RecvError) => return false,
             }
         }
-        let last = Instant::now() + MAX_QUIET;
-        let mut until = Instant::now() + QUIET;
-        while let Some(left) = until.checked_duration_since(Instant::now()) {
-            match changed.recv_timeout(left) {
-                Ok(event) if self.concerns(&event) => until = last.min(Instant::now() + QUIET),
+        let deadline = Instant::now() + MAX_DEBOUNCE;
+        let mut until = Instant::now() + DEBOUNCE;
+        while let Some(remaining) = until.checked_duration_since(Instant::now()) {
+            match changed.recv_timeout(remaining) {
+                Ok(event) if self.concerns(&event) => {
+                    until = deadline.min(Instant::now() + DEBOUNCE)
+                }
                 Ok(_) => {}
                 Err(_) => break,
             }
@@ -242,7 +244,11 @@ impl Workbench {
     }
 
     fn is_source(&self, path: &Path) -> bool {
-        if self.made.iter().any(|folder| path.starts_with(folder)) {
+        if self
+            .host_folders
+            .iter()
+            .any(|folder| path.starts_with(folder))
+        {
             return false;
         }
         let Ok(path) = path.strip_prefix(&self.build.folder) else {
@@ -250,8 +256,9 @@ impl Workbench {
         };
         let mut parts = path.iter().map(|part| part.to_string_lossy());
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let is_made = name.ends_with(".wasm") || name.ends_with('~');
-        !is_made && !parts.any(|part| part.starts_with('.') || NO_SOURCES.contains(&&*part))
+        let is_generated = name.ends_with(".wasm") || name.ends_with('~');
+        !is_generated
+            && !parts.any(|part| part.starts_with('.') || IGNORED_FOLDERS.contains(&&*part))
     }
 }
 
@@ -260,16 +267,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_builds_write_is_no_change() {
-        let made = vec!["/module/data".into()];
+    fn generated_files_do_not_count_as_sources() {
+        let host_folders = vec!["/module/data".into()];
         let functions = CompiledFunctions::new();
-        let workbench = Workbench::new("/module".into(), None, made, functions).unwrap();
+        let session = DevSession::new("/module".into(), None, host_folders, functions).unwrap();
         for source in [
             "/module/src/lib.rs",
             "/module/sdk/a.py",
             "/module/scenarios/a.yaml",
         ] {
-            assert!(workbench.is_source(Path::new(source)), "{source}");
+            assert!(session.is_source(Path::new(source)), "{source}");
         }
         for other in [
             "/module/my_module.wasm",
@@ -283,7 +290,7 @@ mod tests {
             "/module/data/objects.redb",
             "/elsewhere/lib.rs",
         ] {
-            assert!(!workbench.is_source(Path::new(other)), "{other}");
+            assert!(!session.is_source(Path::new(other)), "{other}");
         }
     }
 }

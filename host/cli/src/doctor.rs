@@ -82,10 +82,7 @@ fn report(check: &str, result: Result<String>) -> bool {
     match &result {
         Ok(detail) => anstream::println!("{GOOD}✓{GOOD:#} {check}: {}", Escaped(detail)),
         Err(error) => {
-            anstream::println!(
-                "{BAD}✗{BAD:#} {check}: {}",
-                Escaped(crate::explained(error))
-            );
+            anstream::println!("{BAD}✗{BAD:#} {check}: {}", Escaped(crate::explain(error)));
         }
     }
     result.is_ok()
@@ -103,7 +100,7 @@ fn version(program: &str, argument: &str) -> Option<String> {
 fn check_cache(args: &CacheFolderArgs) -> Result<String> {
     let cache = args.open()?;
     let mut modules = cache.list().context("cannot read the folder")?;
-    modules.retain(|module| module.fits);
+    modules.retain(|module| module.is_compatible);
     let damaged = modules
         .iter()
         .filter_map(|module| cache.verify(module))
@@ -117,15 +114,15 @@ fn check_cache(args: &CacheFolderArgs) -> Result<String> {
 }
 
 async fn check_cluster(client: &Client) -> bool {
-    if !report("cluster", timely(check_server(client)).await) {
+    if !report("cluster", with_timeout(check_server(client)).await) {
         return false;
     }
-    report("clock", timely(check_clock(client)).await)
-        & report("resources", timely(check_resources(client)).await)
-        & report("permissions", timely(check_permissions(client)).await)
+    report("clock", with_timeout(check_clock(client)).await)
+        & report("resources", with_timeout(check_resources(client)).await)
+        & report("permissions", with_timeout(check_permissions(client)).await)
 }
 
-async fn timely(check: impl Future<Output = Result<String>>) -> Result<String> {
+async fn with_timeout(check: impl Future<Output = Result<String>>) -> Result<String> {
     let result = tokio::time::timeout(TIMEOUT, check).await;
     result.map_err(|_| {
         anyhow!("no response within {TIMEOUT:?}; check the server's address and your network")
@@ -136,7 +133,7 @@ async fn check_server(client: &Client) -> Result<String> {
     let version = client.apiserver_version().await.map_err(|error| {
         anyhow!(
             "{}; check the address and credentials in the kubeconfig",
-            objects::explained(&error)
+            objects::describe_error(&error)
         )
     })?;
     Ok(format!("Kubernetes {}", version.git_version))
@@ -175,7 +172,7 @@ async fn check_resources(client: &Client) -> Result<String> {
     {
         Ok(list) => list.resources,
         Err(error) if objects::is_missing(&error) => Vec::new(),
-        Err(error) => return Err(anyhow!(objects::explained(&error))),
+        Err(error) => return Err(anyhow!(objects::describe_error(&error))),
     };
     let definitions = configurator_host::resource::definitions();
     let plurals = definitions
@@ -210,7 +207,7 @@ async fn check_permissions(client: &Client) -> Result<String> {
             ..SelfSubjectAccessReview::default()
         };
         let review = api.create(&PostParams::default(), &review).await;
-        let review = review.map_err(|error| anyhow!(objects::explained(&error)))?;
+        let review = review.map_err(|error| anyhow!(objects::describe_error(&error)))?;
         if !review.status.is_some_and(|status| status.allowed) {
             denied.push(format!("{verb} {resource}"));
         }

@@ -144,7 +144,7 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
 pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;
-    let aside = file.with_extension("new");
+    let temporary = file.with_extension("new");
     let write = || {
         let mut open = std::fs::OpenOptions::new();
         let mut new = open
@@ -152,10 +152,10 @@ pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
             .create(true)
             .truncate(true)
             .mode(0o600)
-            .open(&aside)?;
+            .open(&temporary)?;
         new.write_all(text.as_bytes())?;
         new.sync_all()?;
-        std::fs::rename(&aside, file)
+        std::fs::rename(&temporary, file)
     };
     write().with_context(|| format!("cannot write {}", file.display()))
 }

@@ -18,8 +18,8 @@ struct Escaping<'a, 'f>(&'a mut fmt::Formatter<'f>);
 impl fmt::Write for Escaping<'_, '_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         let mut rest = text;
-        while let Some(at) = rest.find(is_escaped) {
-            let (plain, end) = rest.split_at(at);
+        while let Some(index) = rest.find(is_escaped) {
+            let (plain, end) = rest.split_at(index);
             self.0.write_str(plain)?;
             let mut characters = end.chars();
             if let Some(character) = characters.next() {
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_leave_the_line_is_escaped() {
+    fn control_and_direction_characters_are_escaped() {
         let text =
             "a\n2026 ERROR b\r\tc \u{1b}[31mred\u{9b}0m\u{7f} \u{202e}d\u{2028}e \\n \"é\" 日本";
         expect![[

@@ -40,7 +40,7 @@ impl HostPodsArgs {
         let params = ListParams::default().labels(selector);
         let pods = self.api(client).list_metadata(&params).await;
         let pods = pods
-            .map_err(|error| anyhow!(objects::explained(&error)))
+            .map_err(|error| anyhow!(objects::describe_error(&error)))
             .context("cannot list the Pods of the hosts")?;
         ensure!(
             !pods.items.is_empty(),

@@ -21,7 +21,7 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
         name,
         version,
         revision,
-        made_with,
+        built_with: made_with,
     } = metadata::of(&bytes);
     let fields = [
         ("name   ", name),

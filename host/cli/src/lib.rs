@@ -201,7 +201,7 @@ pub fn main() -> ExitCode {
         Err(error) => error.exit(),
     };
     silence_caught_panics();
-    let done = match cli.command {
+    let result = match cli.command {
         Command::New(args) => build::new(&args),
         Command::Build(args) => build::build(&args),
         Command::Dev(args) => dev::dev(args),
@@ -246,10 +246,10 @@ pub fn main() -> ExitCode {
         Command::Completion { shell } => Ok(shell::completion(Cli::command(), shell)),
         Command::Man { folder } => shell::man(Cli::command(), &folder),
     };
-    match done {
+    match result {
         Ok(code) => code,
         Err(error) => {
-            let text = explained(&error);
+            let text = explain(&error);
             anstream::eprintln!("{}error:{:#} {text}", terminal::BAD, terminal::BAD);
             ExitCode::FAILURE
         }
@@ -257,7 +257,7 @@ pub fn main() -> ExitCode {
 }
 
 /// Formats an error with its causes. Many errors already include their cause in the message, so duplicate text is skipped.
-fn explained(error: &anyhow::Error) -> String {
+fn explain(error: &anyhow::Error) -> String {
     let mut text = error.to_string();
     for cause in error.chain().skip(1).map(ToString::to_string) {
         if !text.contains(&cause) {
@@ -270,15 +270,15 @@ fn explained(error: &anyhow::Error) -> String {
 /// Logs redb panics at debug level instead of printing them. A damaged store file makes redb panic, and the store already catches the panic
 /// and reports the file.
 fn silence_caught_panics() {
-    let usual = std::panic::take_hook();
+    let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         let is_caught = panic
             .location()
-            .is_some_and(|place| place.file().contains("/redb-"));
+            .is_some_and(|location| location.file().contains("/redb-"));
         if is_caught {
             tracing::debug!("{panic}");
         } else {
-            usual(panic);
+            default_hook(panic);
         }
     }));
 }

@@ -10,7 +10,7 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::request::{ExecuteStrategy, Operation, Request};
 use configurator_guest::log::no_log;
 use configurator_guest::report::CallReport;
-use configurator_host::recording::{Recording, kept, module_path, result_as_json};
+use configurator_host::recording::{Recording, module_path, recorded_form, result_as_json};
 use serde::Serialize;
 
 use crate::configurators::key_of;
@@ -124,7 +124,7 @@ fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
         }
         let file = module_path(&replay::folder_of(&path, &recording), &recording.module);
         let old = modules.entry(file).or_insert_with_key(|file| {
-            bar.suspend(|| replay::recorded(&guest, file, &recording.module))
+            bar.suspend(|| replay::load_recorded(&guest, file, &recording.module))
         });
         let old = old.clone().map_err(|error| anyhow!(error))?;
         let limits = CallLimits {
@@ -141,8 +141,10 @@ fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
             comparison.calls += 1;
             comparison.new_errors +=
                 usize::from(has_failed(&new.result) && !has_failed(&old.result));
-            comparison.differing_calls +=
-                usize::from(result_as_json(&kept(old.result)) != result_as_json(&kept(new.result)));
+            comparison.differing_calls += usize::from(
+                result_as_json(&recorded_form(old.result))
+                    != result_as_json(&recorded_form(new.result)),
+            );
             for result in &call.results {
                 if let Some((request, finished)) =
                     call.request(&result.request_name).zip(result.finished)

@@ -63,12 +63,12 @@ pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     let files = paths.iter().map(|path| files_at(path));
     let files = files.collect::<anyhow::Result<Vec<_>>>()?.concat();
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let share = files.len().div_ceil(cores).max(MIN_FILES_PER_THREAD);
-    let mut shares = files.chunks(share);
-    let own = shares.next().unwrap_or_default();
+    let chunk_size = files.len().div_ceil(cores).max(MIN_FILES_PER_THREAD);
+    let mut chunks = files.chunks(chunk_size);
+    let first_chunk = chunks.next().unwrap_or_default();
     thread::scope(|scope| {
-        let readers = Vec::from_iter(shares.map(|files| scope.spawn(|| read_files(files))));
-        let mut manifests = read_files(own)?;
+        let readers = Vec::from_iter(chunks.map(|files| scope.spawn(|| read_files(files))));
+        let mut manifests = read_files(first_chunk)?;
         for reader in readers {
             let read = reader.join();
             manifests.extend(read.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
@@ -163,7 +163,7 @@ pub async fn apply(client: &Client, mut manifests: Vec<Manifest>) -> anyhow::Res
         _ => 2,
     });
     for manifest in manifests {
-        let named = format!(
+        let description = format!(
             "{} {:?} of {}",
             manifest.kind(),
             manifest.name(),
@@ -171,7 +171,7 @@ pub async fn apply(client: &Client, mut manifests: Vec<Manifest>) -> anyhow::Res
         );
         apply_one(client, &manifest)
             .await
-            .with_context(|| format!("cannot apply {named}"))?;
+            .with_context(|| format!("cannot apply {description}"))?;
     }
     Ok(())
 }
@@ -207,7 +207,9 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
         .await;
     let live = live.ok().flatten().map(|live| live.data);
     let is_same = match (&live, object.get("spec")) {
-        (Some(live), Some(wanted)) => live.get("spec").is_some_and(|live| holds(live, wanted)),
+        (Some(live), Some(desired)) => live
+            .get("spec")
+            .is_some_and(|live| contains_all(live, desired)),
         _ => false,
     };
     if is_same {
@@ -231,22 +233,22 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
 }
 
 /// Returns whether the live document contains every desired value. Additional fields are allowed.
-fn holds(live: &Value, wanted: &Value) -> bool {
-    match (live, wanted) {
-        (Value::Object(live), Value::Object(wanted)) => wanted.iter().all(|(name, wanted)| {
+fn contains_all(live: &Value, desired: &Value) -> bool {
+    match (live, desired) {
+        (Value::Object(live), Value::Object(desired)) => desired.iter().all(|(name, desired)| {
             live.get(name)
-                .map_or(wanted.is_null(), |live| holds(live, wanted))
+                .map_or(desired.is_null(), |live| contains_all(live, desired))
         }),
-        (Value::Array(live), Value::Array(wanted)) => {
-            live.len() == wanted.len()
+        (Value::Array(live), Value::Array(desired)) => {
+            live.len() == desired.len()
                 && live
                     .iter()
-                    .zip(wanted)
-                    .all(|(live, wanted)| holds(live, wanted))
+                    .zip(desired)
+                    .all(|(live, desired)| contains_all(live, desired))
         }
         // The server serializes a whole number without a fractional part.
-        (Value::Number(live), Value::Number(wanted)) => live.as_f64() == wanted.as_f64(),
-        _ => live == wanted,
+        (Value::Number(live), Value::Number(desired)) => live.as_f64() == desired.as_f64(),
+        _ => live == desired,
     }
 }
 
@@ -315,11 +317,11 @@ mod tests {
     use configurator_host::resource::definitions;
     use serde_json::{Value, json};
 
-    use super::holds;
+    use super::contains_all;
 
     #[test]
     fn a_live_definition_may_only_add_fields() {
-        let wanted = json!({"a": 1.0, "b": [{"c": "x"}], "d": null});
+        let desired = json!({"a": 1.0, "b": [{"c": "x"}], "d": null});
         for (live, expected) in [
             (
                 json!({"a": 1, "b": [{"c": "x", "more": 2}], "more": 3}),
@@ -330,7 +332,7 @@ mod tests {
             (json!({"b": [{"c": "x"}]}), false),
             (json!({"a": 1, "b": [{"c": "x"}], "d": 4}), false),
         ] {
-            assert_eq!(holds(&live, &wanted), expected, "{live}");
+            assert_eq!(contains_all(&live, &desired), expected, "{live}");
         }
     }
 

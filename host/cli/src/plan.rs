@@ -192,7 +192,7 @@ impl CommonArgs {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        let preview = runtime.block_on(admin::ask(&settings, request, executes))?;
+        let preview = runtime.block_on(admin::request_preview(&settings, request, executes))?;
         match self.output {
             Format::Json => writeln!(
                 std::io::stdout(),

@@ -43,7 +43,7 @@ impl PlanText<'_> {
         let (style, verb) = appearance(change.action);
         let approximate = change
             .approximate
-            .map(|why| format!("; approximate: {why}"))
+            .map(|reason| format!("; approximate: {reason}"))
             .unwrap_or_default();
         writeln!(
             f,
@@ -54,7 +54,7 @@ impl PlanText<'_> {
         if change.action == ChangeAction::Create && !self.is_wide {
             return Ok(());
         }
-        let shown = |value: &Option<Value>| {
+        let display = |value: &Option<Value>| {
             Escaped(
                 value
                     .as_ref()
@@ -66,8 +66,8 @@ impl PlanText<'_> {
                 f,
                 "            {}: {} → {}",
                 Escaped(&field.path),
-                shown(&field.before),
-                shown(&field.after)
+                display(&field.before),
+                display(&field.after)
             )
         })
     }

@@ -27,19 +27,19 @@ pub struct Policy {
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
     let text = std::fs::read_to_string(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;
-    let wrong = |what: &dyn std::fmt::Display| {
+    let invalid = |problem: &dyn std::fmt::Display| {
         anyhow::anyhow!(
-            "the policy {} does not have the form of spec.capabilities: {what}",
+            "the policy {} does not have the form of spec.capabilities: {problem}",
             file.display()
         )
     };
-    let mut value: Value = serde_saphyr::from_str(&text).map_err(|error| wrong(&error))?;
+    let mut value: Value = serde_saphyr::from_str(&text).map_err(|error| invalid(&error))?;
     let modules = value
         .as_object_mut()
         .and_then(|value| value.remove("modules"));
     let has_nothing_else = modules.is_some() && value == json!({});
     let modules = modules.map(serde_json::from_value).transpose();
-    let modules = modules.map_err(|error| wrong(&format!("modules: {error}")))?;
+    let modules = modules.map_err(|error| invalid(&format!("modules: {error}")))?;
     let modules = modules.unwrap_or_default();
     if has_nothing_else {
         return Ok(Policy {
@@ -50,10 +50,10 @@ pub fn read(file: &Path) -> anyhow::Result<Policy> {
     // A misspelled field would allow more than intended.
     let mut manifest = json!({"spec": {"capabilities": value}});
     if let Some(path) = manifests::schema()?.prune(&mut manifest).first() {
-        return Err(wrong(&format!("{path}: unknown field")));
+        return Err(invalid(&format!("{path}: unknown field")));
     }
-    let spec = serde_json::from_value(value).map_err(|error| wrong(&error))?;
-    let capabilities = declaration::capabilities(&spec).map_err(|error| wrong(&error))?;
+    let spec = serde_json::from_value(value).map_err(|error| invalid(&error))?;
+    let capabilities = declaration::capabilities(&spec).map_err(|error| invalid(&error))?;
     Ok(Policy {
         capabilities: Some(capabilities),
         modules,

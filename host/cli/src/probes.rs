@@ -30,7 +30,7 @@ pub async fn serve(
                 "cannot serve metrics and health at {address}: {error}. Choose another address with --metrics-listen"
             )
         })?;
-    let at = listener.local_addr()?;
+    let bound = listener.local_addr()?;
     let ready = move || {
         let report = report.borrow().clone();
         let startup_error = startup_error.borrow().clone();
@@ -80,5 +80,5 @@ pub async fn serve(
             tracing::warn!(%error, "metrics and health are no longer served");
         }
     });
-    Ok(at)
+    Ok(bound)
 }

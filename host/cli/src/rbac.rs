@@ -47,13 +47,13 @@ pub struct RbacArgs {
     #[command(flatten)]
     connection: ConnectionArgs,
     /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Form::Manifests)]
-    output: Form,
+    #[arg(short, long, value_enum, default_value_t = Format::Manifests)]
+    output: Format,
 }
 
 /// The output format of `configurator rbac`.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Form {
+enum Format {
     /// Roles and their bindings, for kubectl.
     Manifests,
     /// Values for the Helm chart.
@@ -70,8 +70,8 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
         .build()?;
     let rights = runtime.block_on(rights(args))?;
     let text = match args.output {
-        Form::Manifests => rights.manifests(&args.name, &args.namespace)?,
-        Form::Values => rights.values()?,
+        Format::Manifests => rights.manifests(&args.name, &args.namespace)?,
+        Format::Values => rights.values()?,
     };
     print!("{text}");
     Ok(ExitCode::SUCCESS)
@@ -87,29 +87,32 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
         !configurators.is_empty(),
         "there is no Configurator in these files"
     );
-    let client = kinds(&args.connection, manifests).await?;
+    let client = discovery_client(&args.connection, manifests).await?;
     let mut all = AllRights::default();
-    all.host.own(&args.namespace);
+    all.host.grant_host(&args.namespace);
     for manifest in configurators {
-        let named = format!("{} {}", manifest.file.display(), manifest.name());
-        let read = manifest.configurator().with_context(|| named.clone())?;
-        let configurator = declaration::check(&read, &flows).with_context(|| named.clone())?;
+        let description = format!("{} {}", manifest.file.display(), manifest.name());
+        let read = manifest
+            .configurator()
+            .with_context(|| description.clone())?;
+        let configurator =
+            declaration::check(&read, &flows).with_context(|| description.clone())?;
         let watched = watched(&client, &configurator.watch)
             .await
-            .with_context(|| named.clone())?;
+            .with_context(|| description.clone())?;
         all.host.grant_configurator(&configurator, &watched);
-        all.host.modules(&read.spec);
+        all.host.grant_modules(&read.spec);
         let rights = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
             None => &mut all.host,
         };
-        rights.modules(&read.spec);
-        rights.parameters(&read.spec.parameters_from);
+        rights.grant_modules(&read.spec);
+        rights.grant_parameters(&read.spec.parameters_from);
         rights.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
             let path = format!("spec.capabilities.kubernetes[{index}]");
-            rights::without_wildcards(&path, rule).with_context(|| named.clone())?;
-            rights.capability(&configurator.key.to_string(), &path, rule);
+            rights::check_no_wildcards(&path, rule).with_context(|| description.clone())?;
+            rights.grant_capability(&configurator.key.to_string(), &path, rule);
         }
     }
     all.host.simplify();
@@ -119,7 +122,10 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
 
 /// Returns a client for API discovery. It uses a cluster only if the command line names one. Otherwise it uses an embedded API with the
 /// definitions from the files.
-async fn kinds(connection: &ConnectionArgs, manifests: Vec<Manifest>) -> anyhow::Result<Client> {
+async fn discovery_client(
+    connection: &ConnectionArgs,
+    manifests: Vec<Manifest>,
+) -> anyhow::Result<Client> {
     if connection.kubeconfig.is_some() || connection.context.is_some() {
         return connection.client().await;
     }
@@ -158,33 +164,33 @@ struct AllRights {
 /// verbs are merged as well.
 fn merged_rules(granted: &BTreeMap<RuleTarget, BTreeSet<&'static str>>) -> Vec<Rule> {
     let mut rules: Vec<Rule> = Vec::new();
-    for (on, verbs) in granted {
+    for (target, verbs) in granted {
         let new = Rule {
-            api_groups: [on.group.clone()],
-            resources: vec![on.resource.clone()],
-            resource_names: on.names.iter().cloned().collect(),
+            api_groups: [target.group.clone()],
+            resources: vec![target.resource.clone()],
+            resource_names: target.names.iter().cloned().collect(),
             verbs: verbs.iter().copied().collect(),
         };
-        let alike = rules.iter_mut().find(|rule| {
+        let mergeable = rules.iter_mut().find(|rule| {
             rule.api_groups == new.api_groups
                 && rule.verbs == new.verbs
                 && rule.resource_names == new.resource_names
         });
-        match alike {
+        match mergeable {
             Some(rule) => rule.resources.extend(new.resources),
             None => rules.push(new),
         }
     }
     let mut merged: Vec<Rule> = Vec::new();
     for rule in rules {
-        let alike = merged.iter_mut().find(|other| {
+        let mergeable = merged.iter_mut().find(|other| {
             other.api_groups == rule.api_groups
                 && other.verbs == rule.verbs
                 && other.resources == rule.resources
                 && !other.resource_names.is_empty()
                 && !rule.resource_names.is_empty()
         });
-        match alike {
+        match mergeable {
             Some(other) => {
                 other.resource_names.extend(rule.resource_names);
                 other.resource_names.sort();

@@ -10,7 +10,7 @@ use clap::Args;
 use configurator_build::metadata;
 use configurator_guest::digest::Digest;
 use configurator_host::module_source::oci::{
-    About, Artifact, Authority, Login, LoginError, Reference, Registry, RegistryError,
+    Artifact, ArtifactMetadata, Authority, Login, LoginError, Reference, Registry, RegistryError,
     RegistryOptions, Signer, SigningKey, is_signed,
 };
 use configurator_host::network::Reach;
@@ -85,12 +85,12 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
         .as_ref()
         .map(|file| signing_key(file))
         .transpose()?;
-    let about = about(&bytes, module)?;
+    let module_metadata = module_metadata(&bytes, module)?;
     let registry = registry(&args.reference, &args.access)?;
     let component = Digest::of(&bytes).to_string();
     let artifact = block_on(async {
         let _spinner = progress::spinner(format!("pushing {}", args.reference));
-        let artifact = registry.push(bytes, &about).await?;
+        let artifact = registry.push(bytes, &module_metadata).await?;
         if let Some(key) = &key {
             registry.sign(&artifact, key).await?;
         }
@@ -99,12 +99,12 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let artifact = artifact.map_err(|error| {
         let hint = match &error {
             RegistryError::Missing => "; you may need to create the repository first",
-            RegistryError::Failing { .. } => {
+            RegistryError::ServerError { .. } => {
                 "; if this persists, the registry may have no space left"
             }
             _ => "",
         };
-        named(&error, &registry, hint)
+        with_hint(&error, &registry, hint)
     })?;
     let signed = if key.is_some() { ", signed" } else { "" };
     anstream::println!("{NAME}{}{NAME:#}{signed}", args.reference);
@@ -131,7 +131,7 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         let bytes = registry.component(&artifact).await?;
         Ok((artifact, bytes))
     });
-    let (artifact, bytes) = pulled?.map_err(|error| named(&error, &registry, ""))?;
+    let (artifact, bytes) = pulled?.map_err(|error| with_hint(&error, &registry, ""))?;
     let name = args
         .reference
         .repository()
@@ -140,7 +140,7 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .unwrap_or("module");
     let output = args.output.clone();
     let output = output.unwrap_or_else(|| PathBuf::from(format!("{name}.wasm")));
-    write(&output, &bytes).map_err(|error| unwritten(&output, error))?;
+    write(&output, &bytes).map_err(|error| write_error(&output, error))?;
     anstream::println!("{NAME}{}{NAME:#}", output.display());
     anstream::println!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
     anstream::println!("{FAINT}module  {FAINT:#} {}", artifact.component());
@@ -167,10 +167,10 @@ async fn verify(
 }
 
 /// Returns the metadata that the registry displays for the module. Fails for an invalid module, which prevents the push.
-fn about(bytes: &[u8], file: &Path) -> anyhow::Result<About> {
+fn module_metadata(bytes: &[u8], file: &Path) -> anyhow::Result<ArtifactMetadata> {
     let module = guest::load(&guest::runtime()?, bytes, file)?;
     let declared = metadata::of(bytes);
-    Ok(About {
+    Ok(ArtifactMetadata {
         name: declared.name,
         version: declared.version,
         revision: declared.revision,
@@ -224,7 +224,7 @@ fn stored_login(reference: &Reference) -> anyhow::Result<Option<Login>> {
         match Login::of(&text, reference.registry(), reference.repository()) {
             Ok(None) => {}
             Ok(login) => return Ok(login),
-            Err(error @ LoginError::Elsewhere { .. }) => bail!(
+            Err(error @ LoginError::CredentialHelper { .. }) => bail!(
                 "{}: {error}; log in with --username, or save the credentials in a separate file and set REGISTRY_AUTH_FILE to its path",
                 file.display()
             ),
@@ -245,15 +245,15 @@ fn read(file: &Path) -> anyhow::Result<String> {
 }
 
 fn write(output: &Path, bytes: &[u8]) -> std::io::Result<()> {
-    let aside = output.with_added_extension(format!("{}.part", std::process::id()));
-    let written = fs::write(&aside, bytes).and_then(|()| fs::rename(&aside, output));
+    let temporary = output.with_added_extension(format!("{}.part", std::process::id()));
+    let written = fs::write(&temporary, bytes).and_then(|()| fs::rename(&temporary, output));
     if written.is_err() {
-        let _ = fs::remove_file(&aside);
+        let _ = fs::remove_file(&temporary);
     }
     written
 }
 
-fn unwritten(output: &Path, error: std::io::Error) -> anyhow::Error {
+fn write_error(output: &Path, error: std::io::Error) -> anyhow::Error {
     use std::io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
     let (kind, output) = (error.kind(), output.display());
     let error = anyhow::Error::new(error);
@@ -266,15 +266,15 @@ fn unwritten(output: &Path, error: std::io::Error) -> anyhow::Error {
 }
 
 fn block_on<T>(
-    asked: impl Future<Output = Result<T, RegistryError>>,
+    future: impl Future<Output = Result<T, RegistryError>>,
 ) -> anyhow::Result<Result<T, RegistryError>> {
     let runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = { runtime }.enable_all().build()?;
-    Ok(runtime.block_on(asked))
+    Ok(runtime.block_on(future))
 }
 
 /// Adds the reference and a hint to a registry error. For missing or insufficient credentials, a login hint replaces `hint`.
-fn named(error: &RegistryError, registry: &Registry, hint: &str) -> anyhow::Error {
+fn with_hint(error: &RegistryError, registry: &Registry, hint: &str) -> anyhow::Error {
     let reference = registry.reference();
     let log_in = format!(
         "log in with `docker login {}`, or give --username",

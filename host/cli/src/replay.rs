@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use clap::Args;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{Difference, Exactness, Recording, Replayed, module_path};
+use configurator_host::recording::{Difference, Exactness, Recording, ReplayOutcome, module_path};
 use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
@@ -45,7 +45,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
         let recording = match Recording::read(path) {
             Ok(recording) => recording,
             Err(error) => {
-                totals.unread += 1;
+                totals.unreadable += 1;
                 bar.suspend(|| anstream::println!("{BAD}✗{BAD:#} {error}"));
                 continue;
             }
@@ -54,7 +54,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             let file = module_path(&folder_of(path, &recording), digest);
             let known = modules
                 .entry(file)
-                .or_insert_with_key(|file| bar.suspend(|| recorded(&guest, file, digest)));
+                .or_insert_with_key(|file| bar.suspend(|| load_recorded(&guest, file, digest)));
             known.clone()
         };
         match replay_run(&guest, &recording, other.as_ref(), recorded) {
@@ -64,11 +64,11 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
                 totals.not_compared += replayed.not_compared;
                 if !replayed.differences.is_empty() {
                     totals.differing += 1;
-                    bar.suspend(|| show(&recording, path, &replayed.differences));
+                    bar.suspend(|| print_differences(&recording, path, &replayed.differences));
                 }
             }
             Err(error) => {
-                totals.unread += 1;
+                totals.unreadable += 1;
                 bar.suspend(|| {
                     anstream::println!(
                         "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}",
@@ -80,7 +80,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
         }
     }
     totals.print();
-    Ok(match totals.is_good() {
+    Ok(match totals.is_success() {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     })
@@ -103,7 +103,7 @@ fn replay_run(
     recording: &Recording,
     other: Option<&Arc<Module>>,
     mut recorded: impl FnMut(&str) -> Result<Arc<Module>, String>,
-) -> Result<Replayed, String> {
+) -> Result<ReplayOutcome, String> {
     let mut all = match other {
         Some(module) => recording.replay(guest, module, Exactness::Values),
         None => recording.replay(guest, &recorded(&recording.module)?, Exactness::Bytes),
@@ -125,12 +125,12 @@ struct ReplayTotals {
     differing: usize,
     not_compared: usize,
     /// The number of runs that cannot be replayed.
-    unread: usize,
+    unreadable: usize,
 }
 
 impl ReplayTotals {
-    const fn is_good(&self) -> bool {
-        self.differing == 0 && self.unread == 0
+    const fn is_success(&self) -> bool {
+        self.differing == 0 && self.unreadable == 0
     }
 
     fn print(&self) {
@@ -139,9 +139,9 @@ impl ReplayTotals {
             calls,
             differing,
             not_compared,
-            unread,
+            unreadable: unread,
         } = self;
-        let (style, mark) = if self.is_good() {
+        let (style, mark) = if self.is_success() {
             (GOOD, "✓")
         } else {
             (BAD, "✗")
@@ -161,7 +161,7 @@ impl ReplayTotals {
 }
 
 /// Loads the recorded module. Fails if the file is missing or its digest has changed.
-pub(super) fn recorded(
+pub(super) fn load_recorded(
     guest: &GuestRuntime,
     file: &Path,
     digest: &str,
@@ -179,13 +179,13 @@ pub(super) fn recorded(
 
 /// Returns the root folder of a recording. Each Configurator's recordings are in a subfolder named after it, next to the modules folder.
 pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
-    let own = path.parent().unwrap_or(Path::new("."));
+    let parent = path.parent().unwrap_or(Path::new("."));
     let segment = segment_of(&recording.configurator);
-    let above = match own.file_name().is_some_and(|name| *name == *segment) {
-        true => own.parent().unwrap_or(Path::new(".")),
-        false => own,
+    let root = match parent.file_name().is_some_and(|name| *name == *segment) {
+        true => parent.parent().unwrap_or(Path::new(".")),
+        false => parent,
     };
-    above.to_owned()
+    root.to_owned()
 }
 
 pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
@@ -194,7 +194,7 @@ pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Modu
     guest::load(guest, &bytes, file)
 }
 
-fn show(recording: &Recording, path: &Path, differences: &[Difference]) {
+fn print_differences(recording: &Recording, path: &Path, differences: &[Difference]) {
     let objects = recording.objects.join(", ");
     anstream::println!(
         "{BAD}✗{BAD:#} {} {objects} {FAINT}{}{FAINT:#}",

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use configurator_apiserver::{ServeOptions, ServedAt};
+use configurator_apiserver::{Endpoint, ServeOptions};
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::Unselected;
 use configurator_host::module_source::ModuleDirectory;
@@ -29,11 +29,11 @@ use crate::terminal::{FAINT, GOOD, NAME};
 use crate::{admin, embedded, manifests, policy, probes, servers, telemetry};
 
 /// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
-const FIRST_WAIT: Duration = Duration::from_millis(250);
+const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 /// The maximum backoff before retrying an unusable cluster.
-const MAX_WAIT: Duration = Duration::from_secs(5);
+const MAX_BACKOFF: Duration = Duration::from_secs(5);
 /// The time without activity after which the host counts as settled.
-const STAYS_SETTLED: Duration = Duration::from_millis(500);
+const SETTLE_TIME: Duration = Duration::from_millis(500);
 
 /// Runs the host until it receives a stop signal or, with `--until-settled`, until all objects have settled.
 ///
@@ -55,7 +55,7 @@ pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCode> {
-    let is_person = settings.log_format == LogFormat::Text;
+    let is_interactive = settings.log_format == LogFormat::Text;
     let stop = CancellationToken::new();
     let is_cluster = settings.is_cluster();
     servers::check(settings)?;
@@ -71,12 +71,12 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         })?),
         None => Arc::new(embedded::open_secret_store(settings).await?),
     };
-    let mut awaited = None;
+    let mut awaited_url = None;
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
         let config = servers::cluster_config(settings).await?;
         // With `--until-settled`, fail at once instead of waiting for the cluster.
-        awaited = (!args.until_settled).then(|| config.cluster_url.to_string());
+        awaited_url = (!args.until_settled).then(|| config.cluster_url.to_string());
         (cluster::connect(&config)?, None)
     } else {
         let server = embedded::open_api(settings, background.clone()).await?;
@@ -116,7 +116,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let client = cluster.client.clone();
     let modules = ModuleDirectory::of(module_folders);
     let modules = match args.look {
-        Some(interval) => modules.every(interval),
+        Some(interval) => modules.poll_interval(interval),
         None => modules,
     };
     let policy = settings.policy.as_deref().map(policy::read).transpose()?;
@@ -127,7 +127,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         // The embedded API has no RBAC, so any client that reaches it has full access.
         false => Unselected::Allowed,
     };
-    let host = builder(settings, cluster, args.functions.clone(), is_person)?
+    let host = builder(settings, cluster, args.functions.clone(), is_interactive)?
         .background(background)
         .unselected(unselected)
         .config_store(config_store)
@@ -158,16 +158,16 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let (startup_error, error_receiver) = watch::channel(None);
     if let Some(address) = settings.metrics_listen {
         let reports = (host.report(), error_receiver);
-        let at = probes::serve(address, host.metrics(), reports, stop.clone()).await?;
-        if is_person {
+        let bound = probes::serve(address, host.metrics(), reports, stop.clone()).await?;
+        if is_interactive {
             anstream::println!(
-                "{FAINT}metrics and health at http://{at}/metrics, /livez, /readyz{FAINT:#}"
+                "{FAINT}metrics and health at http://{bound}/metrics, /livez, /readyz{FAINT:#}"
             );
         }
     }
     let mut signals = StopSignals::listen()?;
     tokio::select! {
-        defined = define(&client, awaited.as_deref(), &startup_error) => defined?,
+        defined = apply_definitions(&client, awaited_url.as_deref(), &startup_error) => defined?,
         () = signals.next() => {
             stop.cancel();
             return Ok(ExitCode::SUCCESS);
@@ -179,7 +179,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     // Serve only now, so that even the first client finds the definitions and the Nodes.
     let mut serving = None;
     if let Some((served, accepting)) = listener {
-        announce(&served, settings, is_person)?;
+        announce(&served, settings, is_interactive)?;
         serving = Some(tokio::spawn(accepting));
     }
     let _admin_socket = admin::serve(settings, host.previewer()).await;
@@ -192,7 +192,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             running.await.context("the host stopped unexpectedly")?;
             return Err(error);
         }
-        if is_person {
+        if is_interactive {
             let objects = if number == 1 { "object" } else { "objects" };
             anstream::println!("{FAINT}{number} {objects} applied{FAINT:#}");
         }
@@ -207,22 +207,19 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             let _ = report
                 .wait_for(|report| {
                     let is_seen = |name: &String| {
-                        report.reconcilers.contains_key(name) || report.outside.contains(name)
+                        report.reconcilers.contains_key(name) || report.out_of_scope.contains(name)
                     };
                     declared.iter().all(is_seen) && report.is_ready() && report.is_settled()
                 })
                 .await;
             let unsettled = report.wait_for(|report| !report.is_settled());
-            if tokio::time::timeout(STAYS_SETTLED, unsettled)
-                .await
-                .is_err()
-            {
+            if tokio::time::timeout(SETTLE_TIME, unsettled).await.is_err() {
                 break;
             }
         }
         for name in declared
             .iter()
-            .filter(|name| report.borrow().outside.contains(*name))
+            .filter(|name| report.borrow().out_of_scope.contains(*name))
         {
             tracing::warn!(
                 configurator = name,
@@ -230,18 +227,18 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             );
         }
     };
-    let renewing = async {
+    let reapplying = async {
         match args.renewed.clone() {
-            Some(renewed) => renewed.reapply_on_change(&client).await,
+            Some(watched) => watched.reapply_on_change(&client).await,
             None => std::future::pending().await,
         }
     };
     tokio::select! {
         () = settled => {}
-        () = renewing => {}
+        () = reapplying => {}
         () = signals.next() => {}
     }
-    if is_person && !args.until_settled {
+    if is_interactive && !args.until_settled {
         anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}");
     }
     stop.cancel();
@@ -257,45 +254,45 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// Applies the CustomResourceDefinitions. If `awaited` holds the cluster URL, retries errors that may be transient: the cluster is
+/// Applies the CustomResourceDefinitions. If `awaited_url` holds the cluster URL, retries errors that may be transient: the cluster is
 /// unreachable or untrusted, or does not yet authenticate or authorize this host.
-async fn define(
+async fn apply_definitions(
     client: &Client,
-    awaited: Option<&str>,
+    awaited_url: Option<&str>,
     startup_error: &watch::Sender<Option<String>>,
 ) -> anyhow::Result<()> {
-    let mut wait = FIRST_WAIT;
+    let mut wait = FIRST_BACKOFF;
     loop {
         let Err(error) = manifests::apply_crds(&cluster::with_retries(client)).await else {
             startup_error.send_replace(None);
             return Ok(());
         };
-        let Some(url) = awaited.filter(|_| manifests::is_transient(&error)) else {
+        let Some(url) = awaited_url.filter(|_| manifests::is_transient(&error)) else {
             return Err(error);
         };
-        let error = format!("{url}: {}", objects::explained(error.as_ref()));
+        let error = format!("{url}: {}", objects::describe_error(error.as_ref()));
         if startup_error.borrow().as_ref() != Some(&error) {
             tracing::warn!(error, "the cluster is not available yet; retrying");
         }
         startup_error.send_replace(Some(error));
         tokio::time::sleep(wait).await;
-        wait = (wait * 2).min(MAX_WAIT);
+        wait = (wait * 2).min(MAX_BACKOFF);
     }
 }
 
 /// Writes the kubeconfig of the embedded API, and prints its address.
-fn announce(served: &ServedAt, settings: &Settings, is_person: bool) -> anyhow::Result<()> {
+fn announce(served: &Endpoint, settings: &Settings, is_interactive: bool) -> anyhow::Result<()> {
     if let Some(folder) = &settings.data_dir {
         let file = folder.join("kubeconfig");
         embedded::write_private(&file, &served.kubeconfig())?;
-        if is_person {
+        if is_interactive {
             anstream::println!(
                 "{GOOD}▶{GOOD:#} the API is served at {}; try {NAME}kubectl --kubeconfig {} get clusterconfigurators{NAME:#}",
                 served.url,
                 file.display()
             );
         }
-    } else if is_person {
+    } else if is_interactive {
         anstream::println!(
             "{GOOD}▶{GOOD:#} the API is served at {}; give --data-dir for a kubeconfig",
             served.url

@@ -17,7 +17,7 @@ use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
 use configurator_host::network::{
     DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InnerHost,
 };
-use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS};
+use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
 use figment::error::Kind;
 use figment::providers::{Env, Format as _, Serialized, Toml};
@@ -219,7 +219,7 @@ impl Default for Settings {
             registries: RegistrySettings::default(),
             module_copies: None,
             record: None,
-            max_recordings_size: ByteSize(DEFAULT_RECORDINGS),
+            max_recordings_size: ByteSize(DEFAULT_RECORDINGS_SIZE),
             max_recording_age_seconds: DEFAULT_RECORDING_AGE.as_secs(),
             allow_faults: false,
             allow_measurements: false,
@@ -308,7 +308,7 @@ impl Settings {
             )
             .merge(Serialized::defaults(flags))
             .extract()
-            .map_err(explained)?;
+            .map_err(explain)?;
         Ok(Self {
             warnings: unknown.warnings,
             ..settings
@@ -370,13 +370,13 @@ impl Settings {
 }
 
 /// Rewrites a settings error to name the file key or the environment variable that the user wrote.
-fn explained(error: figment::Error) -> anyhow::Error {
-    let what = match &error.kind {
+fn explain(error: figment::Error) -> anyhow::Error {
+    let problem = match &error.kind {
         Kind::UnknownField(name, known) => {
             let all = names::all();
             let all = all.iter().map(String::as_str);
             match names::near_miss(name, known.iter().copied().chain(all)) {
-                Some(meant) => format!("unknown setting; did you mean {meant}?"),
+                Some(suggestion) => format!("unknown setting; did you mean {suggestion}?"),
                 None => format!("unknown setting; expected one of {}", known.join(", ")),
             }
         }
@@ -392,10 +392,12 @@ fn explained(error: figment::Error) -> anyhow::Error {
     let setting = error.path.join(".");
     let source = error.metadata.and_then(|metadata| metadata.source);
     match (source, setting.as_str()) {
-        (Some(Source::File(file)), "") => anyhow::anyhow!("{}: {what}", file.display()),
-        (Some(Source::File(file)), _) => anyhow::anyhow!("{}: {setting}: {what}", file.display()),
+        (Some(Source::File(file)), "") => anyhow::anyhow!("{}: {problem}", file.display()),
+        (Some(Source::File(file)), _) => {
+            anyhow::anyhow!("{}: {setting}: {problem}", file.display())
+        }
         _ => anyhow::anyhow!(
-            "CONFIGURATOR_{}: {what}",
+            "CONFIGURATOR_{}: {problem}",
             setting.replace('.', "__").to_uppercase()
         ),
     }

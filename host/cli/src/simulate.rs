@@ -51,11 +51,11 @@ pub struct SimulateArgs {
     seed: Option<u64>,
 }
 
-struct Played {
+struct ScenarioResult {
     name: String,
     description: String,
-    took: Duration,
-    mistakes: Vec<String>,
+    elapsed: Duration,
+    failures: Vec<String>,
     explored: Option<ExplorationReport>,
 }
 
@@ -83,11 +83,11 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
             "no scenario here has {text:?} in its name"
         );
     }
-    let here = std::env::current_dir()?;
-    let folders = args.modules.iter().map(|folder| here.join(folder));
-    let player = Player {
+    let current_dir = std::env::current_dir()?;
+    let folders = args.modules.iter().map(|folder| current_dir.join(folder));
+    let runner = ScenarioRunner {
         modules: folders.collect(),
-        ..Player::new(None)?
+        ..ScenarioRunner::new(None)?
     };
     let exploration = match args.explore {
         true => Some(Exploration {
@@ -103,17 +103,20 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
             exploration.max_calls
         );
     }
-    let mut played = Vec::new();
+    let mut results = Vec::new();
     for file in files {
-        let (one, is_changed) = player.play(&file, args.update, exploration.as_ref());
-        print(&one, is_changed);
-        played.push(one);
+        let (scenario_result, is_changed) = runner.run(&file, args.update, exploration.as_ref());
+        print(&scenario_result, is_changed);
+        results.push(scenario_result);
     }
     if let Some(file) = &args.junit {
-        write_junit(file, &played)?;
+        write_junit(file, &results)?;
     }
-    let failed = played.iter().filter(|one| !one.mistakes.is_empty()).count();
-    anstream::println!("{} passed, {failed} failed", played.len() - failed);
+    let failed = results
+        .iter()
+        .filter(|scenario_result| !scenario_result.failures.is_empty())
+        .count();
+    anstream::println!("{} passed, {failed} failed", results.len() - failed);
     Ok(if failed == 0 {
         ExitCode::SUCCESS
     } else {
@@ -129,13 +132,13 @@ pub(super) fn seed() -> anyhow::Result<u64> {
 }
 
 /// A runner that executes scenarios sequentially.
-pub(super) struct Player {
+pub(super) struct ScenarioRunner {
     simulator: Simulator,
     /// Module folders in addition to those that the scenarios name.
     modules: Vec<PathBuf>,
 }
 
-impl Player {
+impl ScenarioRunner {
     pub(super) fn new(functions: Option<CompiledFunctions>) -> anyhow::Result<Self> {
         let simulator = Simulator::with_options(GuestOptions {
             functions,
@@ -148,19 +151,19 @@ impl Player {
     }
 
     /// Runs the scenarios of a folder and prints the failures. Returns the numbers of passed and failed scenarios.
-    pub(super) fn play_all(&self, folder: &Path) -> anyhow::Result<(usize, usize)> {
+    pub(super) fn run_all(&self, folder: &Path) -> anyhow::Result<(usize, usize)> {
         let (mut passed, mut failed) = (0, 0);
         let folder = folder.join("scenarios");
         if !folder.try_exists()? {
             return Ok((passed, failed));
         }
         for file in Scenario::files(&folder)? {
-            let (one, _) = self.play(&file, false, None);
-            if one.mistakes.is_empty() {
+            let (result, _) = self.run(&file, false, None);
+            if result.failures.is_empty() {
                 passed += 1;
             } else {
                 failed += 1;
-                print(&one, false);
+                print(&result, false);
             }
         }
         Ok((passed, failed))
@@ -168,64 +171,69 @@ impl Player {
 
     /// Runs one scenario and explores it if it passes. Also returns whether its golden file was updated. An error while reading or running
     /// the scenario counts as a scenario failure.
-    fn play(&self, file: &Path, update: bool, exploration: Option<&Exploration>) -> (Played, bool) {
-        let since = Instant::now();
-        let mut played = Played {
-            name: Scenario::name_of(file),
-            description: String::new(),
-            took: Duration::ZERO,
-            mistakes: Vec::new(),
-            explored: None,
-        };
-        let _spinner = progress::spinner(format!("running {}", played.name));
-        let judged = self.judge(file, update, exploration, &mut played);
-        let is_changed = judged.unwrap_or_else(|error| {
-            played.mistakes.push(error.to_string());
-            false
-        });
-        played.took = since.elapsed();
-        (played, is_changed)
-    }
-
-    fn judge(
+    fn run(
         &self,
         file: &Path,
         update: bool,
         exploration: Option<&Exploration>,
-        played: &mut Played,
+    ) -> (ScenarioResult, bool) {
+        let started_at = Instant::now();
+        let mut result = ScenarioResult {
+            name: Scenario::name_of(file),
+            description: String::new(),
+            elapsed: Duration::ZERO,
+            failures: Vec::new(),
+            explored: None,
+        };
+        let _spinner = progress::spinner(format!("running {}", result.name));
+        let evaluated = self.evaluate(file, update, exploration, &mut result);
+        let is_changed = evaluated.unwrap_or_else(|error| {
+            result.failures.push(error.to_string());
+            false
+        });
+        result.elapsed = started_at.elapsed();
+        (result, is_changed)
+    }
+
+    fn evaluate(
+        &self,
+        file: &Path,
+        update: bool,
+        exploration: Option<&Exploration>,
+        result: &mut ScenarioResult,
     ) -> Result<bool, SimulatorError> {
         let mut scenario = Scenario::read(file)?;
         scenario.modules.extend(self.modules.iter().cloned());
-        played.description.clone_from(&scenario.description);
+        result.description.clone_from(&scenario.description);
         if scenario.workloads {
-            played.description += &format!(" (seed {})", scenario.seed);
+            result.description += &format!(" (seed {})", scenario.seed);
         }
         let outcome = self.simulator.play(&scenario)?;
         let is_changed = update && outcome.accept(&scenario)?;
-        played.mistakes = match update {
+        result.failures = match update {
             true => outcome.unmet(&scenario),
-            false => outcome.mistakes(&scenario)?,
+            false => outcome.problems(&scenario)?,
         };
         if let Some(exploration) = exploration
-            && played.mistakes.is_empty()
+            && result.failures.is_empty()
         {
             let explored = self.simulator.explore(&scenario, exploration)?;
             let findings = explored.findings.iter().map(ToString::to_string);
-            played.mistakes.extend(findings);
-            played.explored = Some(explored);
+            result.failures.extend(findings);
+            result.explored = Some(explored);
         }
         Ok(is_changed)
     }
 }
 
-fn print(played: &Played, is_changed: bool) {
-    let Played {
+fn print(result: &ScenarioResult, is_changed: bool) {
+    let ScenarioResult {
         name,
         description,
-        took,
-        mistakes,
+        elapsed: took,
+        failures: mistakes,
         explored,
-    } = played;
+    } = result;
     let (style, mark) = if mistakes.is_empty() {
         (GOOD, "✓")
     } else {
@@ -236,11 +244,11 @@ fn print(played: &Played, is_changed: bool) {
     } else {
         String::new()
     };
-    let about = match &**description {
+    let suffix = match &**description {
         "" => String::new(),
-        about => format!(" {about}"),
+        suffix => format!(" {suffix}"),
     };
-    anstream::println!("{style}{mark}{style:#} {name}{changed} {FAINT}{took:.1?}{about}{FAINT:#}");
+    anstream::println!("{style}{mark}{style:#} {name}{changed} {FAINT}{took:.1?}{suffix}{FAINT:#}");
     if let Some(explored) = explored {
         let ExplorationReport {
             singles,
@@ -253,19 +261,19 @@ fn print(played: &Played, is_changed: bool) {
         anstream::println!(
             "  {FAINT}{} of {} worlds with one fault, {} of {} with two, {calls} calls{FAINT:#}",
             singles.worlds,
-            singles.of,
+            singles.total,
             pairs.worlds,
-            pairs.of,
+            pairs.total,
         );
-        for one in entropy {
-            anstream::println!("  {WAITING}{one}{WAITING:#}");
+        for finding in entropy {
+            anstream::println!("  {WAITING}{finding}{WAITING:#}");
         }
-        for why in unplayable {
-            anstream::println!("  {WAITING}a world could not be simulated: {why}{WAITING:#}");
+        for reason in unplayable {
+            anstream::println!("  {WAITING}a world could not be simulated: {reason}{WAITING:#}");
         }
     }
-    for mistake in mistakes {
-        for line in mistake.lines() {
+    for failure in mistakes {
+        for line in failure.lines() {
             let style = match line.as_bytes().first() {
                 Some(b'+') => GOOD,
                 Some(b'-') => BAD,
@@ -276,21 +284,21 @@ fn print(played: &Played, is_changed: bool) {
     }
 }
 
-fn write_junit(file: &Path, played: &[Played]) -> anyhow::Result<()> {
+fn write_junit(file: &Path, results: &[ScenarioResult]) -> anyhow::Result<()> {
     let mut report = Report::new("configurator simulate");
     let mut suite = TestSuite::new("scenarios");
-    for one in played {
-        let status = if one.mistakes.is_empty() {
+    for scenario_result in results {
+        let status = if scenario_result.failures.is_empty() {
             TestCaseStatus::success()
         } else {
             let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            let text = one.mistakes.join("\n");
+            let text = scenario_result.failures.join("\n");
             status.set_message(text.lines().next().unwrap_or_default());
             status.set_description(text);
             status
         };
-        let mut case = TestCase::new(one.name.clone(), status);
-        case.set_time(one.took);
+        let mut case = TestCase::new(scenario_result.name.clone(), status);
+        case.set_time(scenario_result.elapsed);
         suite.add_test_case(case);
     }
     report.add_test_suite(suite);

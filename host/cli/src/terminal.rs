@@ -31,40 +31,45 @@ const MAX_REMEMBERED: usize = 10_000;
 /// Prints one line for each run, with its phases and requests. Shows names only, never contents.
 #[derive(Default)]
 pub struct Terminal {
-    runs: Mutex<HashMap<String, Seen>>,
+    runs: Mutex<HashMap<String, RunProgress>>,
 }
 
-struct Seen {
-    since: Instant,
+struct RunProgress {
+    started_at: Instant,
     phases: Vec<String>,
 }
 
 impl Terminal {
-    fn note(&self, run: &Run, phase: Option<String>) {
+    fn record(&self, run: &Run, phase: Option<String>) {
         let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
         if runs.len() >= MAX_REMEMBERED && !runs.contains_key(run.id()) {
             return;
         }
-        let seen = runs.entry(run.id().to_owned()).or_insert_with(|| Seen {
-            since: Instant::now(),
-            phases: Vec::new(),
-        });
-        seen.phases.extend(phase);
+        let progress = runs
+            .entry(run.id().to_owned())
+            .or_insert_with(|| RunProgress {
+                started_at: Instant::now(),
+                phases: Vec::new(),
+            });
+        progress.phases.extend(phase);
     }
 }
 
 impl RunObserver for Terminal {
-    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         if let Some(step) = run.pipeline_step() {
             let reads = matches!(result, Ok(output) if !output.reads.is_empty());
-            return self.note(run, (!reads).then(|| step.name.clone()));
+            return self.record(run, (!reads).then(|| step.name.clone()));
         }
-        let is_quiet =
+        let has_requests =
             matches!(result, Ok(output) if !output.requests.resource_requests.is_empty());
-        self.note(run, (!is_quiet).then(|| call.input.context.phase.clone()));
+        self.record(
+            run,
+            (!has_requests).then(|| call.input.context.phase.clone()),
+        );
     }
 
-    fn executed(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
+    fn after_requests(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
         if run.pipeline_step().is_some() {
             return;
         }
@@ -89,11 +94,11 @@ impl RunObserver for Terminal {
             1..=3 => format!(" ({})", failed.join(", ")),
             more => format!(" ({more} failed)"),
         };
-        self.note(run, Some(format!("{phase}: {requests}{failures}")));
+        self.record(run, Some(format!("{phase}: {requests}{failures}")));
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
-        let seen = self
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        let progress = self
             .runs
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -102,25 +107,25 @@ impl RunObserver for Terminal {
         if configurator_host::workloads::is_controller(&run.configurator().key) {
             return;
         }
-        let (phases, took) = match seen {
-            Some(seen) => (
+        let (phases, elapsed) = match progress {
+            Some(progress) => (
                 // A run that resumes after a pause might not call any handler.
-                format!(" {}", seen.phases.join(" → "))
+                format!(" {}", progress.phases.join(" → "))
                     .trim_end()
                     .to_owned(),
-                format!(" {:.1?}", seen.since.elapsed()),
+                format!(" {:.1?}", progress.started_at.elapsed()),
             ),
             None => (String::new(), String::new()),
         };
         let members = run.members();
         let objects = match members {
             [] => "nothing".to_owned(),
-            [one] => one.key.to_string(),
+            [only] => only.key.to_string(),
             [first, ..] => format!("{} and {} more", first.key, members.len() - 1),
         };
         let event = members.first().map_or("", |member| member.event.name());
-        let (style, mark, why) = match end {
-            RunEnd::Finished(Finish::Succeeded | Finish::Rest { .. }) => (GOOD, "✓", String::new()),
+        let (style, mark, detail) = match end {
+            RunEnd::Finished(Finish::Succeeded | Finish::Idle { .. }) => (GOOD, "✓", String::new()),
             RunEnd::Finished(Finish::Restart { after, failure, .. }) => (
                 WAITING,
                 "↻",
@@ -150,17 +155,17 @@ impl RunObserver for Terminal {
                     .server
                     .as_ref()
                     .map_or("", |server| server.sink.name());
-                let why = format!(" {}; waits for the {sink} sink", Escaped(&failure.fault));
-                (WAITING, "‖", why)
+                let detail = format!(" {}; waits for the {sink} sink", Escaped(&failure.fault));
+                (WAITING, "‖", detail)
             }
         };
         let name = &run.configurator().key;
         anstream::println!(
-            "{style}{mark}{style:#} {NAME}{name}{NAME:#} {objects} {FAINT}{event}{FAINT:#}{phases}{why}{FAINT}{took}{FAINT:#}"
+            "{style}{mark}{style:#} {NAME}{name}{NAME:#} {objects} {FAINT}{event}{FAINT:#}{phases}{detail}{FAINT}{elapsed}{FAINT:#}"
         );
     }
 
-    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         if configurator_host::workloads::is_controller(configurator)
             && !matches!(notice, Notice::Refused { .. })
         {

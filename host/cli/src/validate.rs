@@ -45,7 +45,7 @@ pub struct ValidateArgs {
 /// # Errors
 /// When a file cannot be read.
 pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
-    let mut wrong = 0;
+    let mut invalid = 0;
     let mut guest_memory = None;
     if let Some(file) = &args.config {
         let no_flags = serde_json::Map::new();
@@ -54,34 +54,34 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
             servers::check(&settings)?;
             Ok(settings)
         });
-        let mistakes = match checked {
+        let errors = match checked {
             Ok(settings) => {
                 guest_memory = settings.guest_memory;
                 Vec::new()
             }
             Err(error) => vec![format!("{error:#}")],
         };
-        wrong += usize::from(!mistakes.is_empty());
-        show(&file.display().to_string(), "", &mistakes);
+        invalid += usize::from(!errors.is_empty());
+        print_result(&file.display().to_string(), "", &errors);
     }
     if !args.files.is_empty() {
-        wrong += validate_manifests(&args.files, &args.modules, guest_memory)?;
+        invalid += validate_manifests(&args.files, &args.modules, guest_memory)?;
     }
-    Ok(match wrong {
+    Ok(match invalid {
         0 => ExitCode::SUCCESS,
         _ => ExitCode::FAILURE,
     })
 }
 
 /// Prints the name of the checked item and its errors.
-fn show(named: &str, note: &str, mistakes: &[String]) {
-    if mistakes.is_empty() {
-        anstream::println!("{GOOD}✓{GOOD:#} {named}{FAINT}{note}{FAINT:#}");
+fn print_result(name: &str, note: &str, errors: &[String]) {
+    if errors.is_empty() {
+        anstream::println!("{GOOD}✓{GOOD:#} {name}{FAINT}{note}{FAINT:#}");
         return;
     }
-    anstream::println!("{BAD}✗{BAD:#} {named}");
-    for mistake in mistakes {
-        anstream::println!("  {mistake}");
+    anstream::println!("{BAD}✗{BAD:#} {name}");
+    for error in errors {
+        anstream::println!("  {error}");
     }
 }
 
@@ -103,7 +103,7 @@ fn validate_manifests(
         .enable_all()
         .build()?;
     let mut checked = 0;
-    let mut wrong = 0;
+    let mut invalid = 0;
     for manifest in manifests
         .iter()
         .filter(|manifest| manifest.is_configurator())
@@ -111,25 +111,25 @@ fn validate_manifests(
         checked += 1;
         let mut folders = modules.to_vec();
         folders.extend(manifest.file.parent().map(PathBuf::from));
-        let mistakes = runtime.block_on(mistakes(manifest, &schema, &flows, &guest, folders));
-        let named = format!("{} {}", manifest.file.display(), manifest.name());
-        wrong += usize::from(!mistakes.is_empty());
+        let errors = runtime.block_on(errors(manifest, &schema, &flows, &guest, folders));
+        let name = format!("{} {}", manifest.file.display(), manifest.name());
+        invalid += usize::from(!errors.is_empty());
         let note = match manifest.object.pointer("/spec/module/file") {
             Some(_) => "",
             None => " without its module, which is not a local file",
         };
-        show(&named, note, &mistakes);
+        print_result(&name, note, &errors);
     }
     let mut tests = test::Checker::new(modules);
     for manifest in &manifests {
         if let Some(kind) = TestKind::of(&manifest.object) {
-            let mistakes = tests.mistakes(kind, manifest)?;
+            let errors = tests.errors(kind, manifest)?;
             checked += 1;
-            wrong += usize::from(!mistakes.is_empty());
-            show(
+            invalid += usize::from(!errors.is_empty());
+            print_result(
                 &format!("{} {}", manifest.file.display(), manifest.name()),
                 "",
-                &mistakes,
+                &errors,
             );
         }
     }
@@ -137,10 +137,10 @@ fn validate_manifests(
         checked > 0,
         "there is no Configurator and no test in these files"
     );
-    Ok(wrong)
+    Ok(invalid)
 }
 
-async fn mistakes(
+async fn errors(
     manifest: &Manifest,
     schema: &Schema,
     flows: &FlowSet,
@@ -148,9 +148,9 @@ async fn mistakes(
     folders: Vec<PathBuf>,
 ) -> Vec<String> {
     let mut object = manifest.object.clone();
-    let mut mistakes = schema_mistakes(schema, &mut object);
-    if !mistakes.is_empty() {
-        return mistakes;
+    let mut errors = schema_errors(schema, &mut object);
+    if !errors.is_empty() {
+        return errors;
     }
     let resource = match resource::read(object) {
         Ok(resource) => resource,
@@ -174,18 +174,18 @@ async fn mistakes(
             let fetched = directory
                 .fetch(declared.spec, &ModulePolicies::default())
                 .await?;
-            let place = declared.spec.place();
-            let _spinner = progress::spinner(format!("compiling {place}"));
-            anyhow::Ok(guest.load(fetched.bytes, &place).await?)
+            let location = declared.spec.display_name();
+            let _spinner = progress::spinner(format!("compiling {location}"));
+            anyhow::Ok(guest.load(fetched.bytes, &location).await?)
         };
-        mistakes.extend(match loading.await {
+        errors.extend(match loading.await {
             Ok(module) => check_module(declared, &configurator, &module)
                 .err()
                 .map(|refusal| refusal.message),
             Err(error) => Some(format!("{}: {error}", declared.path())),
         });
     }
-    mistakes
+    errors
 }
 
 /// Checks the manifest of a Configurator as an API server would.
@@ -193,29 +193,29 @@ async fn mistakes(
 /// # Errors
 /// Fails with a message that lists every unknown or invalid field.
 pub fn check_schema(manifest: &Manifest) -> anyhow::Result<()> {
-    let mistakes = schema_mistakes(&manifests::schema()?, &mut manifest.object.clone());
+    let errors = schema_errors(&manifests::schema()?, &mut manifest.object.clone());
     anyhow::ensure!(
-        mistakes.is_empty(),
+        errors.is_empty(),
         "{}: {}",
         manifest.file.display(),
-        mistakes.join("; ")
+        errors.join("; ")
     );
     Ok(())
 }
 
 /// Fills in the defaults, and returns the unknown and invalid fields.
-fn schema_mistakes(schema: &Schema, object: &mut serde_json::Value) -> Vec<String> {
-    let mut mistakes: Vec<String> = schema
+fn schema_errors(schema: &Schema, object: &mut serde_json::Value) -> Vec<String> {
+    let mut errors: Vec<String> = schema
         .prune(object)
         .into_iter()
         .map(|path| format!("{path}: unknown field"))
         .collect();
     schema.default(object);
-    mistakes.extend(
+    errors.extend(
         schema
             .validate(object, None)
             .iter()
             .map(ToString::to_string),
     );
-    mistakes
+    errors
 }

@@ -3,7 +3,7 @@
 //! [`authorize`] converts a handler's request into the operation to send, checks it against the rules, and returns an
 //! [`AuthorizedOperation`]. Sinks execute only this type, and only this module can create it.
 
-mod answer;
+mod response;
 
 use std::fmt;
 
@@ -48,7 +48,7 @@ enum Readable {
     /// Only the identity and the version.
     Identity,
     /// One flag per operation of a transaction. True if the handler may see that operation's value.
-    Each(Vec<bool>),
+    PerOperation(Vec<bool>),
 }
 
 /// The reason why an operation may not be sent.
@@ -71,7 +71,7 @@ impl Denied {
     #[must_use]
     pub fn into_fault(self) -> Fault {
         match self {
-            Self::Invalid(why) => Fault::new(FaultKind::ResourceGeneric, why),
+            Self::Invalid(reason) => Fault::new(FaultKind::ResourceGeneric, reason),
             Self::Forbidden(fault) => fault,
         }
     }
@@ -124,7 +124,7 @@ fn authorize_as(
     capabilities: &Capabilities,
     ceiling: &Ceiling,
 ) -> Result<AuthorizedOperation, Denied> {
-    let both = |check: &dyn Fn(&Capabilities) -> Result<(), Fault>| {
+    let check_rules = |check: &dyn Fn(&Capabilities) -> Result<(), Fault>| {
         check_all_rules(capabilities, ceiling, check)
     };
     let mut kubernetes = None;
@@ -134,8 +134,8 @@ fn authorize_as(
             let call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
                 .map_err(Denied::Invalid)?;
             let verb = verb.unwrap_or(call.request().verb);
-            both(&|rules| rules.check_kubernetes(&call, verb))?;
-            let may_read = both(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));
+            check_rules(&|rules| rules.check_kubernetes(&call, verb))?;
+            let may_read = check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));
             if call.reads_uid() {
                 may_read.clone()?;
             }
@@ -147,28 +147,30 @@ fn authorize_as(
         Operation::Config(request) => {
             normalize_partition(&mut request.partition, caller);
             let partition = request.partition.as_deref();
-            let mut each = Vec::with_capacity(request.operations.len());
+            let mut readable_flags = Vec::with_capacity(request.operations.len());
             for operation in &request.operations {
                 let allows = |verb: ConfigVerb| {
-                    both(&|rules| rules.check_config(operation, verb, partition, caller.namespace))
+                    check_rules(&|rules| {
+                        rules.check_config(operation, verb, partition, caller.namespace)
+                    })
                 };
                 allows(operation.verb())?;
-                each.push(allows(ConfigVerb::Get).is_ok());
+                readable_flags.push(allows(ConfigVerb::Get).is_ok());
             }
-            Readable::Each(each)
+            Readable::PerOperation(readable_flags)
         }
         Operation::Secret(request) => {
             normalize_partition(&mut request.partition, caller);
-            both(&|rules| rules.check_secret(request, request.verb))?;
+            check_rules(&|rules| rules.check_secret(request, request.verb))?;
             let get = |rules: &Capabilities| rules.check_secret(request, SecretVerb::Get);
-            all_or_identity(both(&get).is_ok())
+            all_or_identity(check_rules(&get).is_ok())
         }
         Operation::Http(request) => {
-            both(&|rules| rules.check_http(request))?;
+            check_rules(&|rules| rules.check_http(request))?;
             Readable::All
         }
         Operation::Extension(request) => {
-            both(&|rules| rules.check_extension(request))?;
+            check_rules(&|rules| rules.check_extension(request))?;
             Readable::All
         }
     };
@@ -182,8 +184,8 @@ fn authorize_as(
 
 /// Clears `partition` if it names the Configurator's own partition, which is the default.
 fn normalize_partition(partition: &mut Option<String>, caller: Caller<'_>) {
-    let own = caller.partition;
-    partition.take_if(|named| !own.is_empty() && named == own);
+    let own_partition = caller.partition;
+    partition.take_if(|named| !own_partition.is_empty() && named == own_partition);
 }
 
 fn all_or_identity(is_all: bool) -> Readable {
@@ -202,7 +204,7 @@ pub fn check_all_rules(
     ceiling: &Ceiling,
     check: impl Fn(&Capabilities) -> Result<(), Fault>,
 ) -> Result<(), Fault> {
-    check(capabilities).map_err(|fault| ceiling::of("spec.capabilities", fault))?;
+    check(capabilities).map_err(|fault| ceiling::with_rules_name("spec.capabilities", fault))?;
     ceiling.check(check)
 }
 
@@ -257,11 +259,11 @@ impl AuthorizedOperation {
                 }
             }
             Operation::Config(request) => {
-                let each = match &self.readable {
-                    Readable::Each(each) => &each[..],
+                let readable_flags = match &self.readable {
+                    Readable::PerOperation(readable_flags) => &readable_flags[..],
                     Readable::All | Readable::Identity => &[],
                 };
-                let reads = each.iter().chain(std::iter::repeat(&false));
+                let reads = readable_flags.iter().chain(std::iter::repeat(&false));
                 let partition = request.partition.as_deref();
                 for (operation, reads) in request.operations.iter().zip(reads) {
                     let allows = |verb: ConfigVerb| {

@@ -37,30 +37,30 @@ impl RetryPolicy {
         if failures == 0 {
             return Duration::ZERO;
         }
-        let whole = doubled(self.initial_delay, failures - 1, self.max_delay);
-        jittered(whole, seed ^ u64::from(failures))
+        let full_delay = doubled(self.initial_delay, failures - 1, self.max_delay);
+        jittered(full_delay, seed ^ u64::from(failures))
     }
 }
 
-/// Returns `first` doubled `times` times, capped at `longest`.
+/// Returns `first` doubled `times` times, capped at `max_delay`.
 #[must_use]
-pub fn doubled(first: Duration, times: u32, longest: Duration) -> Duration {
+pub fn doubled(first: Duration, times: u32, max_delay: Duration) -> Duration {
     let factor = 1u32.checked_shl(times).unwrap_or(u32::MAX);
-    first.saturating_mul(factor).min(longest)
+    first.saturating_mul(factor).min(max_delay)
 }
 
-/// Returns a duration between half of `whole` and `whole`, chosen by `seed`.
+/// Returns a duration between half of `full_delay` and `full_delay`, chosen by `seed`.
 #[must_use]
-pub fn jittered(whole: Duration, seed: u64) -> Duration {
-    let nanos = u64::try_from(whole.as_nanos()).unwrap_or(u64::MAX);
+pub fn jittered(full_delay: Duration, seed: u64) -> Duration {
+    let nanos = u64::try_from(full_delay.as_nanos()).unwrap_or(u64::MAX);
     let half = nanos / 2;
     Duration::from_nanos(nanos - scale(mix(seed), half))
 }
 
-/// Returns a duration between zero and `whole`, chosen by `seed`.
+/// Returns a duration between zero and `span`, chosen by `seed`.
 #[must_use]
-pub fn spread(whole: Duration, seed: u64) -> Duration {
-    let nanos = u64::try_from(whole.as_nanos()).unwrap_or(u64::MAX);
+pub fn spread(span: Duration, seed: u64) -> Duration {
+    let nanos = u64::try_from(span.as_nanos()).unwrap_or(u64::MAX);
     Duration::from_nanos(scale(mix(seed), nanos))
 }
 
@@ -86,7 +86,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_delay_lies_between_half_and_whole_of_its_step(
+        fn jitter_keeps_a_delay_between_half_and_all_of_its_step(
             initial in 1u64..10_000, max in 1u64..1_000_000, failures in 1u32..200, seed: u64,
         ) {
             let policy = RetryPolicy {
@@ -97,21 +97,21 @@ mod tests {
             };
             let delay = policy.delay(failures, seed);
             let step = u128::from(initial) << failures.saturating_sub(1).min(64);
-            let whole = Duration::from_millis(u64::try_from(step.min(u128::from(max))).unwrap());
-            prop_assert!(delay <= whole);
-            prop_assert!(delay >= whole / 2);
+            let full_delay = Duration::from_millis(u64::try_from(step.min(u128::from(max))).unwrap());
+            prop_assert!(delay <= full_delay);
+            prop_assert!(delay >= full_delay / 2);
             prop_assert_eq!(delay, policy.delay(failures, seed));
         }
 
         #[test]
         fn a_spread_stays_within_its_span(span in 0u64..u64::MAX, seed: u64) {
-            let whole = Duration::from_nanos(span);
-            prop_assert!(spread(whole, seed) <= whole);
+            let limit = Duration::from_nanos(span);
+            prop_assert!(spread(limit, seed) <= limit);
         }
     }
 
     #[test]
-    fn objects_that_fail_together_do_not_return_together() {
+    fn objects_that_fail_together_retry_at_different_times() {
         let policy = RetryPolicy::default();
         let delays: std::collections::BTreeSet<_> =
             (0..1000).map(|seed| policy.delay(3, seed)).collect();

@@ -100,7 +100,7 @@ impl RunCounts {
     /// module does not count: a conflict, a missing object, an unavailable server, or a failure of the host.
     pub fn record(&mut self, finish: &Finish, departed: &[Departed]) {
         let failure = match finish {
-            Finish::Succeeded | Finish::Rest { .. } => None,
+            Finish::Succeeded | Finish::Idle { .. } => None,
             Finish::Restart { failure, .. }
             | Finish::Failed { failure, .. }
             | Finish::Split { failure } => Some(failure),
@@ -117,29 +117,30 @@ impl RunCounts {
 
 /// Returns whether the module caused a failure: its handler failed, or sent a request that can never succeed.
 fn is_fault(failure: &Failure) -> bool {
-    failure.is_of_module && (failure.request_name.is_empty() || failure.reaction == Reaction::Fail)
+    failure.is_caused_by_module
+        && (failure.request_name.is_empty() || failure.reaction == Reaction::Fail)
 }
 
 impl CanaryProgress {
     /// Adds the progress on another host.
     #[must_use]
-    pub fn with(self, other: Self) -> Self {
+    pub fn merge(self, other: Self) -> Self {
         let objects = self.objects.zip(other.objects);
         Self {
             counts: RunCounts {
                 runs: self.counts.runs.saturating_add(other.counts.runs),
                 faults: self.counts.faults.saturating_add(other.counts.faults),
             },
-            objects: objects.map(|(one, other)| CanaryObjects {
-                total: one.total.saturating_add(other.total),
-                awaited: one.awaited.saturating_add(other.awaited),
+            objects: objects.map(|(left, other)| CanaryObjects {
+                total: left.total.saturating_add(other.total),
+                awaited: left.awaited.saturating_add(other.awaited),
             }),
         }
     }
 }
 
 impl CanaryPolicy {
-    /// Decides whether to promote or roll back a canary that started at `since`.
+    /// Decides whether to promote or roll back a canary that started at `started_at`.
     ///
     /// If the fraction has fewer objects than `min_runs`, one run of each is enough. An empty fraction needs none.
     /// A canary is rolled back early if it exceeds `max_faults` even if all remaining runs up to `min_runs` succeed.
@@ -147,20 +148,20 @@ impl CanaryPolicy {
     pub fn decide(
         &self,
         progress: CanaryProgress,
-        since: Timestamp,
+        started_at: Timestamp,
         now: Timestamp,
     ) -> CanaryDecision {
         let RunCounts { runs, faults } = progress.counts;
-        let is_over = now >= since.after(self.duration) && self.has_enough_runs(progress);
-        let of = if is_over {
+        let is_finished = now >= started_at.after(self.duration) && self.has_enough_runs(progress);
+        let total_runs = if is_finished {
             runs
         } else {
             runs.max(self.min_runs)
         };
-        if u64::from(faults) * 100 > u64::from(self.max_faults) * u64::from(of) {
+        if u64::from(faults) * 100 > u64::from(self.max_faults) * u64::from(total_runs) {
             return CanaryDecision::RollBack;
         }
-        if is_over {
+        if is_finished {
             return CanaryDecision::Promote;
         }
         CanaryDecision::Wait
@@ -192,100 +193,100 @@ mod tests {
     };
 
     /// Decides about a canary whose fraction has many objects that have not run yet.
-    fn decided(runs: u32, faults: u32, seconds: u64) -> CanaryDecision {
-        decided_with(runs, faults, seconds, Some((1000, 1000)))
+    fn decision(runs: u32, faults: u32, seconds: u64) -> CanaryDecision {
+        decision_with(runs, faults, seconds, Some((1000, 1000)))
     }
 
-    fn decided_with(
+    fn decision_with(
         runs: u32,
         faults: u32,
         seconds: u64,
         objects: Option<(u32, u32)>,
     ) -> CanaryDecision {
-        let since = Timestamp::default();
-        let now = since.after(Duration::from_secs(seconds));
+        let started_at = Timestamp::default();
+        let now = started_at.after(Duration::from_secs(seconds));
         let progress = CanaryProgress {
             counts: RunCounts { runs, faults },
             objects: objects.map(|(total, awaited)| CanaryObjects { total, awaited }),
         };
-        POLICY.decide(progress, since, now)
+        POLICY.decide(progress, started_at, now)
     }
 
     #[test]
     fn a_canary_is_promoted_after_enough_runs_and_time() {
-        assert_eq!(decided(20, 0, 59), CanaryDecision::Wait);
-        assert_eq!(decided(19, 0, 60), CanaryDecision::Wait);
-        assert_eq!(decided(20, 0, 60), CanaryDecision::Promote);
-        assert_eq!(decided(20, 1, 60), CanaryDecision::Promote);
+        assert_eq!(decision(20, 0, 59), CanaryDecision::Wait);
+        assert_eq!(decision(19, 0, 60), CanaryDecision::Wait);
+        assert_eq!(decision(20, 0, 60), CanaryDecision::Promote);
+        assert_eq!(decision(20, 1, 60), CanaryDecision::Promote);
     }
 
     #[test]
-    fn a_canary_is_rolled_back_once_it_must_exceed_the_faults() {
-        assert_eq!(decided(1, 1, 0), CanaryDecision::Wait);
-        assert_eq!(decided(2, 2, 0), CanaryDecision::RollBack);
-        assert_eq!(decided(100, 5, 0), CanaryDecision::Wait);
-        assert_eq!(decided(100, 6, 0), CanaryDecision::RollBack);
+    fn a_canary_is_rolled_back_once_it_is_certain_to_exceed_max_faults() {
+        assert_eq!(decision(1, 1, 0), CanaryDecision::Wait);
+        assert_eq!(decision(2, 2, 0), CanaryDecision::RollBack);
+        assert_eq!(decision(100, 5, 0), CanaryDecision::Wait);
+        assert_eq!(decision(100, 6, 0), CanaryDecision::RollBack);
     }
 
     #[test]
     fn a_fraction_with_few_objects_needs_one_run_of_each() {
-        assert_eq!(decided_with(2, 0, 60, Some((3, 1))), CanaryDecision::Wait);
-        assert_eq!(decided_with(3, 0, 59, Some((3, 0))), CanaryDecision::Wait);
+        assert_eq!(decision_with(2, 0, 60, Some((3, 1))), CanaryDecision::Wait);
+        assert_eq!(decision_with(3, 0, 59, Some((3, 0))), CanaryDecision::Wait);
         assert_eq!(
-            decided_with(3, 0, 60, Some((3, 0))),
+            decision_with(3, 0, 60, Some((3, 0))),
             CanaryDecision::Promote
         );
         // Having few objects does not get a faulty canary promoted.
-        assert_eq!(decided_with(1, 1, 59, Some((1, 0))), CanaryDecision::Wait);
+        assert_eq!(decision_with(1, 1, 59, Some((1, 0))), CanaryDecision::Wait);
         assert_eq!(
-            decided_with(1, 1, 60, Some((1, 0))),
+            decision_with(1, 1, 60, Some((1, 0))),
             CanaryDecision::RollBack
         );
-        assert_eq!(decided_with(3, 0, 60, None), CanaryDecision::Wait);
+        assert_eq!(decision_with(3, 0, 60, None), CanaryDecision::Wait);
     }
 
     #[test]
     fn an_empty_fraction_is_promoted_after_the_duration() {
-        assert_eq!(decided_with(0, 0, 59, Some((0, 0))), CanaryDecision::Wait);
+        assert_eq!(decision_with(0, 0, 59, Some((0, 0))), CanaryDecision::Wait);
         assert_eq!(
-            decided_with(0, 0, 60, Some((0, 0))),
+            decision_with(0, 0, 60, Some((0, 0))),
             CanaryDecision::Promote
         );
     }
 
     #[test]
     fn the_progress_of_hosts_adds_up() {
-        let of = |runs, awaited: Option<u32>| CanaryProgress {
+        let progress = |runs, awaited: Option<u32>| CanaryProgress {
             counts: RunCounts { runs, faults: 1 },
             objects: awaited.map(|awaited| CanaryObjects { total: 5, awaited }),
         };
-        let both = of(2, Some(1)).with(of(3, Some(2)));
+        let both = progress(2, Some(1)).merge(progress(3, Some(2)));
         let counts = RunCounts { runs: 5, faults: 2 };
         let objects = CanaryObjects {
             total: 10,
             awaited: 3,
         };
         assert_eq!((both.counts, both.objects), (counts, Some(objects)));
-        assert_eq!(both.with(of(0, None)).objects, None);
+        assert_eq!(both.merge(progress(0, None)).objects, None);
     }
 
     #[test]
-    fn without_a_least_number_of_runs_the_first_fault_decides() {
+    fn without_min_runs_the_first_fault_rolls_back() {
         let policy = CanaryPolicy {
             min_runs: 0,
             max_faults: 0,
             ..POLICY
         };
         let now = Timestamp::default().after(POLICY.duration);
-        let decided = |runs, faults| {
+        let decision = |runs, faults| {
             let progress = CanaryProgress {
                 counts: RunCounts { runs, faults },
                 objects: None,
             };
             policy.decide(progress, Timestamp::default(), now)
         };
-        assert_eq!(decided(0, 0), CanaryDecision::Promote);
-        assert_eq!(decided(1, 1), CanaryDecision::RollBack);
+        assert_eq!(decision(0, 0), CanaryDecision::Promote);
+        assert_eq!(decision(1, 1), CanaryDecision::RollBack);
     }
 
     fn failed(failure: Failure) -> Finish {
@@ -312,9 +313,9 @@ mod tests {
             FaultKind::ResourceGeneric,
             FaultKind::NotSent,
         ] {
-            let of_host = host_failure(Fault::new(kind, "no"), kind.reaction());
-            runs.record(&failed(of_host.clone()), &[]);
-            runs.record(&failed(exhausted(of_host, 5)), &[]);
+            let host_caused = host_failure(Fault::new(kind, "no"), kind.reaction());
+            runs.record(&failed(host_caused.clone()), &[]);
+            runs.record(&failed(exhausted(host_caused, 5)), &[]);
         }
         assert_eq!(runs, RunCounts::default());
 
@@ -347,9 +348,9 @@ mod tests {
         let uids: Vec<String> = (0..10_000).map(|n| format!("uid-{n}")).collect();
         for percent in [0, 1, 10, 50, 100] {
             let fraction = Fraction::new(percent);
-            let had = uids.iter().filter(|uid| fraction.contains(uid)).count();
-            let wanted = usize::from(percent) * 100;
-            assert!(had.abs_diff(wanted) < 150, "{had} of {wanted}");
+            let actual = uids.iter().filter(|uid| fraction.contains(uid)).count();
+            let expected = usize::from(percent) * 100;
+            assert!(actual.abs_diff(expected) < 150, "{actual} of {expected}");
         }
     }
 

@@ -1,6 +1,6 @@
 //! Capabilities: the rules that allow requests. Anything not listed is denied.
 
-mod lacking;
+mod missing;
 pub mod protected;
 
 use crate::fault::{Fault, FaultKind};
@@ -74,15 +74,15 @@ impl KubernetesRule {
         namespace: &str,
         name: &str,
     ) -> bool {
-        self.names_protected(group, plural, subresource)
-            && any(&self.api_groups, group)
-            && any(&self.resources, plural)
+        self.is_explicit_if_protected(group, plural, subresource)
+            && matches_any(&self.api_groups, group)
+            && matches_any(&self.resources, plural)
             && match subresource {
                 None => self.subresources.is_empty(),
-                Some(subresource) => any(&self.subresources, subresource),
+                Some(subresource) => matches_any(&self.subresources, subresource),
             }
-            && any_named(&self.namespaces, namespace)
-            && any_named(&self.names, name)
+            && matches_any_nonempty(&self.namespaces, namespace)
+            && matches_any_nonempty(&self.names, name)
     }
 }
 
@@ -132,7 +132,9 @@ pub struct ExtensionRule {
 
 impl ExtensionRule {
     fn covers(&self, extension: &str, target: &str, verb: &str) -> bool {
-        any(&self.extensions, extension) && any(&self.targets, target) && any(&self.verbs, verb)
+        matches_any(&self.extensions, extension)
+            && matches_any(&self.targets, target)
+            && matches_any(&self.verbs, verb)
     }
 
     /// Returns the text of a rule that covers exactly this extension, target and verb.
@@ -147,10 +149,10 @@ impl Capabilities {
     /// Returns rules that allow everything. They serve as the ceiling of a host whose operator trusts the authors of its Configurators.
     #[must_use]
     pub fn everything() -> Self {
-        let any = || vec!["*".to_owned()];
+        let wildcard = || vec!["*".to_owned()];
         let every_resource = KubernetesRule {
-            api_groups: any(),
-            resources: any(),
+            api_groups: wildcard(),
+            resources: wildcard(),
             verbs: KubernetesVerb::ALL.to_vec(),
             watch: true,
             ..KubernetesRule::of_any_object()
@@ -160,7 +162,7 @@ impl Capabilities {
             api_groups: texts(&mut protected::GROUPS.into_iter()),
             ..every_resource.clone()
         };
-        let tunnels = KubernetesRule {
+        let protected_subresources = KubernetesRule {
             api_groups: vec![String::new()],
             resources: texts(
                 &mut protected::SUBRESOURCES
@@ -173,39 +175,39 @@ impl Capabilities {
         Self {
             kubernetes: vec![
                 KubernetesRule {
-                    subresources: any(),
+                    subresources: wildcard(),
                     ..every_resource.clone()
                 },
                 every_resource,
                 KubernetesRule {
-                    subresources: any(),
+                    subresources: wildcard(),
                     ..protected.clone()
                 },
                 protected,
-                tunnels,
+                protected_subresources,
             ],
-            configstore: [Vec::new(), any()]
+            configstore: [Vec::new(), wildcard()]
                 .map(|namespaces| ConfigstoreRule {
                     namespaces,
                     prefixes: vec![String::new()],
                     verbs: ConfigVerb::ALL.to_vec(),
                 })
                 .to_vec(),
-            secretstore: [Vec::new(), any()]
+            secretstore: [Vec::new(), wildcard()]
                 .map(|namespaces| SecretstoreRule {
                     namespaces,
-                    names: any(),
+                    names: wildcard(),
                     verbs: SecretVerb::ALL.to_vec(),
                 })
                 .to_vec(),
             http: vec![HttpRule {
-                hosts: any(),
-                methods: any(),
+                hosts: wildcard(),
+                methods: wildcard(),
             }],
             extension: vec![ExtensionRule {
-                extensions: any(),
-                targets: any(),
-                verbs: any(),
+                extensions: wildcard(),
+                targets: wildcard(),
+                verbs: wildcard(),
             }],
         }
     }
@@ -221,11 +223,11 @@ impl Capabilities {
         if allowed {
             return Ok(());
         }
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "kubernetes: {{apiGroups: [{:?}], resources: [{}], namespaces: [{}], names: [{}], verbs: [watch]}}",
             key.group,
             key.plural,
-            or_all(&key.namespace),
+            or_wildcard(&key.namespace),
             key.name
         )))
     }
@@ -247,15 +249,15 @@ impl Capabilities {
                 .any(|rule| rule.watch && rule.covers(group, plural, None, namespace, ""))
         };
         let everywhere = [String::new()];
-        let wanted = match namespaces {
+        let required = match namespaces {
             [] => &everywhere[..],
             namespaces => namespaces,
         };
-        let Some(missed) = wanted.iter().find(|namespace| !covers(namespace)) else {
+        let Some(uncovered) = required.iter().find(|namespace| !covers(namespace)) else {
             return Ok(());
         };
-        let namespace = or_all(missed);
-        Err(missing(&format!(
+        let namespace = or_wildcard(uncovered);
+        Err(missing_rule(&format!(
             "kubernetes: {{apiGroups: [{group:?}], resources: [{plural}], namespaces: [{namespace}], verbs: [watch]}}"
         )))
     }
@@ -273,7 +275,7 @@ impl Capabilities {
             return Ok(());
         }
         let ObjectRef { namespace, name } = object;
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "kubernetes: {{apiGroups: [\"\"], resources: [{plural}], namespaces: [{namespace}], names: [{name}], verbs: [get]}}"
         )))
     }
@@ -305,10 +307,10 @@ impl Capabilities {
         match self
             .kubernetes
             .iter()
-            .any(|rule| any(&rule.api_groups, group))
+            .any(|rule| matches_any(&rule.api_groups, group))
         {
             true => Ok(()),
-            false => Err(missing(&format!(
+            false => Err(missing_rule(&format!(
                 "kubernetes: {{apiGroups: [{group:?}]}} with any resource and verb"
             ))),
         }
@@ -340,13 +342,13 @@ impl Capabilities {
         let subresource = subresource
             .map(|subresource| format!(", subresources: [{subresource}]"))
             .unwrap_or_default();
-        let namespace = or_all(namespace);
+        let namespace = or_wildcard(namespace);
         let names = if name.is_empty() {
             String::new()
         } else {
             format!(", names: [{name}]")
         };
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "kubernetes: {{apiGroups: [{group:?}], resources: [{plural}]{subresource}, namespaces: [{namespace}]{names}, verbs: [{}]}}",
             verb.name()
         )))
@@ -368,7 +370,7 @@ impl Capabilities {
             .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
         let allowed = self.configstore.iter().any(|rule| {
             rule.verbs.contains(&verb)
-                && is_for(&rule.namespaces, partition)
+                && covers_partition(&rule.namespaces, partition)
                 && rule
                     .prefixes
                     .iter()
@@ -377,7 +379,7 @@ impl Capabilities {
         if allowed {
             return Ok(());
         }
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "configstore: {{{}prefixes: [{key}], verbs: [{}]}}",
             namespaces_of(partition),
             verb.name()
@@ -399,8 +401,8 @@ impl Capabilities {
         let partition = partition.as_deref();
         let allowed = self.secretstore.iter().any(|rule| {
             rule.verbs.contains(&verb)
-                && is_for(&rule.namespaces, partition)
-                && any(&rule.names, name)
+                && covers_partition(&rule.namespaces, partition)
+                && matches_any(&rule.names, name)
         });
         let is_reserved = RESERVED_SECRETS
             .iter()
@@ -408,7 +410,7 @@ impl Capabilities {
         if allowed && !is_reserved {
             return Ok(());
         }
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "secretstore: {{{}names: [{name}], verbs: [{}]}}",
             namespaces_of(partition),
             verb.name()
@@ -433,7 +435,7 @@ impl Capabilities {
             )
         })?;
         let allowed = self.http.iter().any(|rule| {
-            any(&rule.methods, &request.method)
+            matches_any(&rule.methods, &request.method)
                 && rule
                     .hosts
                     .iter()
@@ -442,7 +444,7 @@ impl Capabilities {
         if allowed {
             return Ok(());
         }
-        Err(missing(&format!(
+        Err(missing_rule(&format!(
             "http: {{hosts: [{host}], methods: [{}]}}",
             request.method
         )))
@@ -463,7 +465,7 @@ impl Capabilities {
         if self.extension.iter().any(covers) {
             return Ok(());
         }
-        Err(missing(&ExtensionRule::text(extension, target, verb)))
+        Err(missing_rule(&ExtensionRule::text(extension, target, verb)))
     }
 }
 
@@ -486,21 +488,21 @@ pub fn host_of(url: &str) -> Option<String> {
     is_named.then(|| host.to_owned())
 }
 
-fn any(patterns: &[String], text: &str) -> bool {
+fn matches_any(patterns: &[String], text: &str) -> bool {
     patterns.iter().any(|pattern| glob::matches(pattern, text))
 }
 
 /// Matches like [`matches_any`], except that an empty pattern does not match empty text. Only `*` does.
-fn any_named(patterns: &[String], text: &str) -> bool {
+fn matches_any_nonempty(patterns: &[String], text: &str) -> bool {
     let mut patterns = patterns.iter().filter(|pattern| !pattern.is_empty());
     patterns.any(|pattern| glob::matches(pattern, text))
 }
 
 /// Returns whether a rule with these `namespaces` covers `partition`. `None` means the Configurator's own partition.
-fn is_for(namespaces: &[String], partition: Option<&str>) -> bool {
+fn covers_partition(namespaces: &[String], partition: Option<&str>) -> bool {
     match partition {
         None => namespaces.is_empty(),
-        Some(namespace) => any_named(namespaces, namespace),
+        Some(namespace) => matches_any_nonempty(namespaces, namespace),
     }
 }
 
@@ -512,14 +514,14 @@ fn namespaces_of(partition: Option<&str>) -> String {
 }
 
 /// Formats a namespace as it appears in a rule. An empty namespace becomes `*`, the only pattern that matches it.
-fn or_all(namespace: &str) -> &str {
+fn or_wildcard(namespace: &str) -> &str {
     match namespace {
         "" => "\"*\"",
         namespace => namespace,
     }
 }
 
-fn missing(rule: &str) -> Fault {
+fn missing_rule(rule: &str) -> Fault {
     Fault::new(
         FaultKind::ResourcePermission,
         format!("no rule that allows {rule}"),

@@ -14,7 +14,7 @@ pub struct Ceiling {
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Layer {
     /// The name of the rules in messages, such as `the policy of this host`.
-    whose: String,
+    rules_name: String,
     rules: Arc<Capabilities>,
 }
 
@@ -22,9 +22,9 @@ impl Ceiling {
     /// Creates a ceiling from the policy of a host.
     #[must_use]
     pub fn of_host(rules: Arc<Capabilities>) -> Self {
-        let whose = "the policy of this host".to_owned();
+        let rules_name = "the policy of this host".to_owned();
         Self {
-            layers: vec![Layer { whose, rules }],
+            layers: vec![Layer { rules_name, rules }],
         }
     }
 
@@ -34,11 +34,11 @@ impl Ceiling {
         Self::of_host(Arc::new(Capabilities::everything()))
     }
 
-    /// Lowers the ceiling by these rules. `whose` names them in messages.
+    /// Lowers the ceiling by these rules. `rules_name` names them in messages.
     #[must_use]
-    pub fn lowered(mut self, whose: &str, rules: Arc<Capabilities>) -> Self {
-        let whose = whose.to_owned();
-        self.layers.push(Layer { whose, rules });
+    pub fn lowered(mut self, rules_name: &str, rules: Arc<Capabilities>) -> Self {
+        let rules_name = rules_name.to_owned();
+        self.layers.push(Layer { rules_name, rules });
         self
     }
 
@@ -48,23 +48,25 @@ impl Ceiling {
     /// Fails if `check` fails for any layer.
     pub fn check(&self, check: impl Fn(&Capabilities) -> Result<(), Fault>) -> Result<(), Fault> {
         let mut layers = self.layers.iter();
-        layers.try_for_each(|layer| check(&layer.rules).map_err(|fault| of(&layer.whose, fault)))
+        layers.try_for_each(|layer| {
+            check(&layer.rules).map_err(|fault| with_rules_name(&layer.rules_name, fault))
+        })
     }
 
-    /// Returns a rule of `wanted` that is not allowed, and the name of the rules that deny it. `None` if everything is allowed.
+    /// Returns a rule of `required` that is not allowed, and the name of the rules that deny it. `None` if everything is allowed.
     #[must_use]
-    pub fn lacking(&self, wanted: &Capabilities) -> Option<(String, &str)> {
+    pub fn first_missing(&self, required: &Capabilities) -> Option<(String, &str)> {
         self.layers.iter().find_map(|layer| {
-            let rule = layer.rules.lacking(wanted)?;
-            Some((rule, layer.whose.as_str()))
+            let rule = layer.rules.first_missing(required)?;
+            Some((rule, layer.rules_name.as_str()))
         })
     }
 }
 
 /// Adds the name of the denying rules to a fault's message.
-pub(crate) fn of(whose: &str, fault: Fault) -> Fault {
+pub(crate) fn with_rules_name(rules_name: &str, fault: Fault) -> Fault {
     let message = match fault.kind {
-        FaultKind::ResourcePermission => format!("{whose} has {}", fault.message),
+        FaultKind::ResourcePermission => format!("{rules_name} has {}", fault.message),
         _ => fault.message,
     };
     Fault { message, ..fault }

@@ -127,7 +127,7 @@ pub struct SetOptions {
     /// The largest share of the members, in percent, that one change of a set may prune.
     pub max_prune_percent: u8,
     /// The number of pruned members from which the percentage limit applies. Pruning fewer is always allowed.
-    pub prune_from: usize,
+    pub prune_limit_threshold: usize,
     /// The maximum number of entries in a set.
     pub max_entries: usize,
     /// The time between two reads of members that no watch reports.
@@ -143,14 +143,14 @@ pub struct SetOptions {
     /// The limits of the history of each set. `None`: the host keeps no history.
     pub undo: Option<UndoOptions>,
     /// Set while the Configurator is being deleted. Its sets then end, although their owners remain.
-    pub ending: Option<SetTeardown>,
+    pub teardown: Option<SetTeardown>,
 }
 
 /// The termination of the sets of a Configurator that is being deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SetTeardown {
     /// The time when the Configurator's deletion started.
-    pub since: Timestamp,
+    pub started_at: Timestamp,
     /// True if the members remain and only lose the marks of their sets. Otherwise they are deleted.
     pub keeps_members: bool,
 }
@@ -170,7 +170,7 @@ pub struct MachineMode {
     /// The phases and their transitions.
     pub machine: Arc<Machine>,
     /// The storage location of an object's state.
-    pub place: StatePlace,
+    pub location: StateLocation,
     /// True if the entries of a phase keep using the module that the phase started with, even after a module swap.
     pub pins_modules: bool,
     /// The maximum time between stores of the state while entries run back to back. Zero: the state is stored after each entry.
@@ -179,7 +179,7 @@ pub struct MachineMode {
 
 /// The storage location of an object's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum StatePlace {
+pub enum StateLocation {
     /// In the object's status.
     Status {
         /// The field path from the object's root to the phase, such as `status`, `phase`.
@@ -228,8 +228,8 @@ impl Configurator {
 
     /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
     #[must_use]
-    pub fn ending(&self) -> Option<SetTeardown> {
-        self.sets.as_ref()?.ending
+    pub fn teardown(&self) -> Option<SetTeardown> {
+        self.sets.as_ref()?.teardown
     }
 }
 
@@ -237,7 +237,7 @@ impl Configurator {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Deletion {
     /// The mechanism that detects a deletion.
-    pub by: DeletionBy,
+    pub detection: DeletionDetection,
     /// The chain to run. If it is empty, nothing runs.
     pub phases: Vec<Phase>,
     /// The maximum time that a finalizer may hold an object.
@@ -246,7 +246,7 @@ pub struct Deletion {
 
 /// The mechanism that detects a deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DeletionBy {
+pub enum DeletionDetection {
     /// The host records handled objects in the config store. It detects missing objects at startup and on each relist.
     Ledger,
     /// A finalizer holds the object until the phases are done.

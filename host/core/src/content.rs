@@ -18,10 +18,10 @@ impl ContentDigest {
     #[must_use]
     pub fn of(object: &Value, managed_fields: Option<&Value>, configurator: &ObjectRef) -> Self {
         let manager = field_manager::of_requests(configurator);
-        let own = own_fields(managed_fields, &manager);
+        let owned = own_fields(managed_fields, &manager);
         let mut hash = Sha256::new();
         if let Value::Object(fields) = object {
-            hash_object(&mut hash, fields, &own, Place::Root);
+            hash_object(&mut hash, fields, &owned, Level::Root);
         }
         let mut bytes = [0; 16];
         for (to, from) in bytes.iter_mut().zip(hash.finalize()) {
@@ -38,14 +38,17 @@ impl ContentDigest {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum Level {
     Root,
     Metadata,
-    Below,
+    Nested,
 }
 
 /// Returns the `fieldsV1` of the Configurator's own managers.
-fn own_fields<'a>(managed_fields: Option<&'a Value>, own: &str) -> Vec<&'a Map<String, Value>> {
+fn own_fields<'a>(
+    managed_fields: Option<&'a Value>,
+    own_manager: &str,
+) -> Vec<&'a Map<String, Value>> {
     let entries = managed_fields.and_then(Value::as_array);
     entries
         .into_iter()
@@ -54,48 +57,48 @@ fn own_fields<'a>(managed_fields: Option<&'a Value>, own: &str) -> Vec<&'a Map<S
             entry
                 .get("manager")
                 .and_then(Value::as_str)
-                .is_some_and(|manager| field_manager::belongs_to(own, manager))
+                .is_some_and(|manager| field_manager::belongs_to(own_manager, manager))
         })
         .filter_map(|entry| entry.get("fieldsV1").and_then(Value::as_object))
         .collect()
 }
 
-fn is_skipped(place: Place, name: &str) -> bool {
-    place == Place::Metadata && matches!(name, "managedFields" | "resourceVersion" | "generation")
+fn is_skipped(level: Level, name: &str) -> bool {
+    level == Level::Metadata && matches!(name, "managedFields" | "resourceVersion" | "generation")
 }
 
 fn hash_object(
     hash: &mut Sha256,
     fields: &Map<String, Value>,
-    own: &[&Map<String, Value>],
-    place: Place,
+    owned: &[&Map<String, Value>],
+    level: Level,
 ) {
     hash.update(b"{");
     let mut sorted: Vec<(&String, &Value)> = fields.iter().collect();
     sorted.sort_unstable_by_key(|(name, _)| *name);
     for (name, value) in sorted {
-        if is_skipped(place, name) {
+        if is_skipped(level, name) {
             continue;
         }
-        let below = if own.is_empty() {
+        let owned_children = if owned.is_empty() {
             Vec::new()
         } else {
-            children(own, &format!("f:{name}"))
+            children(owned, &format!("f:{name}"))
         };
-        if !remains(value, &below) {
+        if !remains(value, &owned_children) {
             continue;
         }
         hash_text(hash, name);
-        let inside = match (place, name.as_str()) {
-            (Place::Root, "metadata") => Place::Metadata,
-            _ => Place::Below,
+        let child_level = match (level, name.as_str()) {
+            (Level::Root, "metadata") => Level::Metadata,
+            _ => Level::Nested,
         };
-        hash_value(hash, value, &below, inside);
+        hash_value(hash, value, &owned_children, child_level);
     }
     hash.update(b"}");
 }
 
-fn hash_value(hash: &mut Sha256, value: &Value, own: &[&Map<String, Value>], place: Place) {
+fn hash_value(hash: &mut Sha256, value: &Value, owned: &[&Map<String, Value>], level: Level) {
     match value {
         Value::Null => hash.update(b"n"),
         Value::Bool(flag) => hash.update(if *flag { b"t" } else { b"f" }),
@@ -110,14 +113,14 @@ fn hash_value(hash: &mut Sha256, value: &Value, own: &[&Map<String, Value>], pla
         Value::Array(items) => {
             hash.update(b"[");
             for (index, item) in items.iter().enumerate() {
-                let below = item_children(own, index, item);
-                if remains(item, &below) {
-                    hash_value(hash, item, &below, Place::Below);
+                let owned_children = item_children(owned, index, item);
+                if remains(item, &owned_children) {
+                    hash_value(hash, item, &owned_children, Level::Nested);
                 }
             }
             hash.update(b"]");
         }
-        Value::Object(fields) => hash_object(hash, fields, own, place),
+        Value::Object(fields) => hash_object(hash, fields, owned, level),
     }
 }
 
@@ -126,56 +129,58 @@ fn hash_text(hash: &mut Sha256, text: &str) {
     hash.update(text.as_bytes());
 }
 
-/// Returns whether any part of `value` remains after removing the fields that `own` covers. A leaf of a field set is an empty object. A
+/// Returns whether any part of `value` remains after removing the fields that `owned` covers. A leaf of a field set is an empty object. A
 /// fully owned object counts as absent.
-fn remains(value: &Value, own: &[&Map<String, Value>]) -> bool {
-    if own.is_empty() {
+fn remains(value: &Value, owned: &[&Map<String, Value>]) -> bool {
+    if owned.is_empty() {
         return true;
     }
-    if own.iter().any(|fields| fields.is_empty()) {
+    if owned.iter().any(|fields| fields.is_empty()) {
         return false;
     }
     match value {
         Value::Object(fields) => fields.iter().any(|(name, field)| {
-            let below = children(own, &format!("f:{name}"));
-            remains(field, &below)
+            let owned_children = children(owned, &format!("f:{name}"));
+            remains(field, &owned_children)
         }),
         Value::Array(items) => items
             .iter()
             .enumerate()
-            .any(|(index, item)| remains(item, &item_children(own, index, item))),
+            .any(|(index, item)| remains(item, &item_children(owned, index, item))),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => true,
     }
 }
 
-fn children<'a>(own: &[&'a Map<String, Value>], name: &str) -> Vec<&'a Map<String, Value>> {
-    own.iter()
+fn children<'a>(owned: &[&'a Map<String, Value>], name: &str) -> Vec<&'a Map<String, Value>> {
+    owned
+        .iter()
         .filter_map(|fields| fields.get(name).and_then(Value::as_object))
         .collect()
 }
 
 /// Returns the field sets that apply to a list item. Items are identified by keys (`k:`), value (`v:`) or index (`i:`).
 fn item_children<'a>(
-    own: &[&'a Map<String, Value>],
+    owned: &[&'a Map<String, Value>],
     index: usize,
     item: &Value,
 ) -> Vec<&'a Map<String, Value>> {
-    own.iter()
+    owned
+        .iter()
         .flat_map(|fields| fields.iter())
         .filter(|(name, _)| match name.split_once(':') {
             Some(("k", keys)) => {
                 serde_json::from_str::<Map<String, Value>>(keys).is_ok_and(|keys| {
                     keys.iter()
-                        .all(|(key, wanted)| item.get(key) == Some(wanted))
+                        .all(|(key, expected)| item.get(key) == Some(expected))
                 })
             }
             Some(("v", value)) => {
                 serde_json::from_str::<Value>(value).is_ok_and(|value| value == *item)
             }
-            Some(("i", at)) => at.parse() == Ok(index),
+            Some(("i", position)) => position.parse() == Ok(index),
             _ => false,
         })
-        .filter_map(|(_, below)| below.as_object())
+        .filter_map(|(_, owned_children)| owned_children.as_object())
         .collect()
 }
 
@@ -193,7 +198,7 @@ mod tests {
         })
     }
 
-    fn with_own(mut object: Value, manager: &str, fields: Value) -> Value {
+    fn with_managed_fields(mut object: Value, manager: &str, fields: Value) -> Value {
         object["metadata"]["managedFields"] =
             json!([{"manager": manager, "operation": "Apply", "fieldsV1": fields}]);
         object
@@ -213,24 +218,24 @@ mod tests {
     }
 
     #[test]
-    fn bookkeeping_does_not_count() {
+    fn version_and_generation_do_not_change_the_digest() {
         let mut changed = base();
         changed["metadata"]["resourceVersion"] = json!("2");
         changed["metadata"]["generation"] = json!(2);
         check(&changed, true);
         check(
-            &with_own(changed, "kubectl", json!({"f:spec": {"f:replicas": {}}})),
+            &with_managed_fields(changed, "kubectl", json!({"f:spec": {"f:replicas": {}}})),
             true,
         );
     }
 
     #[test]
-    fn what_others_write_counts() {
+    fn writes_of_other_managers_change_the_digest() {
         let mut changed = base();
         changed["spec"]["replicas"] = json!(2);
         check(&changed, false);
         check(
-            &with_own(
+            &with_managed_fields(
                 changed.clone(),
                 "kubectl",
                 json!({"f:spec": {"f:replicas": {}}}),
@@ -238,7 +243,7 @@ mod tests {
             false,
         );
         check(
-            &with_own(
+            &with_managed_fields(
                 changed,
                 "ccfgr/other",
                 json!({"f:spec": {"f:replicas": {}}}),
@@ -248,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_own_managers_write_does_not_count() {
+    fn writes_of_own_managers_do_not_change_the_digest() {
         let mut changed = base();
         changed["status"] = json!({"phase": "x", "deep": {"er": 1}});
         changed["metadata"]["annotations"] = json!({"mine": "1"});
@@ -256,17 +261,20 @@ mod tests {
             "f:status": {"f:phase": {}, "f:deep": {".": {}, "f:er": {}}},
             "f:metadata": {"f:annotations": {".": {}, "f:mine": {}}},
         });
-        check(&with_own(changed.clone(), "ccfgr/c", fields.clone()), true);
         check(
-            &with_own(changed.clone(), "ccfgr/c/status", fields.clone()),
+            &with_managed_fields(changed.clone(), "ccfgr/c", fields.clone()),
+            true,
+        );
+        check(
+            &with_managed_fields(changed.clone(), "ccfgr/c/status", fields.clone()),
             true,
         );
         changed["metadata"]["annotations"]["theirs"] = json!("2");
-        check(&with_own(changed, "ccfgr/c", fields), false);
+        check(&with_managed_fields(changed, "ccfgr/c", fields), false);
     }
 
     #[test]
-    fn items_of_lists_are_found_by_key_value_and_place() {
+    fn list_items_are_matched_by_key_value_and_index() {
         let mut changed = base();
         changed["spec"]["ports"] = json!([{"name": "mine", "port": 9}, {"name": "a", "port": 1}]);
         changed["spec"]["finalizers"] = json!(["x", "y"]);
@@ -276,15 +284,18 @@ mod tests {
             "f:finalizers": {"v:\"y\"": {}},
             "f:list": {"i:0": {}},
         }});
-        check(&with_own(changed, "ccfgr/c", fields), true);
+        check(&with_managed_fields(changed, "ccfgr/c", fields), true);
     }
 
     #[test]
-    fn the_order_of_keys_does_not_count_and_texts_do_not_run_together() {
-        let of = |text: &str| digest(&serde_json::from_str(text).unwrap());
-        assert_eq!(of(r#"{"a":1,"b":2}"#), of(r#"{"b":2,"a":1}"#));
-        assert_ne!(of(r#"{"a":"b"}"#), of(r#"{"ab":""}"#));
-        assert_ne!(of(r#"{"a":["b","c"]}"#), of(r#"{"a":["bc"]}"#));
-        assert_ne!(of(r#"{"a":{}}"#), of("{}"));
+    fn the_digest_ignores_key_order_and_respects_string_boundaries() {
+        let digest_of = |text: &str| digest(&serde_json::from_str(text).unwrap());
+        assert_eq!(digest_of(r#"{"a":1,"b":2}"#), digest_of(r#"{"b":2,"a":1}"#));
+        assert_ne!(digest_of(r#"{"a":"b"}"#), digest_of(r#"{"ab":""}"#));
+        assert_ne!(
+            digest_of(r#"{"a":["b","c"]}"#),
+            digest_of(r#"{"a":["bc"]}"#)
+        );
+        assert_ne!(digest_of(r#"{"a":{}}"#), digest_of("{}"));
     }
 }

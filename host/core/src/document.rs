@@ -24,10 +24,10 @@ pub enum DocumentError {
     #[error("not well-formed JSON: {0}")]
     Malformed(String),
     /// The nesting exceeds [`MAX_DEPTH`].
-    #[error("nested more than {MAX_DEPTH} levels deep (at byte {at})")]
+    #[error("nested more than {MAX_DEPTH} levels deep (at byte {offset})")]
     TooDeep {
         /// The byte offset of the first bracket that exceeds the limit.
-        at: usize,
+        offset: usize,
     },
 }
 
@@ -134,7 +134,7 @@ fn check_depth(text: &str) -> Result<(), DocumentError> {
     let mut depth = 0usize;
     let mut in_string = false;
     let mut escaped = false;
-    for (at, byte) in text.bytes().enumerate() {
+    for (offset, byte) in text.bytes().enumerate() {
         if in_string {
             match byte {
                 _ if escaped => escaped = false,
@@ -149,7 +149,7 @@ fn check_depth(text: &str) -> Result<(), DocumentError> {
             b'{' | b'[' => {
                 depth += 1;
                 if depth > MAX_DEPTH {
-                    return Err(DocumentError::TooDeep { at });
+                    return Err(DocumentError::TooDeep { offset });
                 }
             }
             b'}' | b']' => depth = depth.saturating_sub(1),
@@ -193,7 +193,7 @@ mod tests {
         let nested =
             |levels: usize| format!("{}{{}},{{}}{}", "[".repeat(levels), "]".repeat(levels));
         assert!(Document::parse(nested(MAX_DEPTH - 1)).is_ok());
-        let too_deep = DocumentError::TooDeep { at: MAX_DEPTH };
+        let too_deep = DocumentError::TooDeep { offset: MAX_DEPTH };
         assert_eq!(Document::parse(nested(MAX_DEPTH)), Err(too_deep));
     }
 
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_is_refused() {
+    fn malformed_json_is_rejected() {
         check(
             "",
             expect!["not well-formed JSON: EOF while parsing a value at line 1 column 0"],

@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fails_is_what_is_not_retryable() {
+    fn only_non_retryable_kinds_fail_the_run() {
         for kind in FaultKind::ALL {
             assert_eq!(
                 kind.is_retryable(),

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_leads_to_a_field_or_nowhere() {
+    fn a_path_finds_only_existing_fields() {
         let value = json!({"metadata": {"name": "web", "labels": {}}, "items": ["a"]});
         assert_eq!(text(&value, "/items/0"), "a");
         assert_eq!(text(&value, "/metadata/name"), "web");

@@ -14,7 +14,7 @@ const CLUSTER: &str = "ccfgr/";
 /// The maximum length without a suffix: the Kubernetes limit of 128 characters minus the longest suffix.
 const MAX_LENGTH: usize = 128 - RELEASED.len();
 /// The number of characters of an overlong name to keep before its digest.
-const SHOWN: usize = 80;
+const TRUNCATED_LENGTH: usize = 80;
 
 const STATUS: &str = "/status";
 const STATE: &str = "/state";
@@ -40,9 +40,9 @@ pub fn of_requests(configurator: &ObjectRef) -> String {
         .take(16)
         .map(|byte| format!("{byte:02x}"))
         .collect();
-    let shown: String = manager.chars().take(SHOWN).collect();
+    let truncated: String = manager.chars().take(TRUNCATED_LENGTH).collect();
     // Kubernetes object names never contain `~`.
-    format!("{shown}~{digest}")
+    format!("{truncated}~{digest}")
 }
 
 /// Returns the field manager for a Configurator's `statuses`.
@@ -83,17 +83,17 @@ pub fn is_configurator_manager(manager: &str) -> bool {
 
 /// Returns whether `manager` has the form of [`of_sets`]. The request manager of a Configurator named `set` has it too.
 #[must_use]
-pub fn is_of_sets(manager: &str) -> bool {
+pub fn is_set_manager(manager: &str) -> bool {
     manager
         .strip_suffix(SET)
         .is_some_and(is_configurator_manager)
 }
 
-/// Returns whether `manager` belongs to the Configurator whose request manager is `own`.
+/// Returns whether `manager` belongs to the Configurator whose request manager is `request_manager`.
 #[must_use]
-pub fn belongs_to(own: &str, manager: &str) -> bool {
+pub fn belongs_to(request_manager: &str, manager: &str) -> bool {
     manager
-        .strip_prefix(own)
+        .strip_prefix(request_manager)
         .is_some_and(|rest| matches!(rest, "" | STATUS | STATE | SET | MARK | RELEASED))
 }
 
@@ -113,18 +113,18 @@ mod tests {
         let (team, cluster) = (key("team-a", "status"), key("", "team-a"));
         assert_eq!(of_requests(&team), "cfgr/team-a/status");
         assert_eq!(of_status(&cluster), "ccfgr/team-a/status");
-        for own in [&team, &cluster] {
+        for owner in [&team, &cluster] {
             for manager in [
-                of_requests(own),
-                of_status(own),
-                of_states(own),
-                of_sets(own),
-                of_marks(own),
-                of_released(own),
+                of_requests(owner),
+                of_status(owner),
+                of_states(owner),
+                of_sets(owner),
+                of_marks(owner),
+                of_released(owner),
             ] {
                 assert!(is_configurator_manager(&manager));
                 for other in [&team, &cluster] {
-                    assert_eq!(belongs_to(&of_requests(other), &manager), own == other);
+                    assert_eq!(belongs_to(&of_requests(other), &manager), owner == other);
                 }
             }
         }
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn long_names_are_cut_without_collisions() {
+    fn long_names_are_truncated_without_collisions() {
         let long = |last: &str| key(&"n".repeat(63), &("c".repeat(62) + last));
         let managers = [long("a"), long("b"), key("", &"c".repeat(253))].map(|key| of_status(&key));
         for manager in &managers {

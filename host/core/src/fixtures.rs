@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
-use crate::configurator::{Configurator, Deletion, DeletionBy, Phase, SetOptions, Watch};
+use crate::configurator::{Configurator, Deletion, DeletionDetection, Phase, SetOptions, Watch};
 use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::fault::{Fault, FaultKind};
@@ -60,7 +60,7 @@ pub(crate) fn configurator() -> Configurator {
         machine: None,
         sets: None,
         deletion: Deletion {
-            by: DeletionBy::Ledger,
+            detection: DeletionDetection::Ledger,
             phases: vec![phase("cleanup")],
             timeout: Duration::from_secs(600),
         },
@@ -184,7 +184,7 @@ pub(crate) fn post(name: &str) -> Request {
 }
 
 /// Returns an output with these requests.
-pub(crate) fn asks(resource_requests: impl Into<Vec<Request>>) -> HandlerOutput {
+pub(crate) fn with_requests(resource_requests: impl Into<Vec<Request>>) -> HandlerOutput {
     HandlerOutput {
         requests: Requests {
             resource_requests: resource_requests.into(),
@@ -195,7 +195,7 @@ pub(crate) fn asks(resource_requests: impl Into<Vec<Request>>) -> HandlerOutput 
 }
 
 /// Returns a successful result for the request, with one document that names the request.
-pub(crate) fn answered(request: &Request) -> RequestResult {
+pub(crate) fn result_for(request: &Request) -> RequestResult {
     RequestResult {
         request_name: request.name.clone(),
         sink: request.operation.sink(),
@@ -213,12 +213,12 @@ pub(crate) fn set_options() -> SetOptions {
         undo: None,
         poll_interval: Duration::from_mins(1),
         max_watches: 500,
-        ending: None,
+        teardown: None,
         rerun_on_member_change: false,
         idle_after: Duration::from_mins(1),
         adopted_managers: [].into(),
         max_prune_percent: 50,
-        prune_from: 5,
+        prune_limit_threshold: 5,
         max_entries: 1000,
     }
 }

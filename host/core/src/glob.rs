@@ -34,7 +34,7 @@ mod tests {
     use super::matches;
 
     #[test]
-    fn a_star_stands_for_anything() {
+    fn a_star_matches_any_characters() {
         for (pattern, text, expected) in [
             ("", "", true),
             ("", "a", false),

@@ -74,7 +74,7 @@ pub enum GraphError {
         name: String,
     },
     /// An order names an entry twice.
-    TwiceInOrder {
+    DuplicateInOrder {
         /// `provision`, `update` or `terminate`.
         order: &'static str,
         /// The name.
@@ -109,7 +109,7 @@ impl fmt::Display for GraphError {
                     "the order `{order}` names {name:?}, but no entry has that name"
                 )
             }
-            Self::TwiceInOrder { order, name } => {
+            Self::DuplicateInOrder { order, name } => {
                 write!(f, "the order `{order}` names {name:?} twice")
             }
             Self::CycleInOrder { order, path } => {
@@ -190,8 +190,8 @@ impl Graph {
         let update = ordered("update", &orders.update, &before)?;
         let terminate = ordered("terminate", &orders.terminate, &after)?;
         let waves = match terminate {
-            None => depends_on.deletion_wave_of_each(),
-            Some(order) => order.wave_of_each(),
+            None => depends_on.deletion_wave_by_node(),
+            Some(order) => order.wave_by_node(),
         };
         let kinds = providers.definitions.into_keys();
         let kinds = kinds
@@ -327,12 +327,12 @@ fn with_providers(
 ) -> Vec<Vec<usize>> {
     (entries.iter().enumerate())
         .map(|(index, entry)| {
-            let mut own = declared.dependencies(index).to_vec();
+            let mut dependencies = declared.dependencies(index).to_vec();
             let needed = providers.needed_by(&entry.key).into_iter().flatten();
-            own.extend(needed.filter(|provider| *provider != index));
-            own.sort_unstable();
-            own.dedup();
-            own
+            dependencies.extend(needed.filter(|provider| *provider != index));
+            dependencies.sort_unstable();
+            dependencies.dedup();
+            dependencies
         })
         .collect()
 }
@@ -358,7 +358,7 @@ fn with_groups(
             match is_named.get_mut(index) {
                 Some(is_named) if !*is_named => *is_named = true,
                 _ => {
-                    return Err(GraphError::TwiceInOrder {
+                    return Err(GraphError::DuplicateInOrder {
                         order,
                         name: name.clone(),
                     });
@@ -369,24 +369,24 @@ fn with_groups(
         resolved.push(indexes);
     }
     let is_named = |index: usize| is_named.get(index) == Some(&true);
-    for (index, own) in base.iter_mut().enumerate() {
+    for (index, dependencies) in base.iter_mut().enumerate() {
         if is_named(index) {
-            own.retain(|dependency| !is_named(*dependency));
+            dependencies.retain(|dependency| !is_named(*dependency));
         }
     }
-    let mut left = MAX_DEPENDENCIES;
+    let mut budget = MAX_DEPENDENCIES;
     for (before, after) in resolved.iter().zip(resolved.iter().skip(1)) {
-        left = (before.len().checked_mul(after.len()))
-            .and_then(|added| left.checked_sub(added))
+        budget = (before.len().checked_mul(after.len()))
+            .and_then(|added| budget.checked_sub(added))
             .ok_or(GraphError::TooManyDependencies)?;
         for index in after {
-            if let Some(own) = base.get_mut(*index) {
-                own.extend(before);
+            if let Some(dependencies) = base.get_mut(*index) {
+                dependencies.extend(before);
             }
         }
     }
-    for own in &mut base {
-        own.sort_unstable();
+    for dependencies in &mut base {
+        dependencies.sort_unstable();
     }
     Ok(base)
 }

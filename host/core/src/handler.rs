@@ -217,7 +217,7 @@ pub enum Outcome {
 impl Outcome {
     /// Returns whether the handler asks for its next entry without a delay.
     #[must_use]
-    pub const fn continues_at_once(&self) -> bool {
+    pub const fn continues_immediately(&self) -> bool {
         matches!(self, Self::Again(None | Some(Duration::ZERO)))
     }
 }
@@ -425,7 +425,7 @@ impl CallLimits {
     /// Returns these limits for calls of the Configurator with this uid.
     #[must_use]
     pub fn owned_by(self, uid: &str) -> Self {
-        let owner = number(uid);
+        let owner = numeric_id(uid);
         Self {
             owner,
             group: owner,
@@ -440,7 +440,7 @@ impl CallLimits {
         match namespace {
             "" => self,
             namespace => Self {
-                group: number(namespace),
+                group: numeric_id(namespace),
                 ..self
             },
         }
@@ -459,10 +459,10 @@ impl CallLimits {
 }
 
 /// Returns a number that identifies a text.
-fn number(text: &str) -> u128 {
+fn numeric_id(text: &str) -> u128 {
     let digest = Sha256::digest(text.as_bytes());
     let bytes = digest.iter().take(16);
-    bytes.fold(0, |number, byte| (number << 8) | u128::from(*byte))
+    bytes.fold(0, |id, byte| (id << 8) | u128::from(*byte))
 }
 
 impl Default for CallLimits {

@@ -100,7 +100,7 @@ impl KubernetesCall {
             KubernetesVerb::Create | KubernetesVerb::Replace | KubernetesVerb::Apply => {
                 Some(body::complete(&request)?)
             }
-            KubernetesVerb::Patch => Some(patch::checked(&request)?),
+            KubernetesVerb::Patch => Some(patch::prepare_body(&request)?),
             KubernetesVerb::Delete => Some(delete_options(&request)),
         };
         let url = url_of(&request, field_manager);

@@ -38,7 +38,7 @@ pub const MAX_KEY: usize = 1024;
 /// The longest value, in bytes.
 pub const MAX_VALUE: usize = 1 << 20;
 
-const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
+const ENCODED_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
@@ -48,10 +48,10 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// A part of the key is missing or empty.
-    #[error("a config request for a {what} needs {field}")]
+    #[error("a config request for a {entry_type} needs {field}")]
     Missing {
         /// The type of entry that the operation targets.
-        what: &'static str,
+        entry_type: &'static str,
         /// The field.
         field: &'static str,
     },
@@ -77,18 +77,18 @@ pub fn key_of(operation: &ConfigOperation, default_namespace: &str) -> Result<St
             join(
                 "appconf",
                 &[
-                    need("pod app-conf", "namespace", namespace)?,
-                    need("pod app-conf", "pod-name", &app_conf.pod_name)?,
-                    need("pod app-conf", "key", &app_conf.key)?,
+                    require("pod app-conf", "namespace", namespace)?,
+                    require("pod app-conf", "pod-name", &app_conf.pod_name)?,
+                    require("pod app-conf", "key", &app_conf.key)?,
                 ],
             )
         }
-        ConfigOperation::Basic(basic) => join("basic", &[need("basic key", "key", &basic.key)?]),
-        ConfigOperation::TwoLayers(two) => join(
+        ConfigOperation::Basic(basic) => join("basic", &[require("basic key", "key", &basic.key)?]),
+        ConfigOperation::TwoLayers(leaf) => join(
             "two",
             &[
-                need("two-layers leaf", "second-path", &two.second_path)?,
-                need("two-layers leaf", "third-path", &two.third_path)?,
+                require("two-layers leaf", "second-path", &leaf.second_path)?,
+                require("two-layers leaf", "third-path", &leaf.third_path)?,
             ],
         ),
     };
@@ -129,10 +129,10 @@ pub fn operation_at(key: &str, verb: ConfigVerb, value: Option<String>) -> Optio
             key: key.clone(),
             value,
         }),
-        ("resources", [what, place @ .., name]) => {
+        ("resources", [entry_type, scope @ .., name]) => {
             let mut types = ConfigType::ALL.into_iter();
-            let config_type = types.find(|config_type| config_type.name() == what)?;
-            let (namespace, workload_kind) = match (config_type, place) {
+            let config_type = types.find(|config_type| config_type.name() == entry_type)?;
+            let (namespace, workload_kind) = match (config_type, scope) {
                 (ConfigType::Pod, [namespace]) => (Some(namespace), None),
                 (ConfigType::Workload, [namespace, kind]) => (Some(namespace), Some(kind)),
                 (ConfigType::Node | ConfigType::Namespace, []) => (None, None),
@@ -153,19 +153,19 @@ pub fn operation_at(key: &str, verb: ConfigVerb, value: Option<String>) -> Optio
 }
 
 fn resource_key(resource: &ConfigResource) -> Result<String, KeyError> {
-    let what = resource.config_type.name();
-    let name = need(what, "resource-name", &resource.name)?;
-    let mut segments = vec![what];
+    let entry_type = resource.config_type.name();
+    let name = require(entry_type, "resource-name", &resource.name)?;
+    let mut segments = vec![entry_type];
     if resource.config_type.is_namespaced() {
-        segments.push(need(
-            what,
+        segments.push(require(
+            entry_type,
             "namespace",
             resource.namespace.as_deref().unwrap_or_default(),
         )?);
     }
     if resource.config_type == ConfigType::Workload {
-        segments.push(need(
-            what,
+        segments.push(require(
+            entry_type,
             "workload-kind",
             resource.workload_kind.as_deref().unwrap_or_default(),
         )?);
@@ -174,9 +174,13 @@ fn resource_key(resource: &ConfigResource) -> Result<String, KeyError> {
     Ok(join("resources", &segments))
 }
 
-fn need<'a>(what: &'static str, field: &'static str, value: &'a str) -> Result<&'a str, KeyError> {
+fn require<'a>(
+    entry_type: &'static str,
+    field: &'static str,
+    value: &'a str,
+) -> Result<&'a str, KeyError> {
     if value.is_empty() {
-        Err(KeyError::Missing { what, field })
+        Err(KeyError::Missing { entry_type, field })
     } else {
         Ok(value)
     }
@@ -192,7 +196,7 @@ fn join(layer: &str, segments: &[&str]) -> String {
     key.push_str(layer);
     for segment in segments {
         key.push('/');
-        key.extend(utf8_percent_encode(segment, ENCODED));
+        key.extend(utf8_percent_encode(segment, ENCODED_CHARACTERS));
     }
     key
 }
@@ -238,7 +242,7 @@ impl Write {
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConfigPlan {
     /// One document for each operation, in order: `{"key", "uid"?, "value"?}`; a `delete` has the key alone.
-    pub answers: Vec<Document>,
+    pub responses: Vec<Document>,
     /// The writes to execute. Empty if nothing needs to change.
     pub writes: Vec<Write>,
 }
@@ -268,9 +272,9 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
                     reads.insert(first(app_conf_of_pod(pod)));
                 }
             }
-            ConfigOperation::TwoLayers(two) if two.verb.is_mutating() => {
+            ConfigOperation::TwoLayers(leaf) if leaf.verb.is_mutating() => {
                 let index = index_of(&key);
-                if two.verb == ConfigVerb::Delete {
+                if leaf.verb == ConfigVerb::Delete {
                     reads.insert(first(format!("{index}/")));
                 }
                 reads.insert(Read::Key(index));
@@ -309,7 +313,7 @@ pub fn plan(
         )));
     }
     let mut view = View::new(stored);
-    let mut answers = Vec::with_capacity(operations.len());
+    let mut responses = Vec::with_capacity(operations.len());
     for operation in operations {
         let key = key_of(operation, default_namespace).map_err(invalid)?;
         if let Some(value) = operation.value()
@@ -320,11 +324,11 @@ pub fn plan(
                 value.len()
             )));
         }
-        answers.push(match operation {
+        responses.push(match operation {
             ConfigOperation::Resource(resource) => view.resource(&key, resource)?,
             ConfigOperation::AppConf(app_conf) => view.app_conf(&key, app_conf)?,
             ConfigOperation::Basic(basic) => view.basic(&key, basic)?,
-            ConfigOperation::TwoLayers(two) => view.two_layers(&key, two)?,
+            ConfigOperation::TwoLayers(leaf) => view.two_layers(&key, leaf)?,
         });
     }
     let writes = view.into_writes();
@@ -334,7 +338,7 @@ pub fn plan(
             "a config transaction writes {size} bytes; {MAX_TRANSACTION} are allowed"
         )));
     }
-    Ok(ConfigPlan { answers, writes })
+    Ok(ConfigPlan { responses, writes })
 }
 
 /// Returns the key prefix of the app-conf below a pod's entry, or `None` for any other entry.

@@ -7,7 +7,7 @@ use crate::handler::WatchEvent;
 use crate::time::Timestamp;
 
 /// The number of consecutive echoes that are allowed before throttling starts. An echo is a change that follows the previous run's writes.
-pub const FREE_ECHOES: u32 = 5;
+pub const ALLOWED_ECHOES: u32 = 5;
 /// The time after a write within which a change counts as its echo.
 pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
@@ -18,59 +18,59 @@ pub const MAX_DELAY: Duration = Duration::from_secs(300);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LoopGuard {
     echoes: u32,
-    wrote: Option<Timestamp>,
-    is_spaced: bool,
+    last_write: Option<Timestamp>,
+    is_delayed: bool,
 }
 
 impl LoopGuard {
     /// Returns whether runs are being throttled.
     #[must_use]
     pub fn is_looping(&self) -> bool {
-        self.echoes > FREE_ECHOES
+        self.echoes > ALLOWED_ECHOES
     }
 
     /// Records that a run wrote something.
     pub fn on_write(&mut self, now: Timestamp) {
-        self.wrote = Some(now);
+        self.last_write = Some(now);
     }
 
     /// Records that a run starts.
     pub fn on_start(&mut self, _now: Timestamp) {
-        self.is_spaced = false;
+        self.is_delayed = false;
     }
 
     /// Records that the object is due to run because of `event`. Returns how long it must wait, and whether throttling has just started
     /// (`true`) or ended (`false`).
-    pub fn on_turn(
+    pub fn on_due(
         &mut self,
         event: Option<WatchEvent>,
         now: Timestamp,
     ) -> (Duration, Option<bool>) {
-        if self.is_spaced {
+        if self.is_delayed {
             return (Duration::ZERO, None);
         }
-        let before = self.is_looping();
-        let window = ECHO_WINDOW.max(self.space() * 2);
+        let was_looping = self.is_looping();
+        let window = ECHO_WINDOW.max(self.delay() * 2);
         let is_echo = event == Some(WatchEvent::Modified)
             && self
-                .wrote
+                .last_write
                 .take()
-                .is_some_and(|wrote| now.since(wrote) <= window);
+                .is_some_and(|last_write| now.since(last_write) <= window);
         self.echoes = if is_echo {
             self.echoes.saturating_add(1)
         } else {
             0
         };
-        let space = self.space();
-        self.is_spaced = !space.is_zero();
+        let delay = self.delay();
+        self.is_delayed = !delay.is_zero();
         (
-            space,
-            (before != self.is_looping()).then_some(self.is_looping()),
+            delay,
+            (was_looping != self.is_looping()).then_some(self.is_looping()),
         )
     }
 
-    fn space(&self) -> Duration {
-        match self.echoes.checked_sub(FREE_ECHOES + 1) {
+    fn delay(&self) -> Duration {
+        match self.echoes.checked_sub(ALLOWED_ECHOES + 1) {
             None => Duration::ZERO,
             Some(steps) => doubled(Duration::from_secs(1), steps, MAX_DELAY),
         }
@@ -82,26 +82,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn echoes_are_spaced_wider_and_wider_until_it_is_quiet() {
+    fn the_delay_doubles_with_each_echo_until_the_echoes_stop() {
         let mut guard = LoopGuard::default();
         let mut now = Timestamp::from_millis(0);
-        let mut spaces = Vec::new();
+        let mut delays = Vec::new();
         for _ in 0..9 {
             guard.on_write(now);
-            let (space, changed) = guard.on_turn(Some(WatchEvent::Modified), now);
-            spaces.push((space.as_secs(), changed));
-            now = now.after(space);
+            let (delay, changed) = guard.on_due(Some(WatchEvent::Modified), now);
+            delays.push((delay.as_secs(), changed));
+            now = now.after(delay);
             guard.on_start(now);
         }
-        let quiet = (0, None);
+        let no_delay = (0, None);
         assert_eq!(
-            spaces,
+            delays,
             [
-                quiet,
-                quiet,
-                quiet,
-                quiet,
-                quiet,
+                no_delay,
+                no_delay,
+                no_delay,
+                no_delay,
+                no_delay,
                 (1, Some(true)),
                 (2, None),
                 (4, None),
@@ -111,18 +111,18 @@ mod tests {
         let later = now.after(Duration::from_secs(3600));
         guard.on_write(now);
         assert_eq!(
-            guard.on_turn(Some(WatchEvent::Modified), later),
+            guard.on_due(Some(WatchEvent::Modified), later),
             (Duration::ZERO, Some(false))
         );
     }
 
     #[test]
-    fn changes_without_own_writes_are_no_echoes() {
+    fn changes_without_a_preceding_write_are_not_throttled() {
         let mut guard = LoopGuard::default();
         for second in 0..100 {
-            let (space, _) =
-                guard.on_turn(Some(WatchEvent::Modified), Timestamp::from_millis(second));
-            assert_eq!(space, Duration::ZERO);
+            let (delay, _) =
+                guard.on_due(Some(WatchEvent::Modified), Timestamp::from_millis(second));
+            assert_eq!(delay, Duration::ZERO);
         }
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub struct RunModule {
     digest: Arc<str>,
-    held: Arc<dyn Any + Send + Sync>,
+    module: Arc<dyn Any + Send + Sync>,
 }
 
 impl RunModule {
@@ -19,7 +19,7 @@ impl RunModule {
     pub fn new<M: Any + Send + Sync>(digest: &str, module: Arc<M>) -> Self {
         Self {
             digest: digest.into(),
-            held: module,
+            module,
         }
     }
 
@@ -32,7 +32,7 @@ impl RunModule {
     /// Returns the host's module if it has the type `M`.
     #[must_use]
     pub fn get<M: Any + Send + Sync>(&self) -> Option<Arc<M>> {
-        Arc::clone(&self.held).downcast().ok()
+        Arc::clone(&self.module).downcast().ok()
     }
 }
 

@@ -23,7 +23,7 @@ pub const MAX_EXTENSION_TEXT: usize = 1024;
 
 /// The objects that a run has applied to so far, each with the phase that applied. A subresource has its own field owners on the server, so
 /// it counts separately from its object.
-pub type Applied = BTreeMap<(ObjectKey, Option<String>), String>;
+pub type AppliedObjects = BTreeMap<(ObjectKey, Option<String>), String>;
 
 /// The context for validating an output.
 #[derive(Debug, Clone, Copy)]
@@ -35,7 +35,7 @@ pub struct OutputRules<'a> {
     /// The maximum number of requests.
     pub max_requests: usize,
     /// The objects that earlier phases of the run applied to.
-    pub applied: &'a Applied,
+    pub applied: &'a AppliedObjects,
     /// True if the handler is a leaf of a machine's tree. A leaf may be entered again, wait, and name the next phase.
     pub is_leaf: bool,
     /// True if the handler is a leaf with `once`. Only then can the host promise to send a request at most once.
@@ -67,7 +67,7 @@ pub enum SetRule<'a> {
     /// The object is being deleted.
     Deletion,
     /// The named earlier phase of the run has already returned a set.
-    Taken(&'a str),
+    AlreadyReturned(&'a str),
 }
 
 /// Checks an output.
@@ -91,16 +91,16 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
     }
     let args = output.pass_through_args.iter().map(|(name, _)| name);
     check_distinct("pass-through arguments", args).map_err(invalid)?;
-    let of_statuses = output
+    let status_targets = output
         .statuses
         .iter()
         .map(|status| ("a status", &status.of));
-    let of_events = output.events.iter().map(|event| ("an event", &event.of));
-    for (what, of) in of_statuses.chain(of_events) {
-        check_of(of.as_ref(), rules).map_err(|why| invalid(format!("{what} {why}")))?;
+    let event_targets = output.events.iter().map(|event| ("an event", &event.of));
+    for (subject, of) in status_targets.chain(event_targets) {
+        check_of(of.as_ref(), rules).map_err(|reason| invalid(format!("{subject} {reason}")))?;
         if of.is_none() && rules.is_batch {
             return Err(invalid(format!(
-                "{what} of a batch must name its object in `of`"
+                "{subject} of a batch must name its object in `of`"
             )));
         }
     }
@@ -141,7 +141,7 @@ fn check_requests(
     check_names(requests)?;
     if strategy == ExecuteStrategy::Graph {
         check_graph(requests)?;
-    } else if let Some(request) = requests.iter().find(|request| is_of_graph(request)) {
+    } else if let Some(request) = requests.iter().find(|request| uses_graph_fields(request)) {
         return Err(invalid(format!(
             "request {:?}: `depends-on` and `ready-when` are valid with the strategy `graph` only",
             request.name
@@ -211,7 +211,7 @@ fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
             "`desired` is not valid in the phases of a deletion: the host deletes the members"
                 .to_owned(),
         )),
-        SetRule::Taken(phase) => Err(unsupported(format!(
+        SetRule::AlreadyReturned(phase) => Err(unsupported(format!(
             "`desired` was returned by phase {phase:?} of this run, and a run has one set"
         ))),
     }
@@ -265,7 +265,7 @@ fn check_names(requests: &[Request]) -> Result<(), Fault> {
     Ok(())
 }
 
-fn is_of_graph(request: &Request) -> bool {
+fn uses_graph_fields(request: &Request) -> bool {
     !request.depends_on.is_empty() || request.ready_when.is_some()
 }
 
@@ -273,13 +273,13 @@ fn is_of_graph(request: &Request) -> bool {
 fn check_graph(requests: &[Request]) -> Result<(), Fault> {
     let order = plan::order_of(requests).map_err(invalid_request)?;
     for (index, request) in requests.iter().enumerate() {
-        let wrong = |why: &str| Err(invalid(format!("request {:?}: {why}", request.name)));
+        let reject = |reason: &str| Err(invalid(format!("request {:?}: {reason}", request.name)));
         let is_declarative = request.is_declarative;
         if is_declarative && !order.dependents(index).is_empty() {
-            return wrong("it is declarative, so no request may depend on it");
+            return reject("it is declarative, so no request may depend on it");
         }
-        if request.ready_when.is_some() && (is_declarative || !request.operation.answers_object()) {
-            return wrong(
+        if request.ready_when.is_some() && (is_declarative || !request.operation.returns_object()) {
+            return reject(
                 "`ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative",
             );
         }
@@ -289,20 +289,20 @@ fn check_graph(requests: &[Request]) -> Result<(), Fault> {
 
 /// Rejects a second apply to the same object. Each apply states the complete intent, so two applies by one field manager would undo each
 /// other.
-fn check_applies(requests: &[Request], applied: &Applied) -> Result<(), Fault> {
-    let mut here: BTreeMap<(ObjectKey, Option<String>), &str> = BTreeMap::new();
+fn check_applies(requests: &[Request], applied: &AppliedObjects) -> Result<(), Fault> {
+    let mut in_output: BTreeMap<(ObjectKey, Option<String>), &str> = BTreeMap::new();
     for (request, kubernetes) in applies(requests) {
         let key = (kubernetes.object_key(), kubernetes.subresource.clone());
-        let named = format!("{:.MAX_NAME$}", kubernetes.to_string());
+        let target = format!("{:.MAX_NAME$}", kubernetes.to_string());
         if let Some(phase) = applied.get(&key) {
             return Err(invalid(format!(
-                "the request {:?} applies to {named}, which phase {phase:?} of this run has applied to",
+                "the request {:?} applies to {target}, which phase {phase:?} of this run has applied to",
                 request.name
             )));
         }
-        if let Some(other) = here.insert(key, &request.name) {
+        if let Some(other) = in_output.insert(key, &request.name) {
             return Err(invalid(format!(
-                "the requests {other:?} and {:?} both apply to {named}",
+                "the requests {other:?} and {:?} both apply to {target}",
                 request.name
             )));
         }
@@ -457,7 +457,7 @@ fn check_config(operation: &ConfigOperation, default_namespace: &str) -> Result<
 }
 
 /// Returns the fault for an output that contains an invalid request.
-pub(crate) fn invalid_request(InvalidRequest { name, why }: InvalidRequest) -> Fault {
+pub(crate) fn invalid_request(InvalidRequest { name, reason: why }: InvalidRequest) -> Fault {
     invalid(format!("request {name:?}: {why}"))
 }
 
@@ -472,7 +472,10 @@ pub(crate) fn invalid(message: String) -> Fault {
     )
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "the signature matches `invalid`")]
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "the signature matches `invalid`"
+)]
 pub(crate) fn unsupported(message: String) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,

@@ -37,7 +37,7 @@ pub struct Server {
 impl Server {
     /// Returns the main server of a sink.
     #[must_use]
-    pub const fn behind(sink: SinkName) -> Self {
+    pub const fn main(sink: SinkName) -> Self {
         Self {
             sink,
             host: String::new(),
@@ -106,7 +106,7 @@ pub struct Refusal {
 /// Returns whether a refusal of this request concerns only the named object. This holds for an eviction, which a disruption budget can
 /// refuse.
 #[must_use]
-pub fn is_of_object(request: &KubernetesRequest) -> bool {
+pub fn refusal_is_per_object(request: &KubernetesRequest) -> bool {
     request.subresource.as_deref() == Some("eviction")
 }
 
@@ -117,7 +117,7 @@ struct Health {
     last_success: Option<Timestamp>,
     last_probe: Option<Timestamp>,
     /// The time of the next probe.
-    probe: Option<Timestamp>,
+    next_probe: Option<Timestamp>,
     is_probing: bool,
     unavailable: Option<Unavailable>,
 }
@@ -127,14 +127,14 @@ impl Health {
         let is_old = |at: &Timestamp| at.after(PROBE_INTERVAL) <= now;
         self.unavailable.is_none()
             && !self.is_probing
-            && self.probe.is_none()
+            && self.next_probe.is_none()
             && self.refusals.iter().all(|(at, _)| is_old(at))
             && self.last_probe.as_ref().is_none_or(is_old)
     }
 
     fn probe_at(&mut self, at: Timestamp) {
         if self.unavailable.is_none() && !self.is_probing {
-            self.probe = Some(self.probe.map_or(at, |known| known.min(at)));
+            self.next_probe = Some(self.next_probe.map_or(at, |known| known.min(at)));
         }
     }
 }
@@ -173,7 +173,7 @@ impl Parking {
         health.refusals.clear();
         let was_refusing = health
             .unavailable
-            .take_if(|why| *why == Unavailable::Refusing);
+            .take_if(|reason| *reason == Unavailable::Refusing);
         was_refusing.is_some()
     }
 
@@ -207,18 +207,23 @@ impl Parking {
         }
         let status = refusal.status;
         health.refusals.push_back((now, refusal));
-        let alike = health.refusals.iter().map(|(_, refusal)| refusal);
-        let alike: Vec<&Refusal> = alike.filter(|one| one.status == status).collect();
-        let namespaces: BTreeSet<&str> = alike.iter().map(|one| one.namespace.as_str()).collect();
-        if alike.len() < REFUSED_OBJECTS
+        let same_status = health.refusals.iter().map(|(_, refusal)| refusal);
+        let same_status: Vec<&Refusal> = same_status
+            .filter(|refused| refused.status == status)
+            .collect();
+        let namespaces: BTreeSet<&str> = same_status
+            .iter()
+            .map(|refused| refused.namespace.as_str())
+            .collect();
+        if same_status.len() < REFUSED_OBJECTS
             || namespaces.len() < REFUSED_NAMESPACES
             || health.last_success.is_some_and(is_recent)
         {
             return false;
         }
-        let delays = alike.iter().filter_map(|one| one.retry_after);
+        let delays = same_status.iter().filter_map(|refused| refused.retry_after);
         let requested = delays.max().unwrap_or_default().min(max_retry_after);
-        health.probe = Some(now.after(wait.max(requested)));
+        health.next_probe = Some(now.after(wait.max(requested)));
         // Ignore any probe in flight, because it started before these refusals were known.
         health.is_probing = false;
         health.unavailable = Some(Unavailable::Refusing);
@@ -228,7 +233,7 @@ impl Parking {
     /// Marks the main server of a sink as possibly unavailable. Schedules a probe immediately, or one probe period after the last probe if
     /// that is later.
     pub fn suspect(&mut self, sink: SinkName, now: Timestamp) {
-        if let Some(health) = self.health(&Server::behind(sink), now) {
+        if let Some(health) = self.health(&Server::main(sink), now) {
             let next = health.last_probe.map(|last| last.after(PROBE_INTERVAL));
             health.probe_at(next.map_or(now, |next| next.max(now)));
         }
@@ -239,7 +244,7 @@ impl Parking {
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.servers
             .values()
-            .filter_map(|health| health.probe)
+            .filter_map(|health| health.next_probe)
             .min()
     }
 
@@ -249,9 +254,9 @@ impl Parking {
         let due = self
             .servers
             .iter_mut()
-            .filter(|(_, health)| health.probe.is_some_and(|at| at <= now));
+            .filter(|(_, health)| health.next_probe.is_some_and(|at| at <= now));
         let due = due.map(|(server, health)| {
-            health.probe = None;
+            health.next_probe = None;
             health.is_probing = true;
             server.clone()
         });
@@ -260,10 +265,10 @@ impl Parking {
 
     /// Records the result of a probe. An `Err` holds the delay that the server requested, if any. Returns whether the server became
     /// available or unavailable.
-    pub fn probed(
+    pub fn record_probe(
         &mut self,
         server: &Server,
-        answer: Result<(), Option<Duration>>,
+        result: Result<(), Option<Duration>>,
         now: Timestamp,
     ) -> bool {
         let wait = self.interval(now);
@@ -275,9 +280,9 @@ impl Parking {
             return false;
         }
         health.last_probe = Some(now);
-        match answer {
+        match result {
             Ok(()) => {
-                health.probe = None;
+                health.next_probe = None;
                 let was_unavailable = health.unavailable.take().is_some();
                 if was_unavailable {
                     health.refusals.clear();
@@ -286,7 +291,7 @@ impl Parking {
             }
             Err(retry_after) => {
                 let wait = retry_after.map_or(wait, |requested| requested.min(max_retry_after));
-                health.probe = Some(now.after(wait));
+                health.next_probe = Some(now.after(wait));
                 health.unavailable.replace(Unavailable::Down) != Some(Unavailable::Down)
             }
         }

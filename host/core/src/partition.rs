@@ -58,11 +58,11 @@ impl Partition {
     /// Translates a write to keys of the store.
     #[must_use]
     pub fn write(&self, write: Write) -> Write {
-        let place = |key: String| self.prefix.clone() + &key;
+        let prefixed = |key: String| self.prefix.clone() + &key;
         match write {
-            Write::Put(key, value) => Write::Put(place(key), value),
-            Write::Delete(key) => Write::Delete(place(key)),
-            Write::DeletePrefix(prefix) => Write::DeletePrefix(place(prefix)),
+            Write::Put(key, value) => Write::Put(prefixed(key), value),
+            Write::Delete(key) => Write::Delete(prefixed(key)),
+            Write::DeletePrefix(prefix) => Write::DeletePrefix(prefixed(prefix)),
         }
     }
 
@@ -75,20 +75,20 @@ impl Partition {
         if self.prefix.is_empty() {
             return Cow::Borrowed(stored);
         }
-        let own = stored.iter().filter_map(|(key, value)| {
+        let entries = stored.iter().filter_map(|(key, value)| {
             let key = key.strip_prefix(&self.prefix)?;
             Some((key.to_owned(), value.clone()))
         });
-        Cow::Owned(own.collect())
+        Cow::Owned(entries.collect())
     }
 }
 
 /// Strips the partition prefix from a key of the store.
 #[must_use]
-pub fn within(key: &str) -> &str {
+pub fn strip_partition(key: &str) -> &str {
     let in_namespace = key.strip_prefix(NAMESPACES);
-    let within = in_namespace.and_then(|rest| rest.splitn(3, '/').nth(2));
-    within.unwrap_or(key)
+    let stripped = in_namespace.and_then(|rest| rest.splitn(3, '/').nth(2));
+    stripped.unwrap_or(key)
 }
 
 /// Checks the namespace that a request or an entry names in `partition`.
@@ -122,8 +122,8 @@ mod tests {
     #[test]
     fn a_partition_has_its_own_keys() {
         let team = Partition::of_namespace("team-a", "uid-1");
-        let again = Partition::of_namespace("team-a", "uid-2");
-        let stored: BTreeMap<String, String> = [&Partition::default(), &team, &again]
+        let recreated = Partition::of_namespace("team-a", "uid-2");
+        let stored: BTreeMap<String, String> = [&Partition::default(), &team, &recreated]
             .into_iter()
             .filter_map(|partition| {
                 match partition.write(Write::Put("basic/a".into(), partition.prefix().into())) {
@@ -133,11 +133,11 @@ mod tests {
             })
             .collect();
         assert_eq!(stored.len(), 3);
-        let own = team.stored(&stored).into_owned();
+        let entries = team.stored(&stored).into_owned();
         let expected = [("basic/a".to_owned(), "namespaces/team-a/uid-1/".to_owned())];
-        assert_eq!(own, BTreeMap::from(expected));
+        assert_eq!(entries, BTreeMap::from(expected));
         for key in stored.keys() {
-            assert_eq!(within(key), "basic/a");
+            assert_eq!(strip_partition(key), "basic/a");
         }
         assert_eq!(
             team.read(Read::Key("basic/a".into())),

@@ -93,8 +93,10 @@ impl From<&str> for HandlerRef {
 }
 
 /// Reads a document through a [`Value`]. An untagged enum buffers its input, so the raw text is unavailable.
-fn buffered_document<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Document>, D::Error> {
-    let value = Option::<Value>::deserialize(from)?;
+fn buffered_document<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Document>, D::Error> {
+    let value = Option::<Value>::deserialize(deserializer)?;
     value
         .as_ref()
         .map(Document::of)

@@ -17,11 +17,11 @@ use crate::result::{RequestResult, ResultEntry};
 use crate::text::quoted;
 use crate::time::Timestamp;
 
-pub use self::reading::reading_of;
+pub use self::readiness::readiness_read_of;
 
 pub mod attempt;
 mod dispatch;
-mod reading;
+mod readiness;
 
 /// The requests to execute. Steps and results are in request order.
 #[derive(Debug, Clone, PartialEq)]
@@ -154,11 +154,11 @@ pub struct InvalidRequest {
     /// The request's name.
     pub name: String,
     /// The reason why the request is invalid.
-    pub why: String,
+    pub reason: String,
 }
 
 /// Results of mutating requests that succeeded in this entry, by request name.
-pub type Kept = BTreeMap<String, (Operation, RequestResult)>;
+pub type EarlierSuccesses = BTreeMap<String, (Operation, RequestResult)>;
 
 impl Plan {
     /// Plans each request. Refuses a request that the capabilities or the host's ceiling do not allow. Reuses the result of a request that
@@ -168,7 +168,7 @@ impl Plan {
     /// Fails if a request is invalid regardless of the rules. The error has the request's name and the reason.
     pub fn of(
         requests: Requests,
-        kept: &Kept,
+        successes: &EarlierSuccesses,
         rules: PlanRules<'_>,
     ) -> Result<Self, InvalidRequest> {
         let batch = requests.batch_error_strategy;
@@ -183,15 +183,15 @@ impl Plan {
             let awaited = order.and_then(|order| {
                 // Use a placeholder if the object has no name yet. The host names it later.
                 let name = request.operation.object_name().unwrap_or("name");
-                reading_of(&request, name, !order.dependents(index).is_empty())
+                readiness_read_of(&request, name, !order.dependents(index).is_empty())
             });
             let unreadable = awaited
                 .as_ref()
                 .and_then(|read| rules.unreadable(&request, read));
-            let action = match (authorized, kept.get(&request.name)) {
-                (Err(Denied::Invalid(why)), _) => {
+            let action = match (authorized, successes.get(&request.name)) {
+                (Err(Denied::Invalid(reason)), _) => {
                     let name = request.name;
-                    return Err(InvalidRequest { name, why });
+                    return Err(InvalidRequest { name, reason });
                 }
                 (Err(Denied::Forbidden(fault)), _) => PlannedAction::Refuse(fault),
                 (Ok(authorized), Some((operation, result))) if *operation == request.operation => {
@@ -226,10 +226,10 @@ impl Plan {
     /// Returns the read that checks whether the dependents of a successful step may be sent. `name` is the name of the step's object.
     /// Returns `None` if they may be sent at once.
     #[must_use]
-    pub fn reading(&self, index: usize, name: &str) -> Option<Operation> {
+    pub fn readiness_read(&self, index: usize, name: &str) -> Option<Operation> {
         let request = &self.steps.get(index)?.request;
         let dependents = self.order.as_ref()?.dependents(index);
-        reading_of(request, name, !dependents.is_empty())
+        readiness_read_of(request, name, !dependents.is_empty())
     }
 
     /// Returns the execution waves as indexes into [`steps`](Self::steps). The steps that the host's readiness depends on come first, then
@@ -280,11 +280,11 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     });
     Order::of(nodes).map_err(|error| match error {
         OrderError::Duplicate { name } => InvalidRequest {
-            why: "another request has its name".to_owned(),
+            reason: "another request has its name".to_owned(),
             name,
         },
         OrderError::Unknown { name, dependency } => InvalidRequest {
-            why: format!(
+            reason: format!(
                 "`depends-on` names {}, but no request of this output has that name",
                 quoted(&dependency)
             ),
@@ -295,7 +295,7 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
             let path = path.iter().chain([&name]).map(|name| format!("{name:?}"));
             let path = path.collect::<Vec<_>>().join(" → ");
             InvalidRequest {
-                why: format!("it depends on itself: {path}"),
+                reason: format!("it depends on itself: {path}"),
                 name,
             }
         }
@@ -360,7 +360,7 @@ pub struct Failure {
     /// The server that the run waits for if it parks.
     pub server: Option<Box<Server>>,
     /// True if the module is to blame once retries have stopped, because its handler failed or requested something that cannot be done.
-    pub is_of_module: bool,
+    pub is_caused_by_module: bool,
 }
 
 impl Failure {
@@ -370,8 +370,8 @@ impl Failure {
         Self {
             request_name: request_name.into(),
             reaction: fault.kind.reaction(),
-            server: fault.kind.sink().map(Server::behind).map(Box::new),
-            is_of_module: fault.kind.is_request_error(),
+            server: fault.kind.sink().map(Server::main).map(Box::new),
+            is_caused_by_module: fault.kind.is_request_error(),
             fault,
         }
     }
@@ -381,8 +381,8 @@ impl Failure {
     #[must_use]
     pub fn retry_after(&self, policy: &RetryPolicy) -> Option<Duration> {
         let requested = self.fault.retry_after?;
-        let is_of_handler = self.request_name.is_empty() && self.is_of_module;
-        Some(match is_of_handler {
+        let is_from_handler = self.request_name.is_empty() && self.is_caused_by_module;
+        Some(match is_from_handler {
             true => requested,
             false => requested.min(policy.max_retry_after),
         })
@@ -426,13 +426,13 @@ pub fn conclude(
         }
         match &step.request.of {
             Some(of) if is_batch => {
-                strongest(
+                keep_most_severe(
                     charged.entry(of.clone()).or_insert_with(|| found.clone()),
                     found,
                 );
             }
             _ => match &mut failure {
-                Some(known) => strongest(known, found),
+                Some(known) => keep_most_severe(known, found),
                 None => failure = Some(found),
             },
         }
@@ -441,12 +441,12 @@ pub fn conclude(
     let is_uncaught = failure.is_some() || !charged.is_empty();
     let is_incomplete = is_uncaught
         && plan.steps.iter().zip(&results).any(|(step, result)| {
-            let leaves = step
+            let is_charged = step
                 .request
                 .of
                 .as_ref()
                 .is_some_and(|of| charged.contains_key(of));
-            !leaves
+            !is_charged
                 && result
                     .error
                     .as_ref()
@@ -471,7 +471,7 @@ fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
 }
 
 /// Keeps the more severe of two failures. Also keeps the longer retry delay, to honor every server's request.
-fn strongest(known: &mut Failure, found: Failure) {
+fn keep_most_severe(known: &mut Failure, found: Failure) {
     let wait = known.fault.retry_after.max(found.fault.retry_after);
     if found.rank() > known.rank() {
         *known = found;
@@ -500,12 +500,12 @@ fn entries(
             None if is_dropped => {}
             None => entries.push((result.request_name.clone(), ResultEntry::One(result))),
             Some(group) => {
-                let at = *groups.entry(group.clone()).or_insert_with(|| {
+                let index = *groups.entry(group.clone()).or_insert_with(|| {
                     entries.push((group.clone(), ResultEntry::Group(Vec::new())));
                     entries.len() - 1
                 });
                 if let (false, Some((_, ResultEntry::Group(members)))) =
-                    (is_dropped, entries.get_mut(at))
+                    (is_dropped, entries.get_mut(index))
                 {
                     members.push(result);
                 }
@@ -515,8 +515,8 @@ fn entries(
     entries
 }
 
-/// Records the successful mutating requests in `kept`, so that a resend skips them.
-pub fn keep_successes(plan: &Plan, results: &[RequestResult], kept: &mut Kept) {
+/// Records the successful mutating requests in `successes`, so that a resend skips them.
+pub fn record_successes(plan: &Plan, results: &[RequestResult], successes: &mut EarlierSuccesses) {
     for (step, result) in plan.steps.iter().zip(results) {
         let success = match &step.action {
             // Use the original result, because a later read of the object may have failed.
@@ -524,7 +524,7 @@ pub fn keep_successes(plan: &Plan, results: &[RequestResult], kept: &mut Kept) {
             _ => Some(result).filter(|result| result.error.is_none()),
         };
         if let Some(result) = success.filter(|_| step.request.operation.is_mutating()) {
-            kept.insert(
+            successes.insert(
                 step.request.name.clone(),
                 (step.request.operation.clone(), result.clone()),
             );

@@ -20,20 +20,20 @@ pub struct Projection {
 enum Segment {
     Field(String),
     Index(usize),
-    Every,
+    Wildcard,
 }
 
 /// The error for a path that cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{path:?} is not a path of the form .a.b, ['a.b'], [0] or [*] (at character {at})")]
+#[error("{path:?} is not a path of the form .a.b, ['a.b'], [0] or [*] (at character {position})")]
 pub struct PathError {
     /// The path.
     pub path: String,
     /// The zero-based position at which parsing stopped.
-    pub at: usize,
+    pub position: usize,
 }
 
-const ALWAYS: [&[&str]; 7] = [
+const ALWAYS_KEPT: [&[&str]; 7] = [
     &["apiVersion"],
     &["kind"],
     &["metadata", "name"],
@@ -54,7 +54,7 @@ impl Projection {
             .map(|path| parse(path.as_ref()))
             .collect::<Result<Vec<_>, _>>()?;
         if !parsed.is_empty() {
-            let fixed = ALWAYS.iter().map(|path| {
+            let fixed = ALWAYS_KEPT.iter().map(|path| {
                 path.iter()
                     .map(|field| Segment::Field((*field).to_owned()))
                     .collect()
@@ -67,16 +67,16 @@ impl Projection {
     /// Returns the first value that the object has at the configured paths, or `None` if it has none.
     #[must_use]
     pub fn first<'v>(&self, object: &'v Value) -> Option<&'v Value> {
-        let named = self.paths.len().saturating_sub(ALWAYS.len());
-        let mut paths = self.paths.iter().take(named);
+        let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
+        let mut paths = self.paths.iter().take(configured);
         paths.find_map(|path| first(path, object))
     }
 
     /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. List items are matched by
     /// index. The fields that every projection keeps are not copied.
     pub fn copy(&self, from: &Value, to: &mut Value) {
-        let named = self.paths.len().saturating_sub(ALWAYS.len());
-        for path in self.paths.iter().take(named) {
+        let configured = self.paths.len().saturating_sub(ALWAYS_KEPT.len());
+        for path in self.paths.iter().take(configured) {
             copy(path, from, to);
         }
     }
@@ -96,7 +96,7 @@ impl Projection {
             return;
         };
         for (name, value) in std::mem::take(fields) {
-            if let Some(Ok(projected)) = self.field(&name).map(|kept| kept.deserialize(value)) {
+            if let Some(Ok(projected)) = self.field(&name).map(|filter| filter.deserialize(value)) {
                 fields.insert(name, projected);
             }
         }
@@ -104,12 +104,12 @@ impl Projection {
 
     /// Returns a deserializer for the kept parts of this top-level field, or `None` if the whole field is dropped.
     #[must_use]
-    pub fn field(&self, name: &str) -> Option<Kept<'_>> {
+    pub fn field(&self, name: &str) -> Option<FieldFilter<'_>> {
         if self.keeps_all() {
-            return Some(Kept(vec![&[]]));
+            return Some(FieldFilter(vec![&[]]));
         }
-        let below = Kept::below(self.paths.iter().map(Vec::as_slice), name);
-        (!below.is_empty()).then_some(Kept(below))
+        let below = FieldFilter::below_field(self.paths.iter().map(Vec::as_slice), name);
+        (!below.is_empty()).then_some(FieldFilter(below))
     }
 }
 
@@ -120,10 +120,10 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
     match (segment, value) {
         (Segment::Field(name), Value::Object(fields)) => first(rest, fields.get(name)?),
         (Segment::Index(index), Value::Array(items)) => first(rest, items.get(*index)?),
-        (Segment::Every, Value::Object(fields)) => {
+        (Segment::Wildcard, Value::Object(fields)) => {
             fields.values().find_map(|value| first(rest, value))
         }
-        (Segment::Every, Value::Array(items)) => items.iter().find_map(|item| first(rest, item)),
+        (Segment::Wildcard, Value::Array(items)) => items.iter().find_map(|item| first(rest, item)),
         _ => None,
     }
 }
@@ -138,7 +138,7 @@ fn copy(path: &[Segment], from: &Value, to: &mut Value) {
         (Segment::Field(name), Value::Object(from), Value::Object(to)) => {
             copy_field(name, rest, from, to);
         }
-        (Segment::Every, Value::Object(from), Value::Object(to)) => {
+        (Segment::Wildcard, Value::Object(from), Value::Object(to)) => {
             let names: Vec<String> = from.keys().chain(to.keys()).cloned().collect();
             for name in names {
                 copy_field(&name, rest, from, to);
@@ -149,7 +149,7 @@ fn copy(path: &[Segment], from: &Value, to: &mut Value) {
                 copy(rest, from, to);
             }
         }
-        (Segment::Every, Value::Array(from), Value::Array(to)) => {
+        (Segment::Wildcard, Value::Array(from), Value::Array(to)) => {
             for (from, to) in from.iter().zip(to) {
                 copy(rest, from, to);
             }
@@ -185,32 +185,32 @@ fn copy_field(
 /// A deserializer that reads only the parts of a value that lie on the given paths. List items keep their index. An item that no path
 /// selects becomes `null`.
 #[derive(Debug)]
-pub struct Kept<'p>(Vec<&'p [Segment]>);
+pub struct FieldFilter<'p>(Vec<&'p [Segment]>);
 
-impl<'p> Kept<'p> {
-    fn below(paths: impl Iterator<Item = &'p [Segment]>, name: &str) -> Vec<&'p [Segment]> {
+impl<'p> FieldFilter<'p> {
+    fn below_field(paths: impl Iterator<Item = &'p [Segment]>, name: &str) -> Vec<&'p [Segment]> {
         paths
             .filter_map(|path| match path.split_first() {
                 Some((Segment::Field(field), rest)) if field == name => Some(rest),
-                Some((Segment::Every, rest)) => Some(rest),
+                Some((Segment::Wildcard, rest)) => Some(rest),
                 _ => None,
             })
             .collect()
     }
 
-    fn at(&self, index: usize) -> Vec<&'p [Segment]> {
+    fn below_index(&self, index: usize) -> Vec<&'p [Segment]> {
         self.0
             .iter()
             .filter_map(|path| match path.split_first() {
                 Some((Segment::Index(selected), rest)) if *selected == index => Some(rest),
-                Some((Segment::Every, rest)) => Some(rest),
+                Some((Segment::Wildcard, rest)) => Some(rest),
                 _ => None,
             })
             .collect()
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Kept<'_> {
+impl<'de> DeserializeSeed<'de> for FieldFilter<'_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
@@ -222,7 +222,7 @@ impl<'de> DeserializeSeed<'de> for Kept<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Kept<'_> {
+impl<'de> Visitor<'de> for FieldFilter<'_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -233,8 +233,8 @@ impl<'de> Visitor<'de> for Kept<'_> {
         let mut fields = Map::new();
         while let Some(field) = map.next_key_seed(Name(&self))? {
             match field {
-                Some((name, kept)) => {
-                    fields.insert(name, map.next_value_seed(kept)?);
+                Some((name, filter)) => {
+                    fields.insert(name, map.next_value_seed(filter)?);
                 }
                 None => {
                     map.next_value::<IgnoredAny>()?;
@@ -247,11 +247,11 @@ impl<'de> Visitor<'de> for Kept<'_> {
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
         let mut items = Vec::new();
         loop {
-            let paths = self.at(items.len());
+            let paths = self.below_index(items.len());
             let item = if paths.is_empty() {
                 seq.next_element::<IgnoredAny>()?.map(|_| Value::Null)
             } else {
-                seq.next_element_seed(Kept(paths))?
+                seq.next_element_seed(FieldFilter(paths))?
             };
             match item {
                 Some(item) => items.push(item),
@@ -292,10 +292,10 @@ impl<'de> Visitor<'de> for Kept<'_> {
 }
 
 /// A deserializer that reads a field name, and returns it with the paths to keep below it. It returns `None` if the whole field is dropped.
-struct Name<'a, 'p>(&'a Kept<'p>);
+struct Name<'a, 'p>(&'a FieldFilter<'p>);
 
 impl<'de, 'p> DeserializeSeed<'de> for Name<'_, 'p> {
-    type Value = Option<(String, Kept<'p>)>;
+    type Value = Option<(String, FieldFilter<'p>)>;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
         deserializer.deserialize_identifier(self)
@@ -303,22 +303,22 @@ impl<'de, 'p> DeserializeSeed<'de> for Name<'_, 'p> {
 }
 
 impl<'p> Visitor<'_> for Name<'_, 'p> {
-    type Value = Option<(String, Kept<'p>)>;
+    type Value = Option<(String, FieldFilter<'p>)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("the name of a field")
     }
 
     fn visit_str<E>(self, name: &str) -> Result<Self::Value, E> {
-        let below = Kept::below(self.0.0.iter().copied(), name);
-        Ok((!below.is_empty()).then(|| (name.to_owned(), Kept(below))))
+        let below = FieldFilter::below_field(self.0.0.iter().copied(), name);
+        Ok((!below.is_empty()).then(|| (name.to_owned(), FieldFilter(below))))
     }
 }
 
 fn parse(path: &str) -> Result<Vec<Segment>, PathError> {
     let error = |rest: &str| PathError {
         path: path.to_owned(),
-        at: path.chars().count() - rest.chars().count(),
+        position: path.chars().count() - rest.chars().count(),
     };
     let trimmed = path
         .strip_prefix('{')
@@ -334,7 +334,7 @@ fn parse(path: &str) -> Result<Vec<Segment>, PathError> {
                 return Err(error(rest));
             }
             segments.push(if name == "*" {
-                Segment::Every
+                Segment::Wildcard
             } else {
                 Segment::Field(name.to_owned())
             });
@@ -363,7 +363,7 @@ fn bracket(after: &str) -> Option<(Segment, &str)> {
     }
     let (inside, tail) = after.split_once(']')?;
     if inside == "*" {
-        return Some((Segment::Every, tail));
+        return Some((Segment::Wildcard, tail));
     }
     Some((Segment::Index(inside.parse().ok()?), tail))
 }
@@ -386,11 +386,11 @@ mod tests {
             Ok(projection) => {
                 let spec = object["spec"].to_string();
                 let mut spec = serde_json::Deserializer::from_str(&spec);
-                let of_text = projection
+                let from_text = projection
                     .field("spec")
-                    .map(|kept| kept.deserialize(&mut spec).unwrap());
+                    .map(|filter| filter.deserialize(&mut spec).unwrap());
                 projection.apply(&mut object);
-                assert_eq!(of_text.as_ref(), object.get("spec"));
+                assert_eq!(from_text.as_ref(), object.get("spec"));
                 object.to_string()
             }
             Err(error) => error.to_string(),
@@ -438,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_keep_what_lies_under_them() {
+    fn a_path_keeps_everything_below_it() {
         check(
             &[
                 ".spec.containers[*].image",
@@ -463,7 +463,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_that_cannot_be_read_is_named() {
+    fn an_invalid_path_is_reported_with_its_position() {
         check(
             &["spec"],
             expect![[

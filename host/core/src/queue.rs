@@ -13,7 +13,7 @@ use crate::handler::WatchEvent;
 use crate::parking::{Server, Unavailable};
 use crate::plan::Failure;
 use crate::request::{ObjectRef, SinkName};
-use crate::retry::Tries;
+use crate::retry::Attempts;
 use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
@@ -22,37 +22,37 @@ pub use counts::{Counts, Delayed};
 pub use objects::Observed;
 
 use batches::{Lane, OpenBatch};
-use lines::{Lines, Running};
+use object_state::{LiveObject, ObjectState, Work};
 use pace::Pace;
-use slot::{Live, Slot, Work};
 use timers::{Timer, TimerKey};
+use wait_queues::{Running, WaitQueues};
 
 mod batches;
 mod canary;
 mod counts;
-mod lines;
 mod members;
+mod object_state;
 mod objects;
 mod outcomes;
 pub mod pace;
 mod requeue;
 mod reruns;
 mod servers;
-mod slot;
 mod starts;
 mod timers;
+mod wait_queues;
 
 /// The maximum time that an object waits for the watch to show the host's last write to it.
-pub const OWN_WRITE_PATIENCE: Duration = Duration::from_secs(30);
+pub const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The minimum time between the starts of two runs, if only changes to members of the object's set trigger the second run.
-pub const MEMBERS_PAUSE: Duration = Duration::from_secs(1);
+pub const MIN_MEMBER_RUN_INTERVAL: Duration = Duration::from_secs(1);
 /// The period over which waiting runs are spread when their sink recovers.
 pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
 /// run that held its slot for this long.
-pub const BUSY: Duration = Duration::from_secs(3);
+pub const SUSPECT_THRESHOLD: Duration = Duration::from_secs(3);
 /// The time for which half of the slots stay reserved for non-suspects after a run of a non-suspect starts.
-pub const RESERVED: Duration = Duration::from_secs(10);
+pub const RESERVATION_PERIOD: Duration = Duration::from_secs(10);
 
 /// The identifier of a run in progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -70,7 +70,7 @@ pub enum Action<R> {
         /// The chain.
         chain: Chain,
         /// The unsuccessful attempts for these objects since they last changed.
-        tries: Tries,
+        attempts: Attempts,
         /// True if one of these objects may delay others. Calls for other objects then take priority.
         is_suspect: bool,
     },
@@ -130,7 +130,7 @@ pub enum Action<R> {
     /// Every object that existed at start has settled.
     Bootstrapped {
         /// The number of these objects that failed permanently.
-        given_up: usize,
+        failed: usize,
     },
 }
 
@@ -180,12 +180,12 @@ pub struct Queue<R> {
     shards: u16,
     /// The objects that the canary handles, if there is one.
     canary: Option<Fraction>,
-    slots: BTreeMap<ObjectRef, Slot>,
-    open: BTreeMap<Lane, OpenBatch>,
-    lines: Lines,
+    objects: BTreeMap<ObjectRef, ObjectState>,
+    open_batches: BTreeMap<Lane, OpenBatch>,
+    waiting: WaitQueues,
     running: Running,
     /// The start time of the last run without suspects.
-    regular_began: Option<Timestamp>,
+    last_regular_start: Option<Timestamp>,
     paused: BTreeMap<Ticket, PausedRun<R>>,
     /// The servers that are known to be unavailable.
     unavailable: BTreeMap<Server, Unavailable>,
@@ -215,11 +215,11 @@ impl<R> Queue<R> {
             seed,
             shards: 1,
             canary: None,
-            slots: BTreeMap::new(),
-            open: BTreeMap::new(),
-            lines: Lines::default(),
+            objects: BTreeMap::new(),
+            open_batches: BTreeMap::new(),
+            waiting: WaitQueues::default(),
             running: Running::default(),
-            regular_began: None,
+            last_regular_start: None,
             paused: BTreeMap::new(),
             unavailable: BTreeMap::new(),
             relied_on: BTreeSet::new(),
@@ -249,8 +249,11 @@ impl<R> Queue<R> {
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed
-            && self.slots.values().all(|slot| match slot.work {
-                Work::Idle => slot.live.as_ref().is_none_or(|live| live.pending.is_none()),
+            && self.objects.values().all(|state| match state.work {
+                Work::Idle => state
+                    .live
+                    .as_ref()
+                    .is_none_or(|live| live.pending.is_none()),
                 Work::Paused(ticket) => self.paused.get(&ticket).is_some_and(PausedRun::is_settled),
                 Work::Queued(_) | Work::Running(_) | Work::Delayed(_) => false,
             })
@@ -264,7 +267,7 @@ impl<R> Queue<R> {
 
     /// Returns whether no run is in progress.
     #[must_use]
-    pub fn is_quiet(&self) -> bool {
+    pub fn is_idle(&self) -> bool {
         self.running.is_empty()
     }
 
@@ -275,15 +278,15 @@ impl<R> Queue<R> {
 
     /// Lends the slot of a run to another run, until [`reclaim`](Self::reclaim) or [`take_back`](Self::take_back).
     pub fn lend(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
-        let places = self.configurator.concurrency;
-        self.running.lend(ticket, places, now);
+        let concurrency = self.configurator.concurrency;
+        self.running.lend(ticket, concurrency, now);
         self.finish_call(now)
     }
 
     /// Requests a slot again for a run whose handler has returned. The run continues with [`Action::Continue`] as soon as a slot is free.
     pub fn reclaim(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         match self.running.lent(ticket) {
-            Some(is_suspect) => self.lines.push_ready(ticket, is_suspect),
+            Some(is_suspect) => self.waiting.push_ready(ticket, is_suspect),
             None => self.actions.push(Action::Continue { ticket }),
         }
         self.finish_call(now)
@@ -292,7 +295,7 @@ impl<R> Queue<R> {
     /// Returns a slot to a run immediately, even if all slots are taken. The queue then starts fewer runs until the total is back within
     /// `concurrency`.
     pub fn take_back(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
-        self.lines.remove_ready(ticket);
+        self.waiting.remove_ready(ticket);
         self.running.give_back(ticket, now);
         self.finish_call(now)
     }
@@ -300,7 +303,7 @@ impl<R> Queue<R> {
     /// Returns whether the object has a run in progress.
     #[must_use]
     pub fn is_running(&self, key: &ObjectRef) -> bool {
-        let work = self.slots.get(key).map(|slot| slot.work);
+        let work = self.objects.get(key).map(|state| state.work);
         matches!(work, Some(Work::Running(_)))
     }
 
@@ -317,27 +320,29 @@ impl<R> Queue<R> {
         }
     }
 
-    fn live_mut(&mut self, key: &ObjectRef) -> Option<&mut Live> {
-        self.slots.get_mut(key).and_then(|slot| slot.live.as_mut())
+    fn live_mut(&mut self, key: &ObjectRef) -> Option<&mut LiveObject> {
+        self.objects
+            .get_mut(key)
+            .and_then(|state| state.live.as_mut())
     }
 
-    fn idle(&mut self, key: &ObjectRef) {
-        if let Some(slot) = self.slots.get_mut(key) {
-            slot.work = Work::Idle;
+    fn mark_idle(&mut self, key: &ObjectRef) {
+        if let Some(state) = self.objects.get_mut(key) {
+            state.work = Work::Idle;
         }
     }
 
     /// Cancels whatever the object waits for. If the object is in a paused batch, cancels the whole batch.
     fn abandon(&mut self, key: &ObjectRef, now: Timestamp) {
-        let Some(slot) = self.slots.get_mut(key) else {
+        let Some(state) = self.objects.get_mut(key) else {
             return;
         };
-        match slot.work {
+        match state.work {
             Work::Idle | Work::Running(_) => {}
             // The object stays in its unit, which skips it when the unit starts.
-            Work::Queued(_) => slot.work = Work::Idle,
+            Work::Queued(_) => state.work = Work::Idle,
             Work::Delayed(timer) => {
-                slot.work = Work::Idle;
+                state.work = Work::Idle;
                 self.timers.remove(&timer);
             }
             Work::Paused(ticket) => {
@@ -345,9 +350,9 @@ impl<R> Queue<R> {
                     if let Some(timer) = paused.timer {
                         self.timers.remove(&timer);
                     }
-                    self.lines.remove_ready(ticket);
+                    self.waiting.remove_ready(ticket);
                     for member in &paused.members {
-                        self.idle(&member.key);
+                        self.mark_idle(&member.key);
                     }
                     let keys = paused.members.into_iter().map(|member| member.key);
                     for other in keys.filter(|other| other != key) {
@@ -363,10 +368,10 @@ impl<R> Queue<R> {
 
     /// Queues the object if it needs a run and nothing holds it back.
     fn wake(&mut self, key: &ObjectRef, now: Timestamp) {
-        let Some(slot) = self.slots.get(key) else {
+        let Some(state) = self.objects.get(key) else {
             return;
         };
-        match slot.work {
+        match state.work {
             Work::Running(_) => return,
             Work::Idle => {}
             Work::Queued(_) => {
@@ -374,21 +379,21 @@ impl<R> Queue<R> {
                 let Some(needed) = self.next_chain(key) else {
                     return self.abandon(key, now);
                 };
-                if slot.work == Work::Queued(needed) {
+                if state.work == Work::Queued(needed) {
                     return;
                 }
                 self.abandon(key, now);
             }
             Work::Delayed(_) => {
-                let is_retried = slot
+                let is_retried = state
                     .live
                     .as_ref()
                     .is_some_and(|live| !live.retry_state.is_empty());
-                let is_spaced = slot
+                let is_throttled = state
                     .live
                     .as_ref()
                     .is_some_and(|live| live.guard.is_looping());
-                if slot.gone.is_empty() && (is_retried || is_spaced) {
+                if state.deleted.is_empty() && (is_retried || is_throttled) {
                     return;
                 }
                 self.abandon(key, now);
@@ -409,19 +414,19 @@ impl<R> Queue<R> {
 
     fn delay(&mut self, key: &ObjectRef, until: Timestamp) {
         let timer = self.timer(until, Timer::Delay(key.clone()));
-        if let Some(slot) = self.slots.get_mut(key) {
-            slot.work = Work::Delayed(timer);
+        if let Some(state) = self.objects.get_mut(key) {
+            state.work = Work::Delayed(timer);
         }
     }
 
     /// Returns the chain of the object's next run, or `None` if it needs no run. Deleted objects come before a live object with the same
     /// name.
     fn next_chain(&self, key: &ObjectRef) -> Option<Chain> {
-        let slot = self.slots.get(key)?;
-        if !slot.gone.is_empty() {
+        let state = self.objects.get(key)?;
+        if !state.deleted.is_empty() {
             return self.deletion_chain();
         }
-        let live = slot.live.as_ref()?;
+        let live = state.live.as_ref()?;
         match live.pending? {
             WatchEvent::Deleted => Some(Chain::Deletion),
             WatchEvent::Added | WatchEvent::Modified | WatchEvent::Resync => Some(Chain::Phases),
@@ -433,7 +438,7 @@ impl<R> Queue<R> {
         if self.is_listed && !self.is_bootstrapped && self.unsettled.is_empty() {
             self.is_bootstrapped = true;
             self.actions.push(Action::Bootstrapped {
-                given_up: self.bootstrap_failures,
+                failed: self.bootstrap_failures,
             });
         }
         std::mem::take(&mut self.actions)
@@ -446,13 +451,13 @@ impl<R> Queue<R> {
     }
 
     fn forget_empty(&mut self, key: &ObjectRef) {
-        if self.slots.get(key).is_some_and(|slot| {
-            slot.live.is_none()
-                && slot.gone.is_empty()
-                && slot.work == Work::Idle
-                && !slot.is_failed
+        if self.objects.get(key).is_some_and(|state| {
+            state.live.is_none()
+                && state.deleted.is_empty()
+                && state.work == Work::Idle
+                && !state.is_failed
         }) {
-            self.slots.remove(key);
+            self.objects.remove(key);
         }
     }
 }

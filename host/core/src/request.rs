@@ -305,7 +305,7 @@ impl Operation {
 
     /// Returns whether the operation reads or writes a single Kubernetes object that exists afterward.
     #[must_use]
-    pub const fn answers_object(&self) -> bool {
+    pub const fn returns_object(&self) -> bool {
         match self {
             Self::Kubernetes(request) => {
                 !matches!(request.verb, KubernetesVerb::List | KubernetesVerb::Delete)

@@ -53,7 +53,7 @@ pub enum ResultEntry {
 
 /// A sink's response to one request that it executed.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Answer {
+pub struct SinkResponse {
     /// The documents that the server returned.
     pub query_objects: Vec<Document>,
     /// For `http`.
@@ -62,7 +62,7 @@ pub struct Answer {
     pub changed: bool,
 }
 
-impl Answer {
+impl SinkResponse {
     /// Returns the size of the server's response in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {

@@ -8,7 +8,7 @@ use crate::plan::Failure;
 
 /// The unsuccessful attempts for an object since it last changed or succeeded.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Tries {
+pub struct Attempts {
     /// The number of failed attempts.
     pub failures: u32,
     /// The number of consecutive times that a server temporarily refused the object or did not respond. Refusals consume no attempts.
@@ -45,7 +45,7 @@ pub struct Verdict {
     /// The failure. Its kind is [`FaultKind::RetryExceedLimit`] if the attempts are exhausted.
     pub failure: Failure,
     /// The unsuccessful attempts, including this one.
-    pub tries: Tries,
+    pub attempts: Attempts,
 }
 
 /// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not retry
@@ -54,19 +54,22 @@ pub struct Verdict {
 /// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
 /// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.
 #[must_use]
-pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64) -> Verdict {
+pub fn decide(failure: Failure, attempts: Attempts, policy: &RetryPolicy, jitter: u64) -> Verdict {
     let requested = failure.retry_after(policy);
     if failure.reaction == Reaction::Park {
-        let refusals = tries.refusals.saturating_add(1);
-        let own = policy.delay(refusals, jitter);
-        let after = requested.map_or(own, |requested| requested.max(own));
+        let refusals = attempts.refusals.saturating_add(1);
+        let backoff = policy.delay(refusals, jitter);
+        let after = requested.map_or(backoff, |requested| requested.max(backoff));
         return Verdict {
             decision: Decision::Park { after },
             failure,
-            tries: Tries { refusals, ..tries },
+            attempts: Attempts {
+                refusals,
+                ..attempts
+            },
         };
     }
-    let failures = tries.failures.saturating_add(1);
+    let failures = attempts.failures.saturating_add(1);
     let after = requested.unwrap_or_else(|| policy.delay(failures, jitter));
     let is_exhausted = failures >= policy.max_attempts;
     let decision = match failure.reaction {
@@ -81,7 +84,10 @@ pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64)
     Verdict {
         decision,
         failure,
-        tries: Tries { failures, ..tries },
+        attempts: Attempts {
+            failures,
+            ..attempts
+        },
     }
 }
 
@@ -120,11 +126,11 @@ mod tests {
 
     fn line(failure: Failure, count: u32) -> String {
         let kind = failure.fault.kind;
-        let tries = Tries {
+        let attempts = Attempts {
             failures: count,
             refusals: count,
         };
-        let verdict = decide(failure, tries, &POLICY, 7);
+        let verdict = decide(failure, attempts, &POLICY, 7);
         let millis = |span: Duration| format!("{} ms", span.as_millis());
         let decision = match verdict.decision {
             Decision::Resend { after } => format!("resend after {}", millis(after)),
@@ -132,7 +138,7 @@ mod tests {
             Decision::Park { after } => format!("park for {}", millis(after)),
             Decision::Fail => format!("fail with {}", verdict.failure.fault),
         };
-        let Tries { failures, refusals } = verdict.tries;
+        let Attempts { failures, refusals } = verdict.attempts;
         format!("{kind}: {decision}, {failures} failed, {refusals} refused\n")
     }
 
@@ -168,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn waits_grow_until_the_attempts_are_used_up() {
+    fn the_backoff_grows_until_the_attempts_are_exhausted() {
         use FaultKind::{ResourceConflict, ResourceMutation, SecretstoreUnavailable};
         let kinds = [ResourceMutation, ResourceConflict, SecretstoreUnavailable];
         let failures =
@@ -193,30 +199,30 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_that_was_asked_for_is_honored_up_to_its_cap() {
+    fn retry_after_is_honored_up_to_its_cap() {
         use FaultKind::{ApiServerUnavailable, ResourceConflict, ResourceMutation};
-        let asked = |kind, seconds| {
+        let with_retry_after = |kind, seconds| {
             let mut failure = failure(kind);
             failure.fault.retry_after = Some(Duration::from_secs(seconds));
             (failure, 1)
         };
-        let of_handler = |seconds| {
+        let from_handler = |seconds| {
             let fault = Fault::new(FaultKind::ResourceGeneric, "not yet")
                 .with_retry_after(Some(Duration::from_secs(seconds)));
             let failure = Failure {
                 request_name: String::new(),
                 reaction: Reaction::Restart,
-                is_of_module: true,
+                is_caused_by_module: true,
                 ..Failure::of_request("", fault)
             };
             (failure, 1)
         };
-        let age = u64::from(u32::MAX);
+        let huge_delay = u64::from(u32::MAX);
         check(
             [ResourceMutation, ResourceConflict, ApiServerUnavailable]
                 .into_iter()
-                .flat_map(|kind| [0, 80, age].map(|seconds| asked(kind, seconds)))
-                .chain([of_handler(80), of_handler(7200)]),
+                .flat_map(|kind| [0, 80, huge_delay].map(|seconds| with_retry_after(kind, seconds)))
+                .chain([from_handler(80), from_handler(7200)]),
             expect![[r#"
                 ResourceMutation: resend after 0 ms, 2 failed, 1 refused
                 ResourceMutation: resend after 80000 ms, 2 failed, 1 refused

@@ -20,7 +20,7 @@ pub const MAX_SHARDS: u16 = 256;
 /// The number of renewals per lease duration.
 const RENEWALS: u32 = 5;
 /// The number of lease durations after which the lease of a dead host is removed.
-const FORGOTTEN_AFTER: u32 = 10;
+const REMOVE_AFTER_DURATIONS: u32 = 10;
 
 /// Returns the shard of the object with this uid. No other property of the object affects it.
 #[must_use]
@@ -45,11 +45,11 @@ pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
         .filter_map(|shard| {
             let shard = shard.to_string();
             // No member gets more than one of the remainder shards.
-            let most = share + usize::from(remainder > 0);
+            let max_load = share + usize::from(remainder > 0);
             let load = |member: &str| loads.get(member).copied().unwrap_or_default();
             let member = members
                 .iter()
-                .filter(|member| load(member) < most)
+                .filter(|member| load(member) < max_load)
                 .max_by_key(|member| weight(member, &shard))?;
             let load = loads.entry(member).or_default();
             *load += 1;
@@ -59,11 +59,11 @@ pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
         .collect()
 }
 
-fn weight(one: &str, other: &str) -> u64 {
+fn weight(member: &str, shard: &str) -> u64 {
     let mut hash = Sha256::new();
-    hash.update(one);
+    hash.update(member);
     hash.update([0]);
-    hash.update(other);
+    hash.update(shard);
     let first = hash.finalize().into_iter().take(8);
     first.fold(0, |number, byte| number << 8 | u64::from(byte))
 }
@@ -120,7 +120,7 @@ pub enum RingAction {
         version: String,
     },
     /// This host now holds the shard, so its objects may run.
-    Begin {
+    Start {
         /// The shard.
         shard: u16,
         /// The number of holder changes of the shard's Lease. A later owner has a higher number.
@@ -142,14 +142,14 @@ pub struct RingOptions {
     /// The time for which a lease is valid after a renewal.
     pub lease: Duration,
     /// The maximum time that a request may be in flight. This host respects another host's lease for this long after it expires.
-    pub patience: Duration,
+    pub request_timeout: Duration,
 }
 
 #[derive(Debug)]
-struct Known {
+struct KnownLease {
     lease: Lease,
     /// The time at which this state of the lease was first seen.
-    since: Timestamp,
+    observed_at: Timestamp,
     /// The sequence number at which the ring learned this state of the Lease.
     learned: u64,
 }
@@ -157,10 +157,10 @@ struct Known {
 #[derive(Debug)]
 struct HeldShard {
     /// The time at which the last successful renewal was sent.
-    renewed: Timestamp,
+    renewed_at: Timestamp,
     is_draining: bool,
     /// True if the server rolled the shard's Lease back to an older state.
-    is_void: bool,
+    is_rolled_back: bool,
 }
 
 /// A marker for the state of the ring at the time of a query to the server.
@@ -171,18 +171,18 @@ pub struct QueryMarker(u64);
 #[derive(Debug)]
 pub struct Ring {
     options: RingOptions,
-    known: BTreeMap<LeaseId, Known>,
+    known: BTreeMap<LeaseId, KnownLease>,
     held: BTreeMap<u16, HeldShard>,
     /// The time at which this host's own lease was last renewed.
-    alive: Option<Timestamp>,
+    host_renewed_at: Option<Timestamp>,
     /// Leases that are being written.
     writing: BTreeSet<LeaseId>,
     /// The shards in which this host still has work in progress.
     busy: BTreeSet<u16>,
     /// The earliest time at which each failed write may be retried.
-    again: BTreeMap<LeaseId, Timestamp>,
+    retry_at: BTreeMap<LeaseId, Timestamp>,
     /// Shards that were claimed since the last [`act`](Self::act).
-    begun: Vec<u16>,
+    newly_claimed: Vec<u16>,
     /// The number of Lease updates that the ring has learned so far.
     learned: u64,
     /// The Leases that the server rolled back to an older state.
@@ -199,11 +199,11 @@ impl Ring {
             options,
             known: BTreeMap::new(),
             held: BTreeMap::new(),
-            alive: None,
+            host_renewed_at: None,
             writing: BTreeSet::new(),
             busy: BTreeSet::new(),
-            again: BTreeMap::new(),
-            begun: Vec::new(),
+            retry_at: BTreeMap::new(),
+            newly_claimed: Vec::new(),
             learned: 0,
             rolled_back: Vec::new(),
             is_listed: false,
@@ -214,24 +214,29 @@ impl Ring {
     /// Returns a marker for a Lease query that is sent now. The response is newer than everything that the ring knows at this point,
     /// regardless of its versions.
     #[must_use]
-    pub const fn asked(&self) -> QueryMarker {
+    pub const fn query_marker(&self) -> QueryMarker {
         QueryMarker(self.learned)
     }
 
     /// Records the server's response to a listing of all Leases.
-    pub fn listed(&mut self, leases: Vec<(LeaseId, Lease)>, asked: QueryMarker, now: Timestamp) {
-        let there: BTreeSet<LeaseId> = leases.iter().map(|(id, _)| id.clone()).collect();
+    pub fn listed(
+        &mut self,
+        leases: Vec<(LeaseId, Lease)>,
+        query_marker: QueryMarker,
+        now: Timestamp,
+    ) {
+        let listed_ids: BTreeSet<LeaseId> = leases.iter().map(|(id, _)| id.clone()).collect();
         self.known
-            .retain(|id, known| there.contains(id) || known.learned > asked.0);
+            .retain(|id, known| listed_ids.contains(id) || known.learned > query_marker.0);
         for (id, lease) in leases {
             // The lease may have been renewed before the server was restored, without the ring seeing the renewal.
             if let Some(known) = self.known.get_mut(&id)
                 && matches!(id, LeaseId::Shard(_))
                 && known.lease.version == lease.version
             {
-                known.since = now;
+                known.observed_at = now;
             }
-            self.found(id, lease, asked, now);
+            self.on_read(id, lease, query_marker, now);
         }
         self.is_listed = true;
     }
@@ -241,10 +246,16 @@ impl Ring {
     /// The versions of a server only increase. If the response has an older version than the ring knew before the query, the server was
     /// restored from a backup. The ring then accepts the response. If this host held a shard under the lease, it loses the shard, because
     /// other hosts may rely on the restored state.
-    pub fn found(&mut self, id: LeaseId, lease: Lease, asked: QueryMarker, now: Timestamp) {
+    pub fn on_read(
+        &mut self,
+        id: LeaseId,
+        lease: Lease,
+        query_marker: QueryMarker,
+        now: Timestamp,
+    ) {
         let is_rolled_back = self.known.get(&id).is_some_and(|known| {
             let reuses_version = lease.version == known.lease.version && lease != known.lease;
-            known.learned <= asked.0
+            known.learned <= query_marker.0
                 && (reuses_version || is_older(&lease.version, &known.lease.version))
         });
         if !is_rolled_back {
@@ -253,7 +264,7 @@ impl Ring {
         if let LeaseId::Shard(shard) = &id
             && let Some(held) = self.held.get_mut(shard)
         {
-            held.is_void = true;
+            held.is_rolled_back = true;
         }
         self.rolled_back.push(id.clone());
         self.learn(id, lease, now);
@@ -271,9 +282,9 @@ impl Ring {
 
     fn learn(&mut self, id: LeaseId, lease: Lease, now: Timestamp) {
         self.learned += 1;
-        let known = Known {
+        let known = KnownLease {
             lease,
-            since: now,
+            observed_at: now,
             learned: self.learned,
         };
         self.known.insert(id, known);
@@ -290,9 +301,15 @@ impl Ring {
     }
 
     /// Records that the write sent at `sent` succeeded. `lease` is the new state, or `None` if the lease was deleted.
-    pub fn wrote(&mut self, id: &LeaseId, lease: Option<Lease>, sent: Timestamp, now: Timestamp) {
+    pub fn on_written(
+        &mut self,
+        id: &LeaseId,
+        lease: Option<Lease>,
+        sent: Timestamp,
+        now: Timestamp,
+    ) {
         self.writing.remove(id);
-        self.again.remove(id);
+        self.retry_at.remove(id);
         let is_mine = lease
             .as_ref()
             .is_some_and(|lease| lease.holder.as_deref() == Some(&self.options.host));
@@ -301,28 +318,28 @@ impl Ring {
             None => self.gone(id),
         }
         match id {
-            LeaseId::Host(_) if is_mine => self.alive = Some(sent),
+            LeaseId::Host(_) if is_mine => self.host_renewed_at = Some(sent),
             LeaseId::Host(_) => {}
             LeaseId::Shard(shard) if is_mine => {
                 if let Some(held) = self.held.get_mut(shard) {
-                    held.renewed = sent;
+                    held.renewed_at = sent;
                 } else if self.busy.contains(shard) {
                     // The shard was lost during this renewal. It is claimed again when its runs have ended.
                 } else if now < sent.after(self.options.lease) && self.is_mine(id) {
                     let is_draining = false;
-                    let renewed = sent;
+                    let renewed_at = sent;
                     let held = HeldShard {
-                        renewed,
+                        renewed_at,
                         is_draining,
-                        is_void: false,
+                        is_rolled_back: false,
                     };
                     self.held.insert(*shard, held);
                     self.busy.insert(*shard);
-                    self.begun.push(*shard);
+                    self.newly_claimed.push(*shard);
                 } else {
                     // The server responded with a version that is not newer than the known one. An immediate retry would repeat this
                     // forever.
-                    self.again.insert(id.clone(), now.after(self.tick()));
+                    self.retry_at.insert(id.clone(), now.after(self.tick()));
                 }
             }
             LeaseId::Shard(shard) => {
@@ -332,13 +349,13 @@ impl Ring {
     }
 
     /// Records that a write was refused, or that its outcome is unknown.
-    pub fn failed(&mut self, id: &LeaseId, now: Timestamp) {
+    pub fn on_write_failed(&mut self, id: &LeaseId, now: Timestamp) {
         self.writing.remove(id);
-        self.again.insert(id.clone(), now.after(self.tick()));
+        self.retry_at.insert(id.clone(), now.after(self.tick()));
     }
 
     /// Records that the shard has no more work in progress.
-    pub fn quiet(&mut self, shard: u16) {
+    pub fn mark_idle(&mut self, shard: u16) {
         self.busy.remove(&shard);
     }
 
@@ -349,13 +366,15 @@ impl Ring {
 
     /// Returns whether the host has left, which means that it holds no lease that other hosts would still respect.
     #[must_use]
-    pub fn is_gone(&self, now: Timestamp) -> bool {
-        let own = LeaseId::Host(self.options.host.clone());
-        let has_run_out = |alive: Timestamp| now >= alive.after(self.options.lease);
+    pub fn has_left(&self, now: Timestamp) -> bool {
+        let host_lease = LeaseId::Host(self.options.host.clone());
+        let has_expired =
+            |host_renewed_at: Timestamp| now >= host_renewed_at.after(self.options.lease);
         self.is_leaving
             && self.held.is_empty()
             && self.writing.is_empty()
-            && (!self.known.contains_key(&own) || self.alive.is_none_or(has_run_out))
+            && (!self.known.contains_key(&host_lease)
+                || self.host_renewed_at.is_none_or(has_expired))
     }
 
     /// Returns the maximum interval between calls to [`act`](Self::act).
@@ -366,9 +385,9 @@ impl Ring {
 
     /// Returns the time at which this host's hold on a shard expires unless it is renewed.
     #[must_use]
-    pub fn ends(&self, shard: u16) -> Option<Timestamp> {
+    pub fn expires_at(&self, shard: u16) -> Option<Timestamp> {
         let held = self.held.get(&shard)?;
-        Some(held.renewed.after(self.options.lease))
+        Some(held.renewed_at.after(self.options.lease))
     }
 
     /// Returns the actions to execute now.
@@ -377,44 +396,44 @@ impl Ring {
         if !self.is_listed {
             return actions;
         }
-        for shard in std::mem::take(&mut self.begun) {
+        for shard in std::mem::take(&mut self.newly_claimed) {
             let known = self.known.get(&LeaseId::Shard(shard));
             let transitions = known.map_or(0, |known| known.lease.transitions);
-            actions.push(RingAction::Begin { shard, transitions });
+            actions.push(RingAction::Start { shard, transitions });
         }
-        self.lose(now, &mut actions);
-        let wanted = self.wanted(now);
+        self.drop_lost_shards(now, &mut actions);
+        let assigned_shards = self.assigned_shards(now);
         for shard in 0..self.options.shards {
-            let is_wanted = wanted.contains(&shard);
-            self.act_on(shard, is_wanted, now, &mut actions);
+            let is_assigned = assigned_shards.contains(&shard);
+            self.act_on_shard(shard, is_assigned, now, &mut actions);
         }
         self.act_on_hosts(now, &mut actions);
         actions
     }
 
-    fn lose(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
+    fn drop_lost_shards(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
         let lost: Vec<u16> = self
             .held
             .iter()
             .filter(|(shard, held)| {
-                held.is_void
+                held.is_rolled_back
                     || !self.is_mine(&LeaseId::Shard(**shard))
-                    || now >= held.renewed.after(self.options.lease)
+                    || now >= held.renewed_at.after(self.options.lease)
             })
             .map(|(shard, _)| *shard)
             .collect();
         for shard in lost {
-            let is_given_back = !self.busy.contains(&shard);
+            let is_released = !self.busy.contains(&shard);
             self.held.remove(&shard);
             // The watch may show the new owner before the response to the release arrives.
-            if !is_given_back {
+            if !is_released {
                 actions.push(RingAction::Lose(shard));
             }
         }
     }
 
     /// Returns the shards that are assigned to this host.
-    fn wanted(&self, now: Timestamp) -> BTreeSet<u16> {
+    fn assigned_shards(&self, now: Timestamp) -> BTreeSet<u16> {
         if self.is_leaving || !self.is_alive(&self.options.host, now) {
             return BTreeSet::new();
         }
@@ -439,23 +458,23 @@ impl Ring {
 
     fn is_alive(&self, host: &str, now: Timestamp) -> bool {
         let known = self.known.get(&LeaseId::Host(host.to_owned()));
-        known.is_some_and(|known| now < known.since.after(known.lease.duration))
+        known.is_some_and(|known| now < known.observed_at.after(known.lease.duration))
     }
 
-    fn act_on(
+    fn act_on_shard(
         &mut self,
         shard: u16,
-        is_wanted: bool,
+        is_assigned: bool,
         now: Timestamp,
         actions: &mut Vec<RingAction>,
     ) {
         let id = LeaseId::Shard(shard);
         if let Some(held) = self.held.get_mut(&shard) {
-            if !is_wanted && !std::mem::replace(&mut held.is_draining, true) {
+            if !is_assigned && !std::mem::replace(&mut held.is_draining, true) {
                 actions.push(RingAction::Drain(shard));
             }
             let is_draining = held.is_draining;
-            let is_due = now >= held.renewed.after(self.options.lease / RENEWALS);
+            let is_due = now >= held.renewed_at.after(self.options.lease / RENEWALS);
             let Some(known) = self.known.get(&id) else {
                 return;
             };
@@ -477,16 +496,22 @@ impl Ring {
             return;
         }
         let is_mine = self.is_mine(&id);
-        if self.is_leaving || self.busy.contains(&shard) || !(is_wanted || is_mine) {
+        if self.is_leaving || self.busy.contains(&shard) || !(is_assigned || is_mine) {
             return;
         }
         let (seen, transitions) = match self.known.get(&id) {
             None => (None, 0),
             // The response to an earlier claim was lost.
-            Some(Known { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
-            Some(Known { lease, since, .. }) => {
-                let ends = since.after(lease.duration).after(self.options.patience);
-                if lease.holder.is_some() && now < ends {
+            Some(KnownLease { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
+            Some(KnownLease {
+                lease,
+                observed_at: since,
+                ..
+            }) => {
+                let expires_at = since
+                    .after(lease.duration)
+                    .after(self.options.request_timeout);
+                if lease.holder.is_some() && now < expires_at {
                     return;
                 }
                 (Some(lease.clone()), lease.transitions.saturating_add(1))
@@ -507,40 +532,40 @@ impl Ring {
     }
 
     fn act_on_hosts(&mut self, now: Timestamp, actions: &mut Vec<RingAction>) {
-        let own = LeaseId::Host(self.options.host.clone());
+        let host_lease = LeaseId::Host(self.options.host.clone());
         if self.is_leaving {
-            if let Some(known) = self.known.get(&own) {
+            if let Some(known) = self.known.get(&host_lease) {
                 let version = known.lease.version.clone();
-                if self.may_write(&own, now) {
+                if self.may_write(&host_lease, now) {
                     actions.push(RingAction::Remove {
-                        lease: own,
+                        lease: host_lease,
                         version,
                     });
                 }
             }
             return;
         }
-        let is_due = self
-            .alive
-            .is_none_or(|alive| now >= alive.after(self.options.lease / RENEWALS));
-        if (is_due || !self.known.contains_key(&own)) && self.may_write(&own, now) {
-            let seen = self.known.get(&own).map(|known| known.lease.clone());
+        let is_due = self.host_renewed_at.is_none_or(|host_renewed_at| {
+            now >= host_renewed_at.after(self.options.lease / RENEWALS)
+        });
+        if (is_due || !self.known.contains_key(&host_lease)) && self.may_write(&host_lease, now) {
+            let seen = self.known.get(&host_lease).map(|known| known.lease.clone());
             actions.push(RingAction::Claim {
-                lease: own,
+                lease: host_lease,
                 seen,
                 transitions: 0,
             });
         }
-        let forgotten: Vec<(LeaseId, String)> = self
+        let stale: Vec<(LeaseId, String)> = self
             .known
             .iter()
             .filter(|(id, known)| {
-                let span = known.lease.duration * FORGOTTEN_AFTER;
-                matches!(id, LeaseId::Host(_)) && now >= known.since.after(span)
+                let span = known.lease.duration * REMOVE_AFTER_DURATIONS;
+                matches!(id, LeaseId::Host(_)) && now >= known.observed_at.after(span)
             })
             .map(|(id, known)| (id.clone(), known.lease.version.clone()))
             .collect();
-        for (lease, version) in forgotten {
+        for (lease, version) in stale {
             if self.may_write(&lease, now) {
                 actions.push(RingAction::Remove { lease, version });
             }
@@ -549,7 +574,7 @@ impl Ring {
 
     /// Returns whether the lease may be written now. If so, marks it as being written.
     fn may_write(&mut self, id: &LeaseId, now: Timestamp) -> bool {
-        if self.again.get(id).is_some_and(|at| now < *at) {
+        if self.retry_at.get(id).is_some_and(|at| now < *at) {
             return false;
         }
         self.writing.insert(id.clone())
@@ -557,17 +582,17 @@ impl Ring {
 }
 
 /// Returns whether a version is newer than another. For non-numeric versions, any different version counts as newer.
-fn is_newer(version: &str, than: &str) -> bool {
-    match (version.parse::<u64>(), than.parse::<u64>()) {
-        (Ok(version), Ok(than)) => version > than,
-        _ => version != than,
+fn is_newer(version: &str, other: &str) -> bool {
+    match (version.parse::<u64>(), other.parse::<u64>()) {
+        (Ok(version), Ok(other)) => version > other,
+        _ => version != other,
     }
 }
 
 /// Returns whether a version is older than another. Versions that are not numbers cannot be compared.
-fn is_older(version: &str, than: &str) -> bool {
-    match (version.parse::<u64>(), than.parse::<u64>()) {
-        (Ok(version), Ok(than)) => version < than,
+fn is_older(version: &str, other: &str) -> bool {
+    match (version.parse::<u64>(), other.parse::<u64>()) {
+        (Ok(version), Ok(other)) => version < other,
         _ => false,
     }
 }

@@ -21,18 +21,18 @@ use crate::handler::{
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::module::RunModule;
-use crate::output::{self, Applied, OutputRules};
+use crate::output::{self, AppliedObjects, OutputRules};
 use crate::pipeline::HandlerRef;
-use crate::plan::{EntryId, Kept, Plan};
+use crate::plan::{EarlierSuccesses, EntryId, Plan};
 use crate::request::{ObjectRef, SinkName};
 use crate::result::{RequestResult, ResultEntry};
-use crate::retry::Tries;
+use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 pub use failure::host_failure;
 pub use outcome::{Departed, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
 pub use set::SetRequest;
-pub use unready::{LONGEST_WAIT, UnreadyPlan};
+pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
 
 mod authorization;
 mod failure;
@@ -84,7 +84,7 @@ pub struct RunStart {
     /// The chain.
     pub chain: Chain,
     /// The unsuccessful attempts for these objects since they last changed.
-    pub tries: Tries,
+    pub attempts: Attempts,
     /// The module whose handlers the run calls.
     pub module: RunModule,
 }
@@ -94,7 +94,7 @@ impl RunStart {
     #[must_use]
     pub fn jitter(&self) -> u64 {
         let id = run_id(&self.configurator.uid, self.chain, &self.members);
-        jitter(&id, self.tries)
+        jitter(&id, self.attempts)
     }
 }
 
@@ -108,7 +108,7 @@ pub enum Step {
     /// Create, update and delete members of the object's set as far as currently possible, then call [`Run::on_set`].
     Reconcile(Arc<SetRequest>),
     /// Delete the members of the object's set as far as currently possible, then call [`Run::on_set`].
-    Dismantle,
+    DeleteMembers,
     /// Keep the run without a slot until the pause ends, then call [`Run::resume`].
     Pause(Pause),
     /// The run has finished.
@@ -138,18 +138,18 @@ pub struct Run {
     ceiling: Arc<Ceiling>,
     members: Vec<Member>,
     chain: Chain,
-    tries: Tries,
+    attempts: Attempts,
     id: String,
     position: usize,
-    entered: Timestamp,
+    entered_at: Timestamp,
     results: Vec<(String, ResultEntry)>,
     args: Vec<(String, Document)>,
     next_args: Vec<(String, Document)>,
     plan: Option<Arc<Plan>>,
     /// `Some` while the rest of the plan waits for objects to become ready.
     waiting: Option<unready::Waiting>,
-    kept: Kept,
-    applied: Applied,
+    successes: EarlierSuccesses,
+    applied: AppliedObjects,
     pending: Effects,
     effects: Effects,
     departed: Vec<Departed>,
@@ -183,7 +183,7 @@ impl Run {
             ceiling,
             members,
             chain,
-            tries,
+            attempts: tries,
             module,
         } = start;
         let secrets = configurator.secrets.clone();
@@ -192,17 +192,17 @@ impl Run {
             ceiling,
             members,
             chain,
-            tries,
+            attempts: tries,
             id,
             position: 0,
-            entered: now,
+            entered_at: now,
             results: Vec::new(),
             args: Vec::new(),
             next_args: Vec::new(),
             plan: None,
             waiting: None,
-            kept: Kept::new(),
-            applied: Applied::new(),
+            successes: EarlierSuccesses::new(),
+            applied: AppliedObjects::new(),
             pending: Effects::default(),
             effects: Effects::default(),
             departed: Vec::new(),
@@ -251,13 +251,13 @@ impl Run {
     /// Returns the number of failed attempts.
     #[must_use]
     pub fn failures(&self) -> u32 {
-        self.tries.failures
+        self.attempts.failures
     }
 
     /// Returns the unsuccessful attempts for the run's objects.
     #[must_use]
-    pub fn tries(&self) -> Tries {
-        self.tries
+    pub fn attempts(&self) -> Attempts {
+        self.attempts
     }
 
     /// Returns the name of the current phase, or of the last phase if the run has finished. For a leaf, returns the path of its node.
@@ -308,7 +308,7 @@ impl Run {
     }
 
     /// Adds secrets that the handler may have received in earlier runs.
-    pub fn know_secrets(&mut self, secrets: &[Document]) {
+    pub fn add_known_secrets(&mut self, secrets: &[Document]) {
         for secret in secrets {
             if !self.secrets.contains(secret) {
                 self.secrets.push(secret.clone());
@@ -319,11 +319,11 @@ impl Run {
     /// Records the responses of the secret store.
     fn learn_secrets<'a>(&mut self, results: impl IntoIterator<Item = &'a RequestResult>) {
         let results = results.into_iter();
-        let answers = results.filter(|result| result.sink == SinkName::Secretstore);
-        for answer in answers.flat_map(|result| &result.query_objects) {
+        let responses = results.filter(|result| result.sink == SinkName::Secretstore);
+        for response in responses.flat_map(|result| &result.query_objects) {
             // Deduplicate, because a paused run reads the same secrets again on every retry during an outage.
-            if !self.secrets.contains(answer) {
-                self.secrets.push(answer.clone());
+            if !self.secrets.contains(response) {
+                self.secrets.push(response.clone());
             }
         }
     }
@@ -338,12 +338,16 @@ impl Run {
     /// Returns the size in bytes of the responses that a paused run keeps: the handler's input results, the results that are reused, and
     /// secrets.
     #[must_use]
-    pub fn size_of_answers(&self) -> u64 {
+    pub fn size_of_responses(&self) -> u64 {
         let results = self.results.iter().map(|(_, entry)| entry.size());
-        let kept = self.kept.values().map(|(_, result)| result.size());
+        let successes = self.successes.values().map(|(_, result)| result.size());
         let secrets = self.secrets.iter().map(|secret| secret.size() as u64);
-        let of_plan = std::iter::once(self.size_of_unready());
-        results.chain(kept).chain(secrets).chain(of_plan).sum()
+        let plan_size = std::iter::once(self.size_of_unready());
+        results
+            .chain(successes)
+            .chain(secrets)
+            .chain(plan_size)
+            .sum()
     }
 
     /// Attaches a value to the run, replacing the previous one. The value is dropped with the run.
@@ -367,8 +371,8 @@ impl Run {
     }
 
     /// Continues with the result of a handler call.
-    pub fn on_call(&mut self, called: Result<HandlerOutput, CallFault>, now: Timestamp) -> Step {
-        match called {
+    pub fn on_call(&mut self, result: Result<HandlerOutput, CallFault>, now: Timestamp) -> Step {
+        match result {
             Err(fault) => self.on_call_fault(&fault),
             Ok(output) if self.pipeline.is_some() => self.on_step(output, now),
             Ok(output) => self.on_output(output, false, now),
@@ -431,7 +435,7 @@ impl Run {
                 .flat_map(|request| [Some(&request.name), request.group_by.as_ref()]);
             self.set = SetProgress::Returned(Arc::new(SetRequest {
                 set,
-                taken: names.flatten().cloned().collect(),
+                taken_names: names.flatten().cloned().collect(),
                 needs_results: self.role() == Some(Role::Node)
                     || self.position + 1 < self.phases().len(),
                 is_partial,
@@ -441,7 +445,7 @@ impl Run {
             self.set = SetProgress::None;
         }
         self.next_args = output.pass_through_args;
-        match Plan::of(output.requests, &self.kept, self.plan_rules()) {
+        match Plan::of(output.requests, &self.successes, self.plan_rules()) {
             Ok(plan) => self.execute(Arc::new(plan), now),
             Err(invalid) => self.refuse_output(output::invalid_request(invalid)),
         }
@@ -456,7 +460,7 @@ impl Run {
             Some(results) => self.on_results(results, now),
             None if is_empty => self.on_results(Vec::new(), now),
             None => {
-                self.note_writes(&plan);
+                self.record_writes(&plan);
                 Step::Execute(plan)
             }
         }

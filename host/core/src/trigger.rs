@@ -22,7 +22,7 @@ impl Trigger {
     /// Returns the trigger of `run` for one of its members. `module` is the digest of the run's module.
     #[must_use]
     pub fn of(run: &Run, member: &Member, module: &[u8]) -> Self {
-        if run.is_of_leaf() {
+        if run.is_leaf() {
             let entry = run.entry_id();
             let number = entry.number.to_string();
             let path = digest_of([run.visited_phase(), entry.phase].map(str::as_bytes));
@@ -59,7 +59,7 @@ mod tests {
     use crate::ceiling::Ceiling;
     use crate::fixtures::{at, configurator, content, document, member};
     use crate::module::RunModule;
-    use crate::retry::Tries;
+    use crate::retry::Attempts;
     use crate::run::RunStart;
 
     fn trigger(change: impl FnOnce(&mut RunStart), module: &[u8]) -> Trigger {
@@ -68,7 +68,7 @@ mod tests {
             ceiling: Arc::new(Ceiling::unlimited()),
             members: vec![member("web")],
             chain: Chain::Phases,
-            tries: Tries::default(),
+            attempts: Attempts::default(),
             module: RunModule::default(),
         };
         change(&mut start);
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trigger_changes_with_what_has_happened_and_not_with_a_restart() {
+    fn a_trigger_changes_with_its_inputs_but_not_with_a_restart() {
         let first = trigger(|_| (), b"module");
         let is_same = |other: &Trigger| other.is_same(&first.digest, first.occasion);
         assert!(is_same(&trigger(|_| (), b"module")));
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resync_changes_it_once() {
+    fn each_resync_changes_the_trigger_once() {
         let resynced = |due| trigger(|start| start.members[0].occasion = due, b"module");
         let [first, second, next] = [None, Some(at(1)), Some(at(2))].map(resynced);
         assert!(!second.is_same(&first.digest, first.occasion));

@@ -47,7 +47,7 @@ fn dependencies(manifest: &str) -> Vec<&str> {
 }
 
 #[test]
-fn the_core_depends_on_what_does_no_io() {
+fn the_core_depends_only_on_crates_without_io() {
     let manifest = include_str!("../Cargo.toml");
     let found = dependencies(manifest);
     assert!(

@@ -8,9 +8,9 @@ use configurator_core::fault::Fault;
 use configurator_core::layers::{Read, Write};
 use etcd_client::{Compare, Txn, TxnOp, TxnOpResponse, TxnResponse};
 
+use crate::batcher::Batchable;
 use crate::errors::RequestError;
-use crate::gather::Batchable;
-use crate::snapshot::{gaps, questions, revision_of};
+use crate::snapshot::{delete_prefix_except, read_operations, revision_of};
 
 /// The maximum number of operations per transaction: etcd's `max-txn-ops`. The count is the sum of the longest list at each nesting level.
 pub const MAX_TXN_OPS: usize = 128;
@@ -26,8 +26,8 @@ pub struct Commit {
     /// Hashes of the keys that the commit writes, and of the layers that contain them.
     writes: Vec<u64>,
     /// Hashes of the keys and layers that the commit depends on, and of the keys that it writes.
-    rests_on: Vec<u64>,
-    is_alone: bool,
+    depends_on: Vec<u64>,
+    is_exclusive: bool,
 }
 
 /// A summary of the commits that are already in a request.
@@ -37,12 +37,12 @@ pub struct Load {
     operations: usize,
     bytes: usize,
     writes: HashSet<u64>,
-    rests_on: HashSet<u64>,
-    is_alone: bool,
+    depends_on: HashSet<u64>,
+    is_exclusive: bool,
 }
 
 /// The outcome of a commit.
-pub struct Committed {
+pub struct CommitOutcome {
     /// True if the commit was applied. False if a precondition no longer holds.
     pub succeeded: bool,
     /// The responses to the commit's reads, if it was not applied.
@@ -53,20 +53,20 @@ pub struct Committed {
 
 /// The reason why a commit failed or its outcome is unknown.
 #[derive(Clone)]
-pub struct Failed {
+pub struct CommitError {
     /// The fault to report.
     pub fault: Fault,
     /// The way to recover.
-    pub cure: Recovery,
+    pub recovery: Recovery,
 }
 
 /// The way to recover from a failed request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Recovery {
     /// Retry shortly. The commit may already have been applied.
-    Later,
+    RetryLater,
     /// Retry the commit alone. Another commit in the batch may have caused the refusal.
-    Alone,
+    RetryAlone,
     /// Do not retry.
     None,
 }
@@ -74,53 +74,53 @@ pub enum Recovery {
 impl Commit {
     /// Creates a commit. `conditions` refer to the results of `reads`. If a condition fails, etcd executes the reads again instead.
     pub fn new(prefix: &str, reads: &[Read], conditions: Vec<Compare>, writes: &[Write]) -> Self {
-        let questions = questions(prefix, reads);
-        let level = conditions.len().max(questions.len());
-        let (operations, part) = in_parts(operations(prefix, writes), level);
+        let read_ops = read_operations(prefix, reads);
+        let outer_ops = conditions.len().max(read_ops.len());
+        let (operations, part_size) = split_into_parts(operations(prefix, writes), outer_ops);
         let mut commit = Self {
-            operations: level.max(operations.len()) + part,
+            operations: outer_ops.max(operations.len()) + part_size,
             txn: Txn::new()
                 .when(conditions)
                 .and_then(operations)
-                .or_else(questions),
+                .or_else(read_ops),
             bytes: 0,
             writes: Vec::new(),
-            rests_on: Vec::new(),
-            is_alone: false,
+            depends_on: Vec::new(),
+            is_exclusive: false,
         };
         for read in reads {
             let key = match read {
                 Read::Key(key) => key,
                 Read::First { prefix, .. } => {
-                    commit.is_alone |= !prefix.ends_with('/');
+                    commit.is_exclusive |= !prefix.ends_with('/');
                     prefix
                 }
             };
             // The key appears twice: in a condition and in a read.
             commit.bytes += 2 * key.len();
-            commit.rests_on.push(mark(key));
+            commit.depends_on.push(hash_key(key));
         }
         for write in writes {
             match write {
                 Write::Put(key, value) => {
                     commit.bytes += value.len();
-                    commit.writes_key(key);
+                    commit.record_write(key);
                 }
-                Write::Delete(key) => commit.writes_key(key),
+                Write::Delete(key) => commit.record_write(key),
                 // Prefix deletes are rare, and the keys that they affect have no hashes.
-                Write::DeletePrefix(_) => commit.is_alone = true,
+                Write::DeletePrefix(_) => commit.is_exclusive = true,
             }
         }
         commit
     }
 
-    fn writes_key(&mut self, key: &str) {
+    fn record_write(&mut self, key: &str) {
         self.bytes += key.len();
-        self.rests_on.push(mark(key));
-        self.writes.push(mark(key));
-        let layers = key.match_indices('/').map(|(at, _)| at + 1);
+        self.depends_on.push(hash_key(key));
+        self.writes.push(hash_key(key));
+        let layers = key.match_indices('/').map(|(index, _)| index + 1);
         self.writes
-            .extend(layers.filter_map(|end| Some(mark(key.get(..end)?))));
+            .extend(layers.filter_map(|end| Some(hash_key(key.get(..end)?))));
     }
 
     /// Builds one request for all these commits.
@@ -128,17 +128,17 @@ impl Commit {
         match commits {
             [commit] => commit.txn.clone(),
             commits => {
-                let each = commits.iter().map(|commit| TxnOp::txn(commit.txn.clone()));
-                Txn::new().and_then(each.collect::<Vec<_>>())
+                let nested = commits.iter().map(|commit| TxnOp::txn(commit.txn.clone()));
+                Txn::new().and_then(nested.collect::<Vec<_>>())
             }
         }
     }
 
     /// Returns the outcome of each commit from the response to their request.
-    pub fn outcomes(commits: usize, answer: &TxnResponse) -> Vec<Committed> {
+    pub fn outcomes(commits: usize, answer: &TxnResponse) -> Vec<CommitOutcome> {
         // Nested responses do not include the revision.
         let revision = revision_of(answer);
-        let outcome = |answer: &TxnResponse| Committed {
+        let outcome = |answer: &TxnResponse| CommitOutcome {
             succeeded: answer.succeeded(),
             responses: if answer.succeeded() {
                 Vec::new()
@@ -150,14 +150,14 @@ impl Commit {
         if commits == 1 {
             return vec![outcome(answer)];
         }
-        let of_commit = |response| match response {
+        let nested_outcome = |response| match response {
             TxnOpResponse::Txn(answer) => Some(outcome(&answer)),
             _ => None,
         };
         answer
             .op_responses()
             .into_iter()
-            .filter_map(of_commit)
+            .filter_map(nested_outcome)
             .collect()
     }
 }
@@ -169,12 +169,18 @@ impl Batchable for Arc<Commit> {
 
     fn fits(&self, load: &Load) -> bool {
         let operations = self.operations.max(load.operations);
-        !self.is_alone
-            && !load.is_alone
+        !self.is_exclusive
+            && !load.is_exclusive
             && operations + load.commits < MAX_TXN_OPS
             && self.bytes + load.bytes <= MAX_BYTES
-            && self.writes.iter().all(|mark| !load.rests_on.contains(mark))
-            && self.rests_on.iter().all(|mark| !load.writes.contains(mark))
+            && self
+                .writes
+                .iter()
+                .all(|hash| !load.depends_on.contains(hash))
+            && self
+                .depends_on
+                .iter()
+                .all(|hash| !load.writes.contains(hash))
     }
 
     fn add_to(&self, load: &mut Load) {
@@ -182,20 +188,20 @@ impl Batchable for Arc<Commit> {
         load.operations = load.operations.max(self.operations);
         load.bytes += self.bytes;
         load.writes.extend(&self.writes);
-        load.rests_on.extend(&self.rests_on);
-        load.is_alone |= self.is_alone;
+        load.depends_on.extend(&self.depends_on);
+        load.is_exclusive |= self.is_exclusive;
     }
 }
 
-impl Failed {
+impl CommitError {
     /// Classifies the error of a request that held this number of commits.
     pub fn of(error: &RequestError, commits: usize) -> Self {
         Self {
             fault: error.fault(),
-            cure: match commits {
-                _ if error.is_transient() => Recovery::Later,
+            recovery: match commits {
+                _ if error.is_transient() => Recovery::RetryLater,
                 0 | 1 => Recovery::None,
-                _ => Recovery::Alone,
+                _ => Recovery::RetryAlone,
             },
         }
     }
@@ -219,20 +225,20 @@ fn operations(prefix: &str, writes: &[Write]) -> Vec<TxnOp> {
                     }
                     _ => None,
                 });
-                operations.extend(gaps(&full(layer), written));
+                operations.extend(delete_prefix_except(&full(layer), written));
             }
         }
     }
     operations
 }
 
-/// Splits the operations into nested transactions if they exceed the limit. `level` is the number of other operations on the outer level.
+/// Splits the operations into nested transactions if they exceed the limit. `outer_ops` is the number of other operations on the outer level.
 /// Also returns the size of each nested part, or 0 if nothing is nested.
-fn in_parts(operations: Vec<TxnOp>, level: usize) -> (Vec<TxnOp>, usize) {
+fn split_into_parts(operations: Vec<TxnOp>, outer_ops: usize) -> (Vec<TxnOp>, usize) {
     if operations.len() <= MAX_TXN_OPS {
         return (operations, 0);
     }
-    let part = MAX_TXN_OPS.saturating_sub(level).max(1);
+    let part = MAX_TXN_OPS.saturating_sub(outer_ops).max(1);
     let parts = operations
         .chunks(part)
         .map(|part| TxnOp::txn(Txn::new().and_then(part)))
@@ -241,7 +247,7 @@ fn in_parts(operations: Vec<TxnOp>, level: usize) -> (Vec<TxnOp>, usize) {
 }
 
 /// Hashes a key. A collision is harmless: it only keeps two commits in separate requests.
-fn mark(text: &str) -> u64 {
+fn hash_key(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);
     hasher.finish()
@@ -269,18 +275,18 @@ mod tests {
     }
 
     #[test]
-    fn none_writes_what_another_rests_on() {
-        let together = |one: &Arc<Commit>, other: &Arc<Commit>| {
+    fn commits_share_a_request_only_if_neither_writes_a_dependency_of_the_other() {
+        let can_batch = |first: &Arc<Commit>, second: &Arc<Commit>| {
             let mut load = Load::default();
-            one.add_to(&mut load);
-            let fits = other.fits(&load);
+            first.add_to(&mut load);
+            let fits = second.fits(&load);
             let mut load = Load::default();
-            other.add_to(&mut load);
-            assert_eq!(fits, one.fits(&load), "the order does not matter");
+            second.add_to(&mut load);
+            assert_eq!(fits, first.fits(&load), "the order does not matter");
             fits
         };
-        let one = commit(&[key("fence"), key("index"), layer("a/")], &[put("a/1")]);
-        for (reads, writes, is_together) in [
+        let first = commit(&[key("fence"), key("index"), layer("a/")], &[put("a/1")]);
+        for (reads, writes, expected) in [
             (vec![], vec![put("b/1")], true),
             // Both depend on the same keys, and neither writes them.
             (vec![key("fence"), key("index")], vec![put("b/1")], true),
@@ -297,8 +303,8 @@ mod tests {
             (vec![], vec![Write::DeletePrefix("c/".into())], false),
             (vec![layer("c")], vec![put("d")], false),
         ] {
-            let other = commit(&reads, &writes);
-            assert_eq!(together(&one, &other), is_together, "{reads:?} {writes:?}");
+            let second = commit(&reads, &writes);
+            assert_eq!(can_batch(&first, &second), expected, "{reads:?} {writes:?}");
         }
     }
 

@@ -15,7 +15,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(2);
 /// The timeout for a ping response.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum response size, in bytes.
-const MAX_ANSWER: usize = 64 << 20;
+const MAX_RESPONSE_SIZE: usize = 64 << 20;
 
 pub struct Connection {
     options: EtcdOptions,
@@ -40,11 +40,11 @@ impl Connection {
 
     async fn connect(&self) -> Result<KvClient, Fault> {
         let options = &self.options;
-        let unreachable = |what: &str| {
+        let unreachable = |reason: &str| {
             Fault::new(
                 FaultKind::ConfigstoreUnavailable,
                 format!(
-                    "the config store at {}: {what}",
+                    "the config store at {}: {reason}",
                     options.endpoints.join(", ")
                 ),
             )
@@ -58,7 +58,9 @@ impl Connection {
             .await
             .map_err(|_| unreachable(&format!("no answer within {:?}", options.timeout)))?
             .map_err(|error| unreachable(&explain(&error)))?;
-        Ok(client.kv_client().max_decoding_message_size(MAX_ANSWER))
+        Ok(client
+            .kv_client()
+            .max_decoding_message_size(MAX_RESPONSE_SIZE))
     }
 
     async fn connect_options(&self) -> Result<ConnectOptions, String> {

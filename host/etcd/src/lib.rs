@@ -5,10 +5,10 @@
 //! uid rules therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads share one request, and so do
 //! concurrent writes.
 
+mod batcher;
 mod commit;
 mod connection;
 mod errors;
-mod gather;
 mod options;
 mod snapshot;
 
@@ -23,25 +23,25 @@ use configurator_core::layers::{MAX_READS, Read, Write};
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnResponse};
 use tokio::time::Instant;
 
-use self::commit::{Commit, Committed, Failed, MAX_TXN_OPS, Recovery};
+use self::commit::{Commit, CommitError, CommitOutcome, MAX_TXN_OPS, Recovery};
 use self::connection::Connection;
 use self::errors::RequestError;
 pub use self::options::EtcdOptions;
 use configurator_host::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, Fence, Transacted,
+    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
 };
 
 use self::snapshot::Snapshot;
-use crate::gather::{Batchable, Batcher};
+use crate::batcher::{Batchable, Batcher};
 
 /// The maximum number of attempts for a transaction that conflicts with other writers.
 const MAX_CONFLICTS: u32 = 16;
 /// The initial backoff before a request is retried.
-const FIRST_WAIT: Duration = Duration::from_millis(50);
+const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 /// The maximum backoff.
-const MAX_WAIT: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// The number of keys per page of a scan.
-const PAGE: i64 = 1000;
+const PAGE_SIZE: i64 = 1000;
 /// The key that records which cluster owns the keys under the prefix.
 const OWNER: &str = "owner";
 
@@ -49,9 +49,9 @@ const OWNER: &str = "owner";
 pub struct EtcdConfigStore {
     connection: Connection,
     prefix: String,
-    patience: Duration,
+    timeout: Duration,
     reads: Batcher<Arc<[Read]>, Result<Snapshot, Fault>>,
-    commits: Batcher<Arc<Commit>, Result<Committed, Failed>>,
+    commits: Batcher<Arc<Commit>, Result<CommitOutcome, CommitError>>,
 }
 
 impl Batchable for Arc<[Read]> {
@@ -72,7 +72,7 @@ impl EtcdConfigStore {
     pub fn new(options: EtcdOptions) -> Self {
         Self {
             prefix: options.prefix.clone(),
-            patience: options.timeout,
+            timeout: options.timeout,
             connection: Connection::new(options),
             reads: Batcher::new(),
             commits: Batcher::new(),
@@ -84,26 +84,29 @@ impl EtcdConfigStore {
     }
 
     /// Sends one request. The timeout includes the wait for a connection.
-    async fn within<T>(
+    async fn with_timeout<T>(
         &self,
         request: impl Future<Output = Result<T, etcd_client::Error>>,
     ) -> Result<T, RequestError> {
-        match tokio::time::timeout(self.patience, request).await {
-            Ok(answer) => answer.map_err(RequestError::Etcd),
-            Err(_) => Err(RequestError::Timeout(self.patience)),
+        match tokio::time::timeout(self.timeout, request).await {
+            Ok(response) => response.map_err(RequestError::Etcd),
+            Err(_) => Err(RequestError::Timeout(self.timeout)),
         }
     }
 
     /// Sends a request and retries transient errors, for at most the request timeout. Use it only for requests that are safe to repeat.
-    async fn ask<T, F>(&self, mut question: impl FnMut(KvClient) -> F) -> Result<T, Fault>
+    async fn send_with_retry<T, F>(
+        &self,
+        mut request: impl FnMut(KvClient) -> F,
+    ) -> Result<T, Fault>
     where
         F: Future<Output = Result<T, etcd_client::Error>>,
     {
-        let mut retry = Retry::new(self.patience);
+        let mut retry = Retry::new(self.timeout);
         loop {
             let client = self.connection.client().await?;
-            match self.within(question(client)).await {
-                Ok(answer) => return Ok(answer),
+            match self.with_timeout(request(client)).await {
+                Ok(response) => return Ok(response),
                 Err(error) if error.is_transient() && retry.wait().await => {}
                 Err(error) => return Err(error.fault()),
             }
@@ -111,29 +114,29 @@ impl EtcdConfigStore {
     }
 
     async fn read(&self, reads: &[Read]) -> Result<Snapshot, Fault> {
-        let answer = self.answer(reads).await?;
-        Ok(self.snapshot(reads, &answer))
+        let response = self.response(reads).await?;
+        Ok(self.snapshot(reads, &response))
     }
 
-    async fn answer(&self, reads: &[Read]) -> Result<TxnResponse, Fault> {
-        let questions = snapshot::questions(&self.prefix, reads);
-        self.ask(|mut client| {
-            let txn = Txn::new().and_then(questions.clone());
+    async fn response(&self, reads: &[Read]) -> Result<TxnResponse, Fault> {
+        let operations = snapshot::read_operations(&self.prefix, reads);
+        self.send_with_retry(|mut client| {
+            let txn = Txn::new().and_then(operations.clone());
             async move { client.txn(txn).await }
         })
         .await
     }
 
     /// Reads like [`read`](Self::read), but shares one request with concurrent reads.
-    async fn read_together(&self, reads: &Arc<[Read]>) -> Result<Snapshot, Fault> {
-        let read = async |asked: &[Arc<[Read]>]| match self.answer(&asked.concat()).await {
-            Ok(answer) => Snapshot::each(&self.prefix, asked, &answer)
+    async fn read_batched(&self, reads: &Arc<[Read]>) -> Result<Snapshot, Fault> {
+        let read = async |batch: &[Arc<[Read]>]| match self.response(&batch.concat()).await {
+            Ok(response) => Snapshot::from_batch(&self.prefix, batch, &response)
                 .into_iter()
                 .map(Ok)
                 .collect(),
-            Err(fault) => asked.iter().map(|_| Err(fault.clone())).collect(),
+            Err(fault) => batch.iter().map(|_| Err(fault.clone())).collect(),
         };
-        match self.reads.ask(reads, read).await {
+        match self.reads.submit(reads, read).await {
             Some(Err(fault)) if fault.kind == FaultKind::ConfigstoreUnavailable => Err(fault),
             Some(Ok(snapshot)) => Ok(snapshot),
             // Another read in the batch may have caused the error, so retry alone.
@@ -141,37 +144,37 @@ impl EtcdConfigStore {
         }
     }
 
-    fn snapshot(&self, reads: &[Read], answer: &TxnResponse) -> Snapshot {
-        Snapshot::of(&self.prefix, reads, answer)
+    fn snapshot(&self, reads: &[Read], response: &TxnResponse) -> Snapshot {
+        Snapshot::of(&self.prefix, reads, response)
     }
 
     /// Commits, sharing one request with concurrent commits.
-    async fn commit(&self, commit: Arc<Commit>) -> Result<Committed, Failed> {
+    async fn commit(&self, commit: Arc<Commit>) -> Result<CommitOutcome, CommitError> {
         let send = async |commits: &[Arc<Commit>]| match self.send(commits).await {
-            Ok(answer) => Commit::outcomes(commits.len(), &answer)
+            Ok(response) => Commit::outcomes(commits.len(), &response)
                 .into_iter()
                 .map(Ok)
                 .collect(),
-            Err(failed) => commits.iter().map(|_| Err(failed.clone())).collect(),
+            Err(error) => commits.iter().map(|_| Err(error.clone())).collect(),
         };
-        let failed = match self.commits.ask(&commit, send).await {
+        let error = match self.commits.submit(&commit, send).await {
             Some(Ok(committed)) => return Ok(committed),
-            Some(Err(failed)) => failed,
-            None => Failed {
+            Some(Err(error)) => error,
+            None => CommitError {
                 fault: Fault::new(
                     FaultKind::ConfigstoreUnavailable,
                     "the config store: etcd did not respond to every part of a transaction",
                 ),
-                cure: Recovery::Alone,
+                recovery: Recovery::RetryAlone,
             },
         };
-        if failed.cure != Recovery::Alone {
-            return Err(failed);
+        if error.recovery != Recovery::RetryAlone {
+            return Err(error);
         }
-        let alone = [commit];
-        let answer = self.send(&alone).await?;
-        let outcome = Commit::outcomes(alone.len(), &answer).pop();
-        outcome.ok_or(failed)
+        let single = [commit];
+        let response = self.send(&single).await?;
+        let outcome = Commit::outcomes(single.len(), &response).pop();
+        outcome.ok_or(error)
     }
 
     /// Commits if the conditions and fences hold. Returns `false` if a condition does not hold.
@@ -181,17 +184,19 @@ impl EtcdConfigStore {
         conditions: &[Condition],
         fences: &[Fence],
     ) -> Result<bool, Fault> {
-        let stands =
+        let fence_holds =
             |fence: &Fence| Compare::value(self.key(fence.key()), CompareOp::Equal, fence.value());
-        let holds = |condition: &Condition| {
+        let condition_holds = |condition: &Condition| {
             let key = self.key(&condition.key);
             match &condition.value {
                 Some(value) => Compare::value(key, CompareOp::Equal, value.as_str()),
                 None => Compare::version(key, CompareOp::Equal, 0),
             }
         };
-        let compares = fences.iter().map(stands);
-        let compares = compares.chain(conditions.iter().map(holds)).collect();
+        let compares = fences.iter().map(fence_holds);
+        let compares = compares
+            .chain(conditions.iter().map(condition_holds))
+            .collect();
         let reads: Vec<Read> = fences
             .iter()
             .map(Fence::read)
@@ -199,46 +204,48 @@ impl EtcdConfigStore {
             .collect();
         let commit = Commit::new(&self.prefix, &reads, compares, writes);
         let commit = Arc::new(commit);
-        let mut retry = Retry::new(self.patience);
+        let mut retry = Retry::new(self.timeout);
         let committed = loop {
             match self.commit(commit.clone()).await {
                 Ok(committed) => break committed,
-                Err(failed) if failed.cure == Recovery::Later && retry.wait().await => {}
-                Err(failed) => return Err(failed.fault),
+                Err(error) if error.recovery == Recovery::RetryLater && retry.wait().await => {}
+                Err(error) => return Err(error.fault),
             }
         };
         if !committed.succeeded {
-            let stored = Snapshot::instead(&self.prefix, &[], &committed).stored;
+            let stored = Snapshot::from_failed_commit(&self.prefix, &[], &committed).stored;
             Fence::check(fences, &stored)?;
         }
         Ok(committed.succeeded)
     }
 
-    async fn send(&self, commits: &[Arc<Commit>]) -> Result<TxnResponse, Failed> {
+    async fn send(&self, commits: &[Arc<Commit>]) -> Result<TxnResponse, CommitError> {
         let client = self.connection.client().await;
-        let mut client = client.map_err(|fault| Failed {
+        let mut client = client.map_err(|fault| CommitError {
             fault,
-            cure: Recovery::None,
+            recovery: Recovery::None,
         })?;
-        let answer = self.within(client.txn(Commit::request(commits))).await;
-        answer.map_err(|error| Failed::of(&error, commits.len()))
+        let response = self
+            .with_timeout(client.txn(Commit::request(commits)))
+            .await;
+        response.map_err(|error| CommitError::of(&error, commits.len()))
     }
 }
 
 #[async_trait]
 impl ConfigStore for EtcdConfigStore {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let reads = transaction.reads()?.into();
-        let mut snapshot = self.read_together(&reads).await?;
+        let mut snapshot = self.read_batched(&reads).await?;
         let mut conflicts = 0;
-        let mut retry = Retry::new(self.patience);
+        let mut retry = Retry::new(self.timeout);
         // An earlier attempt may have been applied although its response was lost.
         let mut may_be_written = false;
         loop {
             let plan = transaction.plan(&snapshot.stored)?;
             if plan.writes.is_empty() {
-                return Ok(Transacted {
-                    answers: plan.answers,
+                return Ok(TransactionOutcome {
+                    responses: plan.responses,
                     changed: may_be_written,
                 });
             }
@@ -246,8 +253,8 @@ impl ConfigStore for EtcdConfigStore {
             let commit = Commit::new(&self.prefix, &reads, conditions, &plan.writes);
             match self.commit(Arc::new(commit)).await {
                 Ok(committed) if committed.succeeded => {
-                    return Ok(Transacted {
-                        answers: plan.answers,
+                    return Ok(TransactionOutcome {
+                        responses: plan.responses,
                         changed: true,
                     });
                 }
@@ -263,26 +270,28 @@ impl ConfigStore for EtcdConfigStore {
                     }
                     // An earlier sender of the batch may have committed it and then been dropped.
                     may_be_written = true;
-                    snapshot = Snapshot::instead(&self.prefix, &reads, &committed);
+                    snapshot = Snapshot::from_failed_commit(&self.prefix, &reads, &committed);
                 }
-                Err(failed) if failed.cure == Recovery::Later && retry.wait().await => {
+                Err(error) if error.recovery == Recovery::RetryLater && retry.wait().await => {
                     may_be_written = true;
                     snapshot = self.read(&reads).await?;
                 }
-                Err(failed) => return Err(failed.fault),
+                Err(error) => return Err(error.fault),
             }
         }
     }
 
     async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
-        let from = self.key(prefix);
-        let end = snapshot::prefix_end(&from);
-        let mut start = from.into_bytes();
+        let full_prefix = self.key(prefix);
+        let end = snapshot::prefix_end(&full_prefix);
+        let mut start = full_prefix.into_bytes();
         let mut found = Vec::new();
         loop {
-            let options = GetOptions::new().with_range(end.clone()).with_limit(PAGE);
+            let options = GetOptions::new()
+                .with_range(end.clone())
+                .with_limit(PAGE_SIZE);
             let page = self
-                .ask(|mut client| {
+                .send_with_retry(|mut client| {
                     let (start, options) = (start.clone(), options.clone());
                     async move { client.get(start, Some(options)).await }
                 })
@@ -305,7 +314,7 @@ impl ConfigStore for EtcdConfigStore {
 
     async fn get(&self, key: &str) -> Result<Option<String>, Fault> {
         let reads = Arc::from([Read::Key(key.to_owned())]);
-        let mut snapshot = self.read_together(&reads).await?;
+        let mut snapshot = self.read_batched(&reads).await?;
         Ok(snapshot.stored.remove(key))
     }
 
@@ -331,8 +340,8 @@ impl ConfigStore for EtcdConfigStore {
 
     async fn claim(&self, owner: &str) -> Result<(), Fault> {
         let key = self.key(OWNER);
-        let answer = self
-            .ask(|mut client| {
+        let response = self
+            .send_with_retry(|mut client| {
                 let txn = Txn::new()
                     .when([Compare::version(key.as_str(), CompareOp::Equal, 0)])
                     .and_then([TxnOp::put(key.as_str(), owner, None)])
@@ -340,10 +349,10 @@ impl ConfigStore for EtcdConfigStore {
                 async move { client.txn(txn).await }
             })
             .await?;
-        if answer.succeeded() {
+        if response.succeeded() {
             return Ok(());
         }
-        let found = Snapshot::of(&self.prefix, &[Read::Key(OWNER.into())], &answer);
+        let found = Snapshot::of(&self.prefix, &[Read::Key(OWNER.into())], &response);
         match found.stored.get(OWNER) {
             Some(found) if found != owner => Err(Fault::new(
                 FaultKind::ConfigstoreUnavailable,
@@ -360,7 +369,7 @@ impl ConfigStore for EtcdConfigStore {
         // A linearizable read needs a majority.
         let mut client = self.connection.client().await?;
         let options = GetOptions::new().with_keys_only();
-        self.within(client.get(self.key(OWNER), Some(options)))
+        self.with_timeout(client.get(self.key(OWNER), Some(options)))
             .await
             .map(drop)
             .map_err(|error| error.fault())
@@ -369,16 +378,16 @@ impl ConfigStore for EtcdConfigStore {
 
 /// Exponential backoff between attempts, with a deadline.
 struct Retry {
-    until: Instant,
+    deadline: Instant,
     wait: Duration,
     attempts: u64,
 }
 
 impl Retry {
-    fn new(patience: Duration) -> Self {
+    fn new(timeout: Duration) -> Self {
         Self {
-            until: Instant::now() + patience,
-            wait: FIRST_WAIT,
+            deadline: Instant::now() + timeout,
+            wait: INITIAL_BACKOFF,
             attempts: 0,
         }
     }
@@ -387,8 +396,8 @@ impl Retry {
     async fn wait(&mut self) -> bool {
         let wait = jittered(self.wait, self.attempts ^ u64::from(std::process::id()));
         self.attempts += 1;
-        self.wait = (self.wait * 2).min(MAX_WAIT);
-        if Instant::now() + wait >= self.until {
+        self.wait = (self.wait * 2).min(MAX_BACKOFF);
+        if Instant::now() + wait >= self.deadline {
             return false;
         }
         tokio::time::sleep(wait).await;
@@ -421,13 +430,13 @@ mod tests {
             ..EtcdOptions::default()
         });
         let write = Write::Delete("key".into());
-        let asking = async {
+        let requests = async {
             let probed = store.probe().await;
             let read = store.get("key").await.map(drop);
             let written = store.write(vec![write], &[]).await;
-            [probed, read, written].map(|answer| answer.unwrap_err().kind)
+            [probed, read, written].map(|response| response.unwrap_err().kind)
         };
-        let faults = tokio::time::timeout(LONG, asking).await.unwrap();
+        let faults = tokio::time::timeout(LONG, requests).await.unwrap();
         assert_eq!(faults, [FaultKind::ConfigstoreUnavailable; 3]);
     }
 }

@@ -8,7 +8,7 @@ use etcd_client::{
     Compare, CompareOp, DeleteOptions, GetOptions, TxnOp, TxnOpResponse, TxnResponse,
 };
 
-use crate::commit::Committed;
+use crate::commit::CommitOutcome;
 use crate::{Stored, text};
 
 /// The values of the keys that were read, at one revision.
@@ -22,8 +22,8 @@ pub struct Snapshot {
 }
 
 /// Returns the etcd operations for these reads.
-pub fn questions(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
-    let question = |read: &Read| match read {
+pub fn read_operations(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
+    let operation = |read: &Read| match read {
         Read::Key(key) => TxnOp::get(format!("{prefix}{key}"), None),
         Read::First {
             prefix: layer,
@@ -34,35 +34,45 @@ pub fn questions(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
             TxnOp::get(format!("{prefix}{layer}"), Some(options))
         }
     };
-    reads.iter().map(question).collect()
+    reads.iter().map(operation).collect()
 }
 
 impl Snapshot {
-    /// Builds a snapshot from the response to the [`questions`] for these reads.
-    pub fn of(prefix: &str, reads: &[Read], answer: &TxnResponse) -> Self {
-        Self::among(prefix, reads, &answer.op_responses(), revision_of(answer))
+    /// Builds a snapshot from the response to the [`read_operations`] for these reads.
+    pub fn of(prefix: &str, reads: &[Read], response: &TxnResponse) -> Self {
+        Self::from_responses(
+            prefix,
+            reads,
+            &response.op_responses(),
+            revision_of(response),
+        )
     }
 
     /// Builds a snapshot from a failed commit, which returned these reads instead.
-    pub fn instead(prefix: &str, reads: &[Read], committed: &Committed) -> Self {
-        Self::among(prefix, reads, &committed.responses, committed.revision)
+    pub fn from_failed_commit(prefix: &str, reads: &[Read], committed: &CommitOutcome) -> Self {
+        Self::from_responses(prefix, reads, &committed.responses, committed.revision)
     }
 
     /// Builds one snapshot per caller from the response to a batched read.
-    pub fn each(prefix: &str, asked: &[Arc<[Read]>], answer: &TxnResponse) -> Vec<Self> {
-        let revision = revision_of(answer);
-        let responses = answer.op_responses();
+    pub fn from_batch(prefix: &str, batch: &[Arc<[Read]>], response: &TxnResponse) -> Vec<Self> {
+        let revision = revision_of(response);
+        let responses = response.op_responses();
         let mut responses = responses.as_slice();
-        let mut snapshots = Vec::with_capacity(asked.len());
-        for reads in asked {
-            let (own, others) = responses.split_at(reads.len().min(responses.len()));
-            snapshots.push(Self::among(prefix, reads, own, revision));
-            responses = others;
+        let mut snapshots = Vec::with_capacity(batch.len());
+        for reads in batch {
+            let (current, remaining) = responses.split_at(reads.len().min(responses.len()));
+            snapshots.push(Self::from_responses(prefix, reads, current, revision));
+            responses = remaining;
         }
         snapshots
     }
 
-    fn among(prefix: &str, reads: &[Read], responses: &[TxnOpResponse], revision: i64) -> Self {
+    fn from_responses(
+        prefix: &str,
+        reads: &[Read],
+        responses: &[TxnOpResponse],
+        revision: i64,
+    ) -> Self {
         let mut stored = BTreeMap::new();
         let mut revisions = BTreeMap::new();
         for response in responses {
@@ -101,21 +111,22 @@ impl Snapshot {
                     if is_dropped(layer, writes) {
                         return None;
                     }
-                    let evidence = self
+                    let witness = self
                         .stored
                         .range(layer.clone()..)
                         .map(|(key, _)| key)
                         .take_while(|key| key.starts_with(layer))
                         .find(|key| !is_deleted(key, writes));
-                    Some(match evidence {
+                    Some(match witness {
                         Some(key) => {
                             let key = format!("{prefix}{key}");
                             Compare::create_revision(key, CompareOp::Greater, 0)
                         }
                         None => {
                             let layer = format!("{prefix}{layer}");
-                            let since = self.revision.saturating_add(1);
-                            Compare::mod_revision(layer, CompareOp::Less, since).with_prefix()
+                            let next_revision = self.revision.saturating_add(1);
+                            Compare::mod_revision(layer, CompareOp::Less, next_revision)
+                                .with_prefix()
                         }
                     })
                 }
@@ -125,8 +136,8 @@ impl Snapshot {
 }
 
 /// Returns the store's revision at the time of the response.
-pub fn revision_of(answer: &TxnResponse) -> i64 {
-    answer.header().map_or(0, |header| header.revision())
+pub fn revision_of(response: &TxnResponse) -> i64 {
+    response.header().map_or(0, |header| header.revision())
 }
 
 fn is_dropped(layer: &str, writes: &[Write]) -> bool {
@@ -142,7 +153,7 @@ fn is_deleted(key: &str, writes: &[Write]) -> bool {
 }
 
 /// Returns operations that delete every key with this prefix, except these keys.
-pub fn gaps(prefix: &str, except: impl Iterator<Item = String>) -> Vec<TxnOp> {
+pub fn delete_prefix_except(prefix: &str, except: impl Iterator<Item = String>) -> Vec<TxnOp> {
     let mut except: Vec<String> = except.collect();
     except.sort();
     let mut operations = Vec::with_capacity(except.len() + 1);
@@ -185,8 +196,11 @@ mod tests {
     #[test]
     fn a_range_is_deleted_around_the_keys_that_are_written() {
         let keys = ["a/1".to_owned(), "a/0".to_owned()];
-        assert_eq!(gaps("a/", keys.into_iter()).len(), 3);
-        assert_eq!(gaps("a/", ["a/".to_owned()].into_iter()).len(), 1);
-        assert_eq!(gaps("a/", std::iter::empty()).len(), 1);
+        assert_eq!(delete_prefix_except("a/", keys.into_iter()).len(), 3);
+        assert_eq!(
+            delete_prefix_except("a/", ["a/".to_owned()].into_iter()).len(),
+            1
+        );
+        assert_eq!(delete_prefix_except("a/", std::iter::empty()).len(), 1);
     }
 }

@@ -100,7 +100,10 @@ fn measure(runtime: &GuestRuntime, module: &Arc<Module>, handler: &str, input: &
             }
             times
         });
-    println!("fresh instance and call from a task, median us: {:.1}", median(pooled));
+    println!(
+        "fresh instance and call from a task, median us: {:.1}",
+        median(pooled)
+    );
 }
 
 fn median(mut times: Vec<Duration>) -> f64 {

@@ -33,12 +33,12 @@ struct Shared {
 struct State {
     free: u64,
     /// The id of the next wait.
-    next: u64,
-    waiting: VecDeque<Waiting>,
+    next_id: u64,
+    waiting: VecDeque<Waiter>,
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct Waiter {
     id: u64,
     bytes: u64,
     /// How many reservations have overtaken it.
@@ -48,10 +48,10 @@ struct Waiting {
 
 /// More memory was requested than the whole budget has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{wanted} bytes do not fit into a budget of {limit} bytes")]
-pub struct NeverFits {
+#[error("{requested} bytes do not fit into a budget of {limit} bytes")]
+pub struct ExceedsBudget {
     /// The requested memory, in bytes.
-    pub wanted: u64,
+    pub requested: u64,
     /// The budget, in bytes.
     pub limit: u64,
 }
@@ -65,7 +65,7 @@ impl MemoryBudget {
                 limit,
                 state: Mutex::new(State {
                     free: limit,
-                    next: 0,
+                    next_id: 0,
                     waiting: VecDeque::new(),
                 }),
             }),
@@ -107,19 +107,19 @@ impl MemoryBudget {
     ///
     /// # Errors
     /// Fails if `bytes` exceeds the whole budget.
-    pub fn reserve(&self, bytes: u64) -> Result<Wait, NeverFits> {
+    pub fn reserve(&self, bytes: u64) -> Result<Wait, ExceedsBudget> {
         let limit = self.limit();
         if bytes > limit {
-            return Err(NeverFits {
-                wanted: bytes,
+            return Err(ExceedsBudget {
+                requested: bytes,
                 limit,
             });
         }
         let (grant, granted) = oneshot::channel();
         let mut state = self.state();
-        let id = state.next;
-        state.next = id.wrapping_add(1);
-        state.waiting.push_back(Waiting {
+        let id = state.next_id;
+        state.next_id = id.wrapping_add(1);
+        state.waiting.push_back(Waiter {
             id,
             bytes,
             overtaken: 0,
@@ -137,7 +137,7 @@ impl MemoryBudget {
     /// Grants the reservations that fit now. They are sent outside the lock, because a reservation whose wait was dropped returns its bytes
     /// immediately.
     fn grant(&self) {
-        let granted = self.state().granted();
+        let granted = self.state().take_grantable();
         for waiting in granted {
             let _ = waiting.grant.send(self.reservation(waiting.bytes));
         }
@@ -180,19 +180,19 @@ impl State {
         }
     }
 
-    fn granted(&mut self) -> Vec<Waiting> {
-        let mut granted = Vec::new();
-        let mut at = 0;
-        while let Some(waiting) = self.waiting.get(at) {
+    fn take_grantable(&mut self) -> Vec<Waiter> {
+        let mut take_grantable = Vec::new();
+        let mut index = 0;
+        while let Some(waiting) = self.waiting.get(index) {
             let bytes = waiting.bytes;
-            if self.may_take(at, bytes) {
-                self.take(at, bytes);
-                granted.extend(self.waiting.remove(at));
+            if self.may_take(index, bytes) {
+                self.take(index, bytes);
+                take_grantable.extend(self.waiting.remove(index));
             } else {
-                at += 1;
+                index += 1;
             }
         }
-        granted
+        take_grantable
     }
 }
 
@@ -283,12 +283,12 @@ impl Reservation {
     /// Grows by this many bytes if they are free, even ahead of waiting reservations. A blocked call that holds memory would only make the
     /// others wait longer.
     #[must_use]
-    pub fn try_grow(&mut self, more: u64) -> bool {
+    pub fn try_grow(&mut self, additional: u64) -> bool {
         let mut state = self.budget.state();
-        let fits = more <= state.free;
+        let fits = additional <= state.free;
         if fits {
-            state.free = state.free.saturating_sub(more);
-            self.bytes = self.bytes.saturating_add(more);
+            state.free = state.free.saturating_sub(additional);
+            self.bytes = self.bytes.saturating_add(additional);
         }
         fits
     }
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_that_is_dropped_lets_those_behind_it_pass() {
+    fn dropping_a_wait_unblocks_the_waits_behind_it() {
         let budget = MemoryBudget::new(100);
         let _held = budget.try_reserve(60).unwrap();
         let mut waits = queue(&budget, &[90]);
@@ -403,13 +403,13 @@ mod tests {
     #[test]
     fn a_reservation_grows_shrinks_and_absorbs_within_the_budget() {
         let budget = MemoryBudget::new(100);
-        let mut one = budget.try_reserve(40).unwrap();
-        assert!(one.try_grow(40));
-        assert!(!one.try_grow(21));
-        one.absorb(budget.try_reserve(20).unwrap());
-        assert_eq!((one.bytes(), budget.reserved()), (100, 100));
+        let mut reservation = budget.try_reserve(40).unwrap();
+        assert!(reservation.try_grow(40));
+        assert!(!reservation.try_grow(21));
+        reservation.absorb(budget.try_reserve(20).unwrap());
+        assert_eq!((reservation.bytes(), budget.reserved()), (100, 100));
         let wait = budget.reserve(70).unwrap();
-        one.shrink_to(30);
+        reservation.shrink_to(30);
         assert!(!wait.is_waiting());
         assert_eq!(budget.reserved(), 100);
     }

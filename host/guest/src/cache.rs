@@ -32,15 +32,15 @@ use crate::options::GuestOptions;
 const MAGIC: &[u8; 8] = b"cfgr\0cw3";
 
 /// The combined size of [`MAGIC`], the digest and the checksum, in bytes.
-const TRAILER: usize = 8 + 32 + 16;
+const TRAILER_SIZE: usize = 8 + 32 + 16;
 /// The file extension of precompiled modules.
-const ENDING: &str = ".cwasm";
+const EXTENSION: &str = ".cwasm";
 /// The size of one checksummed part, in bytes.
-const PART: usize = 1 << 20;
+const PART_SIZE: usize = 1 << 20;
 /// The size of one read within a part, in bytes.
-const READ: usize = 1 << 16;
+const READ_SIZE: usize = 1 << 16;
 /// The maximum number of parts that are checksummed without an extra thread.
-const FEW_PARTS: u64 = 4;
+const MAX_SINGLE_THREAD_PARTS: u64 = 4;
 
 /// The folder cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -62,13 +62,13 @@ pub enum CacheError {
         /// The folder.
         path: PathBuf,
         /// The rule that the folder violates.
-        reason: Distrust,
+        reason: TrustViolation,
     },
 }
 
 /// The trust rule that a folder or file violates.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Distrust {
+pub enum TrustViolation {
     /// It belongs to another user.
     #[error("it belongs to user {owner}, and this process runs as user {user}")]
     Owner {
@@ -92,7 +92,7 @@ pub enum Distrust {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum EntryError {
     #[error(transparent)]
-    Untrusted(#[from] Distrust),
+    Untrusted(#[from] TrustViolation),
     #[error("it is damaged: {0}")]
     Damaged(&'static str),
     #[error("{0}")]
@@ -108,7 +108,7 @@ pub(crate) struct ModuleCache {
     max_size: u64,
     /// A hash that distinguishes engines with incompatible machine code.
     compatibility: String,
-    written: AtomicU64,
+    write_count: AtomicU64,
 }
 
 impl ModuleCache {
@@ -139,7 +139,7 @@ impl ModuleCache {
             path: path.into(),
             max_size,
             compatibility: compatibility.chars().take(16).collect(),
-            written: AtomicU64::new(0),
+            write_count: AtomicU64::new(0),
         })
     }
 
@@ -163,8 +163,8 @@ impl ModuleCache {
             .serialize()
             .map_err(|error| std::io::Error::other(format!("{error:#}")))
             .and_then(|code| {
-                let size = code.len().saturating_add(TRAILER) as u64;
-                self.make_room(size)?;
+                let size = code.len().saturating_add(TRAILER_SIZE) as u64;
+                self.evict_for(size)?;
                 self.write(&name, source, &code)
             });
         if let Err(error) = stored {
@@ -173,7 +173,7 @@ impl ModuleCache {
     }
 
     fn name(&self, source: &Digest) -> String {
-        format!("{}-{}{ENDING}", source.hex(), self.compatibility)
+        format!("{}-{}{EXTENSION}", source.hex(), self.compatibility)
     }
 
     fn read(
@@ -182,7 +182,7 @@ impl ModuleCache {
         name: &str,
         source: &Digest,
     ) -> Result<Option<Component>, EntryError> {
-        let Some(file) = self.checked(name, source)? else {
+        let Some(file) = self.open_verified(name, source)? else {
             return Ok(None);
         };
         let component = deserialize(engine, &file)?;
@@ -192,18 +192,18 @@ impl ModuleCache {
     }
 
     /// Opens and verifies the file with the code for this source. Returns `None` if the file does not exist.
-    fn checked(&self, name: &str, source: &Digest) -> Result<Option<File>, EntryError> {
+    fn open_verified(&self, name: &str, source: &Digest) -> Result<Option<File>, EntryError> {
         // Without NONBLOCK, a pipe in the place of a file would block.
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC | OFlags::NONBLOCK;
         let file = match rustix::fs::openat(&self.folder, name, flags, Mode::empty()) {
             Ok(file) => File::from(file),
             Err(Errno::NOENT) => return Ok(None),
-            Err(Errno::LOOP) => return Err(Distrust::Irregular.into()),
+            Err(Errno::LOOP) => return Err(TrustViolation::Irregular.into()),
             Err(errno) => return Err(EntryError::Io(errno.into())),
         };
         let stat = rustix::fs::fstat(&file).map_err(std::io::Error::from)?;
         if !FileType::from_raw_mode(stat.st_mode).is_file() {
-            return Err(Distrust::Irregular.into());
+            return Err(TrustViolation::Irregular.into());
         }
         check_owner(&stat)?;
         check_code(&file, source)?;
@@ -211,39 +211,41 @@ impl ModuleCache {
     }
 
     fn write(&self, name: &str, source: &Digest, code: &[u8]) -> std::io::Result<()> {
-        let number = self.written.fetch_add(1, Ordering::Relaxed);
-        let aside = format!(".{name}.{}.{number}", std::process::id());
+        let number = self.write_count.fetch_add(1, Ordering::Relaxed);
+        let temporary = format!(".{name}.{}.{number}", std::process::id());
         let flags =
             OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let mode = Mode::RUSR | Mode::WUSR;
-        let mut file = File::from(rustix::fs::openat(&self.folder, &aside, flags, mode)?);
-        let written = file
+        let mut file = File::from(rustix::fs::openat(&self.folder, &temporary, flags, mode)?);
+        let write_count = file
             .write_all(code)
             .and_then(|()| file.write_all(MAGIC))
             .and_then(|()| file.write_all(source.bytes()))
-            .and_then(|()| file.write_all(&checksum(code.chunks(PART).map(XxHash3_128::oneshot))))
+            .and_then(|()| {
+                file.write_all(&checksum(code.chunks(PART_SIZE).map(XxHash3_128::oneshot)))
+            })
             .and_then(|()| file.sync_all())
             .and_then(|()| {
                 Ok(rustix::fs::renameat(
                     &self.folder,
-                    &aside,
+                    &temporary,
                     &self.folder,
                     name,
                 )?)
             });
-        if written.is_err() {
-            let _ = rustix::fs::unlinkat(&self.folder, &aside, AtFlags::empty());
+        if write_count.is_err() {
+            let _ = rustix::fs::unlinkat(&self.folder, &temporary, AtFlags::empty());
         }
-        written?;
+        write_count?;
         Ok(rustix::fs::fsync(&self.folder)?)
     }
 
     /// Evicts the least recently used files until `needed` more bytes fit within the size limit. The volume may have no space beyond that
     /// limit.
-    fn make_room(&self, needed: u64) -> std::io::Result<()> {
+    fn evict_for(&self, needed: u64) -> std::io::Result<()> {
         let mut files = self.files()?;
         let mut size: u64 = files.iter().map(|file| file.size).sum();
-        files.sort_by(|a, b| (a.used, &a.name).cmp(&(b.used, &b.name)));
+        files.sort_by(|a, b| (a.last_used, &a.name).cmp(&(b.last_used, &b.name)));
         for file in files {
             if size.saturating_add(needed) <= self.max_size {
                 break;
@@ -262,7 +264,7 @@ impl ModuleCache {
                 continue;
             };
             // This also includes temporary files that a crash left behind.
-            if !name.contains(ENDING) {
+            if !name.contains(EXTENSION) {
                 continue;
             }
             let stat = match rustix::fs::statat(&self.folder, name, AtFlags::SYMLINK_NOFOLLOW) {
@@ -273,7 +275,7 @@ impl ModuleCache {
             files.push(CachedFile {
                 name: name.into(),
                 size: u64::try_from(stat.st_size).unwrap_or(0),
-                used: (stat.st_mtime, stat.st_mtime_nsec),
+                last_used: (stat.st_mtime, stat.st_mtime_nsec),
             });
         }
         Ok(files)
@@ -295,9 +297,9 @@ pub struct CachedModule {
     /// The size of the file, in bytes.
     pub size: u64,
     /// The time of last use, in seconds since 1970.
-    pub used: i64,
+    pub last_used: i64,
     /// True if the file is compatible with this build of the host.
-    pub fits: bool,
+    pub is_compatible: bool,
 }
 
 impl CacheFolder {
@@ -322,21 +324,21 @@ impl CacheFolder {
     /// Fails if the folder cannot be read.
     pub fn list(&self) -> std::io::Result<Vec<CachedModule>> {
         let mut files = self.cache.files()?;
-        files.sort_by(|a, b| (a.used, &a.name).cmp(&(b.used, &b.name)));
+        files.sort_by(|a, b| (a.last_used, &a.name).cmp(&(b.last_used, &b.name)));
         let modules = files.into_iter().map(|file| {
             let parts = file
                 .name
-                .strip_suffix(ENDING)
+                .strip_suffix(EXTENSION)
                 .and_then(|name| name.split_once('-'));
             let module = parts.and_then(|(hex, _)| Digest::from_hex(hex));
-            let fits =
+            let is_compatible =
                 parts.is_some_and(|(_, compatibility)| compatibility == self.cache.compatibility);
             CachedModule {
-                fits: fits && module.is_some(),
+                is_compatible: is_compatible && module.is_some(),
                 module,
                 file: file.name,
                 size: file.size,
-                used: file.used.0,
+                last_used: file.last_used.0,
             }
         });
         Ok(modules.collect())
@@ -348,7 +350,7 @@ impl CacheFolder {
         let Some(source) = &module.module else {
             return Some("it was left behind by a crash".to_owned());
         };
-        let checked = self.cache.checked(&module.file, source);
+        let checked = self.cache.open_verified(&module.file, source);
         checked.err().map(|error| error.to_string())
     }
 
@@ -365,71 +367,67 @@ impl CacheFolder {
 struct CachedFile {
     name: String,
     size: u64,
-    used: (i64, u64),
+    last_used: (i64, u64),
 }
 
-fn check_owner(stat: &Stat) -> Result<(), Distrust> {
+fn check_owner(stat: &Stat) -> Result<(), TrustViolation> {
     let user = rustix::process::geteuid().as_raw();
     if stat.st_uid != user {
-        return Err(Distrust::Owner {
+        return Err(TrustViolation::Owner {
             owner: stat.st_uid,
             user,
         });
     }
     let mode = stat.st_mode & 0o7777;
     if mode & 0o022 != 0 {
-        return Err(Distrust::Writable { mode });
+        return Err(TrustViolation::Writable { mode });
     }
     Ok(())
 }
 
 fn check_code(file: &File, source: &Digest) -> Result<(), EntryError> {
     let length = file.metadata()?.len();
-    let code = length
-        .checked_sub(TRAILER as u64)
+    let code_size = length
+        .checked_sub(TRAILER_SIZE as u64)
         .ok_or(EntryError::Damaged("it is too short"))?;
-    let mut trailer = [0; TRAILER];
-    file.read_exact_at(&mut trailer, code)?;
+    let mut trailer = [0; TRAILER_SIZE];
+    file.read_exact_at(&mut trailer, code_size)?;
     let rest = trailer
         .strip_prefix(MAGIC)
         .ok_or(EntryError::Damaged("its end is missing"))?;
     let sum = rest
         .strip_prefix(source.bytes())
         .ok_or(EntryError::Damaged("it belongs to another module"))?;
-    if sum != checksum(parts(file, code)?) {
+    if sum != checksum(part_checksums(file, code_size)?) {
         return Err(EntryError::Damaged("its checksum does not match"));
     }
     Ok(())
 }
 
-/// Returns the checksums of the parts in the first `code` bytes of a file, in order. This thread and one helper each take the next free
+/// Returns the checksums of the parts in the first `code_size` bytes of a file, in order. This thread and one helper each take the next free
 /// part, so neither waits if the other starts late. Two threads come close to the memory bandwidth.
-fn parts(file: &File, code: u64) -> std::io::Result<Vec<u128>> {
-    let count = code.div_ceil(PART as u64);
+fn part_checksums(file: &File, code_size: u64) -> std::io::Result<Vec<u128>> {
+    let count = code_size.div_ceil(PART_SIZE as u64);
     let next = AtomicU64::new(0);
     let work = || -> std::io::Result<_> {
-        let mut read = vec![0; READ];
+        let mut buffer = vec![0; READ_SIZE];
         let mut sums = Vec::new();
         loop {
             let part = next.fetch_add(1, Ordering::Relaxed);
             if part >= count {
                 return Ok(sums);
             }
-            sums.push((part, read_part(file, code, part, &mut read)?));
+            sums.push((part, read_part(file, code_size, part, &mut buffer)?));
         }
     };
     let mut sums: Vec<(u64, u128)> = thread::scope(|scope| {
-        let another = match count > FEW_PARTS {
+        let helper = match count > MAX_SINGLE_THREAD_PARTS {
             true => Some(thread::Builder::new().spawn_scoped(scope, work)?),
             false => None,
         };
         let mut sums = work()?;
-        if let Some(another) = another {
-            sums.extend(
-                another
-                    .join()
-                    .unwrap_or_else(|panic| resume_unwind(panic))?,
-            );
+        if let Some(helper) = helper {
+            sums.extend(helper.join().unwrap_or_else(|panic| resume_unwind(panic))?);
         }
         std::io::Result::Ok(sums)
     })?;
@@ -437,16 +435,17 @@ fn parts(file: &File, code: u64) -> std::io::Result<Vec<u128>> {
     Ok(sums.into_iter().map(|(_, sum)| sum).collect())
 }
 
-fn read_part(file: &File, code: u64, part: u64, read: &mut [u8]) -> std::io::Result<u128> {
-    let mut start = part.saturating_mul(PART as u64);
-    let end = code.min(start.saturating_add(PART as u64));
+fn read_part(file: &File, code_size: u64, part: u64, buffer: &mut [u8]) -> std::io::Result<u128> {
+    let mut start = part.saturating_mul(PART_SIZE as u64);
+    let end = code_size.min(start.saturating_add(PART_SIZE as u64));
     let mut hasher = XxHash3_128::new();
     while start < end {
-        let most = usize::try_from(end - start).map_or(READ, |left| left.min(READ));
-        let read = read.get_mut(..most).unwrap_or_default();
-        file.read_exact_at(read, start)?;
-        hasher.write(read);
-        start = start.saturating_add(read.len() as u64);
+        let length =
+            usize::try_from(end - start).map_or(READ_SIZE, |remaining| remaining.min(READ_SIZE));
+        let buffer = buffer.get_mut(..length).unwrap_or_default();
+        file.read_exact_at(buffer, start)?;
+        hasher.write(buffer);
+        start = start.saturating_add(buffer.len() as u64);
     }
     Ok(hasher.finish_128())
 }
@@ -499,25 +498,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_is_room_before_something_is_written() {
+    fn old_files_are_evicted_before_a_write() {
         let folder = tempfile::tempdir().unwrap();
         let options = GuestOptions::default();
         let engine = engine(&options, 1).unwrap();
         let cache = ModuleCache::open(folder.path(), 25, &engine).unwrap();
-        let left = || cache.files().unwrap().len();
+        let file_count = || cache.files().unwrap().len();
         for (name, age) in [("old", 2), ("new", 1)] {
-            let file = folder.path().join(format!("{name}{ENDING}"));
+            let file = folder.path().join(format!("{name}{EXTENSION}"));
             std::fs::write(&file, [0; 10]).unwrap();
-            let used = now() - std::time::Duration::from_secs(age);
-            File::open(file).unwrap().set_modified(used).unwrap();
+            let last_used = now() - std::time::Duration::from_secs(age);
+            File::open(file).unwrap().set_modified(last_used).unwrap();
         }
-        cache.make_room(5).unwrap();
-        assert_eq!(left(), 2);
-        cache.make_room(6).unwrap();
-        assert_eq!(cache.files().unwrap()[0].name, format!("new{ENDING}"));
-        assert_eq!(left(), 1);
+        cache.evict_for(5).unwrap();
+        assert_eq!(file_count(), 2);
+        cache.evict_for(6).unwrap();
+        assert_eq!(cache.files().unwrap()[0].name, format!("new{EXTENSION}"));
+        assert_eq!(file_count(), 1);
         // A file that exceeds the limit on its own is kept as the only file. Otherwise it would be compiled every time.
-        cache.make_room(100).unwrap();
-        assert_eq!(left(), 0);
+        cache.evict_for(100).unwrap();
+        assert_eq!(file_count(), 0);
     }
 }

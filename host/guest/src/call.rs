@@ -14,7 +14,7 @@ use wasmtime::{Engine, Store, UpdateDeadline};
 
 use crate::budget::{MemoryBudget, Reservation, Wait};
 use crate::deadline::Stopwatch;
-use crate::drive::{drive_blocking, steps_often};
+use crate::drive::{drive_blocking, yields_every_tick};
 use crate::idle::{IdleInstances, Instance};
 use crate::input_size::input_size;
 use crate::limiter::{MemoryLimiter, TABLES_SIZE};
@@ -26,11 +26,11 @@ use crate::slots::Slots;
 use crate::state::CallState;
 use crate::ticker::Ticker;
 use crate::trap::{classify, transfer_limit};
-use crate::v0_1::{HandleError, Pre};
+use crate::v0_1::{HandleError, PreparedModule};
 use crate::wasi::Wasi;
 
 /// A pending call.
-pub(crate) struct Work<'w> {
+pub(crate) struct PendingCall<'w> {
     pub(crate) module: &'w Arc<Module>,
     pub(crate) handler: &'w str,
     pub(crate) input: &'w HandlerInput,
@@ -41,20 +41,20 @@ pub(crate) struct Work<'w> {
 /// The instance or memory that an attempt starts with.
 pub(crate) enum Start {
     /// An instance that has served calls before.
-    Kept(Box<Instance>),
+    Reused(Box<Instance>),
     /// Memory for a new instance.
     New(Reservation),
 }
 
 /// The kind of instance that an attempt needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Need {
+pub(crate) enum InstanceNeed {
     /// An instance that has served calls before, or a new one.
     Any,
     /// A new instance.
     New,
     /// A new instance, with as much memory as the call may ever have.
-    Whole,
+    FullMemory,
 }
 
 /// The runtime resources that calls need.
@@ -72,15 +72,15 @@ pub(crate) struct Caller {
 
 impl Caller {
     /// Returns an idle instance or free memory with which the call can start now. Evicts other idle instances to make room.
-    pub(crate) fn try_start(&self, work: &Work<'_>, need: Need) -> Option<Start> {
-        if need == Need::Any && work.limits.instance_calls > 1 {
-            let Work { module, limits, .. } = work;
+    pub(crate) fn try_start(&self, call: &PendingCall<'_>, need: InstanceNeed) -> Option<Start> {
+        if need == InstanceNeed::Any && call.limits.instance_calls > 1 {
+            let PendingCall { module, limits, .. } = call;
             if let Some(instance) = self.idle.take(module, limits.owner, limits.memory) {
-                return Some(Start::Kept(Box::new(instance)));
+                return Some(Start::Reused(Box::new(instance)));
             }
         }
         loop {
-            if let Some(memory) = self.budget.try_reserve(self.wanted(work, need)) {
+            if let Some(memory) = self.budget.try_reserve(self.initial_memory(call, need)) {
                 return Some(Start::New(memory));
             }
             if !self.idle.evict() {
@@ -90,16 +90,22 @@ impl Caller {
     }
 
     /// Queues for the memory of a call. Evicts idle instances to make room.
-    pub(crate) fn queue(&self, work: &Work<'_>, need: Need) -> Result<Wait, CallFault> {
-        self.wait_for(self.wanted(work, need))
+    pub(crate) fn queue(
+        &self,
+        call: &PendingCall<'_>,
+        need: InstanceNeed,
+    ) -> Result<Wait, CallFault> {
+        self.wait_for(self.initial_memory(call, need))
     }
 
     /// Returns the memory that an attempt starts with, in bytes.
-    fn wanted(&self, work: &Work<'_>, need: Need) -> u64 {
-        let whole = whole(work.limits, &self.budget);
+    fn initial_memory(&self, call: &PendingCall<'_>, need: InstanceNeed) -> u64 {
+        let max_memory = max_memory(call.limits, &self.budget);
         match need {
-            Need::Whole => whole,
-            Need::Any | Need::New => work.module.memory.load(Ordering::Relaxed).min(whole),
+            InstanceNeed::FullMemory => max_memory,
+            InstanceNeed::Any | InstanceNeed::New => {
+                call.module.memory.load(Ordering::Relaxed).min(max_memory)
+            }
         }
     }
 
@@ -107,9 +113,9 @@ impl Caller {
         let wait = self
             .budget
             .reserve(bytes)
-            .map_err(|never| CallFault::Memory {
-                limit: never.limit,
-                message: never.to_string(),
+            .map_err(|error| CallFault::Memory {
+                limit: error.limit,
+                message: error.to_string(),
             })?;
         while wait.is_waiting() && self.idle.evict() {}
         Ok(wait)
@@ -119,51 +125,55 @@ impl Caller {
     ///
     /// # Errors
     /// Returns the kind of instance that the next attempt needs, if this attempt failed because of the host.
-    pub(crate) async fn attempt(&self, work: &Work<'_>, start: Start) -> Result<CallReport, Need> {
-        let is_kept = matches!(start, Start::Kept(_));
-        let report = self.call(work, start).await?;
+    pub(crate) async fn attempt(
+        &self,
+        call: &PendingCall<'_>,
+        start: Start,
+    ) -> Result<CallReport, InstanceNeed> {
+        let is_reused = matches!(start, Start::Reused(_));
+        let report = self.call(call, start).await?;
         let has_crashed = matches!(
             report.result,
             Err(CallFault::Trap { .. } | CallFault::Memory { .. } | CallFault::Stack { .. })
         );
         // State left by earlier calls must not cause a failure. A handler is a pure function, so it is safe to call it again in a new
         // instance.
-        match is_kept && has_crashed {
-            true => Err(Need::New),
+        match is_reused && has_crashed {
+            true => Err(InstanceNeed::New),
             false => Ok(report),
         }
     }
 
     /// Runs a call to completion on this thread.
-    pub(crate) fn call_blocking(&self, work: &Work<'_>) -> CallReport {
-        let mut need = Need::Any;
+    pub(crate) fn call_blocking(&self, call: &PendingCall<'_>) -> CallReport {
+        let mut need = InstanceNeed::Any;
         loop {
-            let start = match self.try_start(work, need) {
+            let start = match self.try_start(call, need) {
                 Some(start) => start,
-                None => match self.queue(work, need) {
+                None => match self.queue(call, need) {
                     Ok(wait) => Start::New(wait.blocking()),
-                    Err(fault) => return CallReport::not_begun(fault),
+                    Err(fault) => return CallReport::not_started(fault),
                 },
             };
             let _slot = self.slots.take();
-            match drive_blocking(Box::pin(self.attempt(work, start))) {
+            match drive_blocking(Box::pin(self.attempt(call, start))) {
                 Ok(Ok(report)) => return report,
                 Ok(Err(next)) => need = next,
-                Err(error) => return CallReport::not_begun(error.into()),
+                Err(error) => return CallReport::not_started(error.into()),
             }
         }
     }
 
     /// Calls a handler in the given instance or a new one. Keeps the instance if it may serve more calls.
-    async fn call(&self, work: &Work<'_>, start: Start) -> Result<CallReport, Need> {
-        let Work {
+    async fn call(&self, call: &PendingCall<'_>, start: Start) -> Result<CallReport, InstanceNeed> {
+        let PendingCall {
             module,
             handler,
             input,
             limits,
             log,
-        } = work;
-        let watch = Stopwatch::start();
+        } = call;
+        let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let log = CallLog::new(self.log_limits, log.clone());
         let context = &input.context;
@@ -173,7 +183,7 @@ impl Caller {
                 let limiter = MemoryLimiter::new(limits.memory, memory);
                 (self.store(CallState::new(limiter, log, wasi)), None, 0)
             }
-            Start::Kept(instance) => {
+            Start::Reused(instance) => {
                 let Instance {
                     mut store,
                     live,
@@ -185,8 +195,8 @@ impl Caller {
                 (store, Some(live), calls)
             }
         };
-        self.prepare(&mut store, limits, watch.clone());
-        let called = async {
+        self.prepare(&mut store, limits, stopwatch.clone());
+        let invocation = async {
             let live = match live {
                 Some(live) => live,
                 None => module.pre().instantiate(&mut store).await?,
@@ -195,7 +205,7 @@ impl Caller {
             let output = output.await?;
             Ok((output, live))
         };
-        let result = match called.await {
+        let result = match invocation.await {
             Ok((output, live)) => {
                 let calls = calls.saturating_add(1);
                 Ok((
@@ -203,14 +213,16 @@ impl Caller {
                     (calls < limits.instance_calls).then_some((live, calls)),
                 ))
             }
-            Err(_) if store.data().limiter.lacked_room() => return Err(Need::Whole),
+            Err(_) if store.data().limiter.budget_exhausted() => {
+                return Err(InstanceNeed::FullMemory);
+            }
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, store.data())),
             Err(HandleError::Fault(fault)) => Err(fault),
         };
         let mut cost = cost_of(store.data());
         module.memory.fetch_max(cost.memory_peak, Ordering::Relaxed);
-        let result = result.map(|(output, kept)| {
-            match kept {
+        let result = result.map(|(output, reusable)| {
+            match reusable {
                 Some((live, calls)) => {
                     let instance = Instance { store, live, calls };
                     self.idle.put(module, limits.owner, instance);
@@ -222,15 +234,15 @@ impl Caller {
             }
             output
         });
-        cost.cpu_time = watch.cpu();
-        cost.wall_time = watch.wall();
+        cost.cpu_time = stopwatch.cpu();
+        cost.wall_time = stopwatch.wall();
         Ok(CallReport { result, cost })
     }
 
     /// Calls `describe` on this thread. Also returns the memory that the call used, in bytes.
     pub(crate) fn describe(
         &self,
-        pre: &Pre,
+        pre: &PreparedModule,
         limits: &CallLimits,
     ) -> Result<(ModuleDescription, u64), CallFault> {
         let limits = CallLimits {
@@ -245,29 +257,31 @@ impl Caller {
             match drive_blocking(Box::pin(described)).unwrap_or_else(|error| Ok(Err(error.into())))
             {
                 Ok(description) => return description,
-                Err(Need::Any | Need::New | Need::Whole) => bytes = whole(&limits, &self.budget),
+                Err(InstanceNeed::Any | InstanceNeed::New | InstanceNeed::FullMemory) => {
+                    bytes = max_memory(&limits, &self.budget)
+                }
             }
         }
     }
 
     async fn try_describe(
         &self,
-        pre: &Pre,
+        pre: &PreparedModule,
         limits: &CallLimits,
         memory: Reservation,
-    ) -> Result<Result<(ModuleDescription, u64), CallFault>, Need> {
+    ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceNeed> {
         let log = CallLog::new(self.log_limits, no_log());
         let wasi = Wasi::new(Timestamp::default(), 0);
-        let watch = Stopwatch::start();
+        let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let limiter = MemoryLimiter::new(limits.memory, memory);
         let mut store = self.store(CallState::new(limiter, log, wasi));
-        self.prepare(&mut store, limits, watch);
+        self.prepare(&mut store, limits, stopwatch);
         let description = pre.describe(&mut store, limits.output_size).await;
         let state = store.data();
         Ok(match description {
             Ok(description) => Ok((description, state.limiter.peak())),
-            Err(_) if state.limiter.lacked_room() => return Err(Need::Whole),
+            Err(_) if state.limiter.budget_exhausted() => return Err(InstanceNeed::FullMemory),
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state)),
             Err(HandleError::Fault(fault)) => Err(fault),
         })
@@ -281,15 +295,15 @@ impl Caller {
 
     /// Sets the limits of the next call. Once the call has used a tick of CPU time, it yields at every tick. CPU time is the criterion
     /// because the system may preempt a short call for several ticks.
-    fn prepare(&self, store: &mut Store<CallState>, limits: &CallLimits, watch: Stopwatch) {
+    fn prepare(&self, store: &mut Store<CallState>, limits: &CallLimits, stopwatch: Stopwatch) {
         store.set_hostcall_fuel(transfer_limit(limits));
         let (deadline, tick) = (limits.deadline, self.tick);
         store.set_epoch_deadline(1);
-        store.epoch_deadline_callback(move |_| match watch.check(deadline) {
-            Ok(used) if used < tick && !steps_often() => Ok(UpdateDeadline::Continue(1)),
+        store.epoch_deadline_callback(move |_| match stopwatch.check(deadline) {
+            Ok(used) if used < tick && !yields_every_tick() => Ok(UpdateDeadline::Continue(1)),
             Ok(_) => Ok(UpdateDeadline::YieldCustom(
                 1,
-                Box::pin(watch.clone().step_aside()),
+                Box::pin(stopwatch.clone().yield_once()),
             )),
             Err(exceeded) => Err(wasmtime::Error::new(exceeded)),
         });
@@ -307,9 +321,9 @@ fn cost_of(state: &CallState) -> CallCost {
 }
 
 /// Returns the maximum memory that a call with these limits can hold, in bytes.
-fn whole(limits: &CallLimits, budget: &MemoryBudget) -> u64 {
-    let most = limits.memory.saturating_add(TABLES_SIZE);
-    most.min(budget.limit())
+fn max_memory(limits: &CallLimits, budget: &MemoryBudget) -> u64 {
+    let requested = limits.memory.saturating_add(TABLES_SIZE);
+    requested.min(budget.limit())
 }
 
 /// Validates a call before it runs. Returns the size of the input in bytes.

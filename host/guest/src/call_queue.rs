@@ -12,14 +12,14 @@ use std::time::Duration;
 use configurator_background::fair_queue::{FairQueue, Turn};
 use configurator_core::handler::CallLimits;
 
-use crate::long_calls::{Kind, LongCalls};
+use crate::long_calls::{CallKind, LongCalls};
 use crate::owner::owner_of;
 
 /// The input size, in bytes, from which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
 /// The fraction of a tick from which a call that yields to others is long. A short call keeps a thread of the runtime until it ends, so many calls
 /// that use most of a tick would delay others.
-const YIELDS_AT: u32 = 10;
+const YIELDING_TICK_DIVISOR: u32 = 10;
 
 /// Hands out the short and long turns of calls.
 pub struct CallQueue {
@@ -52,7 +52,7 @@ impl CallQueue {
     /// Adds a call with these limits and an input of this size in bytes. The call has no turn yet.
     #[must_use]
     pub fn enqueue(&self, limits: &CallLimits, input_size: u64) -> QueuedCall<'_> {
-        let expected = self.long.expected(Kind::of(limits));
+        let expected = self.long.expected(CallKind::of(limits));
         // A tick cannot interrupt the host while it copies the input to the guest.
         let is_large = input_size >= LARGE_INPUT;
         QueuedCall {
@@ -96,7 +96,7 @@ impl QueuedCall<'_> {
                 let mut turn = self.queue.short.take(owner, order).await;
                 // A short call occupies its thread of the runtime. Tasks of other owners that could call now join the queue first. Otherwise the
                 // order of tasks would decide, and not that of the queue.
-                if self.queue.short.has_rivals(owner) {
+                if self.queue.short.is_contended(owner) {
                     tokio::task::yield_now().await;
                     turn.restart();
                 }
@@ -112,14 +112,14 @@ impl QueuedCall<'_> {
     }
 
     /// Releases the short turn, if the call has one. A long turn is kept.
-    pub fn return_short_turn(&mut self) {
+    pub fn release_short_turn(&mut self) {
         self.short = None;
     }
 
     /// Exchanges the short turn for a long one. Returns `None` if no long turn is free. The caller must then abort the call,
     /// [wait](Self::take_turn) for a long turn, and repeat the call.
     pub fn exchange_turn(&mut self) -> Option<Turn> {
-        self.return_short_turn();
+        self.release_short_turn();
         let turn = self.long.take();
         let turn = turn.or_else(|| self.queue.long.turns().try_take(owner_of(&self.limits)));
         self.expected = self.expected.or(Some(self.queue.tick));
@@ -129,14 +129,16 @@ impl QueuedCall<'_> {
     /// Releases the turn, and records whether the call was long.
     pub fn end(self, cpu_time: Duration) {
         let tick = self.queue.tick;
-        let is_long_from = if self.limits.yields {
-            tick / YIELDS_AT
+        let threshold = if self.limits.yields {
+            tick / YIELDING_TICK_DIVISOR
         } else {
             tick
         };
-        let lasted = Some(cpu_time).filter(|time| *time > is_long_from);
-        if lasted.is_some() || self.expected.is_some() {
-            self.queue.long.note(Kind::of(&self.limits), lasted);
+        let long_time = Some(cpu_time).filter(|time| *time > threshold);
+        if long_time.is_some() || self.expected.is_some() {
+            self.queue
+                .long
+                .record(CallKind::of(&self.limits), long_time);
         }
     }
 }

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn code_is_held_to_each_limit() {
+    fn each_code_limit_is_enforced() {
         check("(component)", "fits");
         check(&format!("(component {})", module(&[18, 0, 0])), "fits");
         check(
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_left_to_the_compiler() {
+    fn malformed_input_is_left_to_the_compiler() {
         let bytes = b"\0asm\x0d\0\x01\0\x01\x05";
         assert_eq!(super::check(bytes, &LIMITS), Ok(()));
     }

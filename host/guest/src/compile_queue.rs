@@ -19,11 +19,11 @@ struct State {
     free: u32,
     owners: Owners,
     compiling: HashSet<Digest>,
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<Waiter>,
     next_id: u64,
 }
 
-struct Waiting {
+struct Waiter {
     id: u64,
     owner: Owner,
     module: Digest,
@@ -34,7 +34,7 @@ pub(crate) struct Turn<'q> {
     queue: &'q CompileQueue,
     module: Digest,
     owner: Owner,
-    since: Instant,
+    started_at: Instant,
 }
 
 impl CompileQueue {
@@ -63,7 +63,7 @@ impl CompileQueue {
         let mut state = self.state();
         let id = state.next_id;
         state.next_id = id.wrapping_add(1);
-        state.waiting.push_back(Waiting { id, owner, module });
+        state.waiting.push_back(Waiter { id, owner, module });
         loop {
             if let Some(found) = found() {
                 state.waiting.retain(|waiting| waiting.id != id);
@@ -80,7 +80,7 @@ impl CompileQueue {
                     queue: self,
                     module,
                     owner,
-                    since: Instant::now(),
+                    started_at: Instant::now(),
                 });
             }
             let woken = self.changed.wait(state);
@@ -112,7 +112,7 @@ impl State {
 
     fn begin(&mut self, id: u64, owner: Owner, module: Digest) {
         self.free = self.free.saturating_sub(1);
-        self.owners.begin(owner);
+        self.owners.start(owner);
         self.compiling.insert(module);
         self.waiting.retain(|waiting| waiting.id != id);
     }
@@ -123,7 +123,7 @@ impl Drop for Turn<'_> {
         let mut state = self.queue.state();
         state.free = state.free.saturating_add(1);
         state.compiling.remove(&self.module);
-        state.owners.end(self.owner, self.since.elapsed());
+        state.owners.end(self.owner, self.started_at.elapsed());
         drop(state);
         self.queue.changed.notify_all();
     }
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_waits_for_a_module_takes_no_turn_once_it_is_there() {
+    fn a_waiter_takes_no_turn_once_its_module_is_compiled() {
         let queue = CompileQueue::new(1);
         let module = Digest::of(b"module");
         let compiled = &std::sync::atomic::AtomicBool::new(false);

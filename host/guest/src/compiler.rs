@@ -86,13 +86,16 @@ impl Compiler {
         match self {
             Self::InProcess => Component::from_binary(engine, bytes)
                 .map_err(|error| CompileError::Refused(format!("{error:#}"))),
-            Self::Process(process) => trusted(engine, &process.run(options, bytes)?),
+            Self::Process(process) => deserialize_trusted(engine, &process.run(options, bytes)?),
         }
     }
 }
 
-#[allow(unsafe_code, reason = "machine code cannot be validated, so its origin must be trusted")]
-fn trusted(engine: &Engine, code: &[u8]) -> Result<Component, CompileError> {
+#[allow(
+    unsafe_code,
+    reason = "machine code cannot be validated, so its origin must be trusted"
+)]
+fn deserialize_trusted(engine: &Engine, code: &[u8]) -> Result<Component, CompileError> {
     // SAFETY: the code arrives through a pipe from a child process, which runs the program that the operator configured for this purpose.
     // Anyone who can modify that program could also modify this process.
     unsafe { Component::deserialize(engine, code) }
@@ -130,7 +133,7 @@ impl CompilerProcess {
             .map_err(failed)?;
         let (stdin, stdout, stderr) =
             (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let most = (bytes.len() as u64)
+        let max_bytes = (bytes.len() as u64)
             .saturating_mul(MAX_GROWTH)
             .saturating_add(1 << 20);
         let (code, message) = std::thread::scope(|scope| {
@@ -139,18 +142,18 @@ impl CompilerProcess {
                 let _ = stdin.map(|mut stdin| stdin.write_all(bytes));
             });
             let message = scope.spawn(move || read(stderr, MAX_MESSAGE));
-            let code = read(stdout, most);
+            let code = read(stdout, max_bytes);
             (code, message.join().unwrap_or_default())
         });
         let status = child.wait().map_err(failed)?;
-        if status.success() && (code.len() as u64) < most {
+        if status.success() && (code.len() as u64) < max_bytes {
             return Ok(code);
         }
         let message = String::from_utf8_lossy(&message);
-        Err(self.why(status, message.trim()))
+        Err(self.classify_exit(status, message.trim()))
     }
 
-    fn why(&self, status: ExitStatus, message: &str) -> CompileError {
+    fn classify_exit(&self, status: ExitStatus, message: &str) -> CompileError {
         let CompilerLimits { memory, time } = self.limits;
         match (status.signal(), status.code()) {
             (Some(SIGXCPU), _) => CompileError::TooExpensive(format!(
@@ -159,21 +162,21 @@ impl CompilerProcess {
             (Some(SIGABRT), _) => CompileError::TooExpensive(format!(
                 "compiling it takes more than {memory} bytes of memory; raise compile_memory of the host if it is trusted"
             )),
-            (_, Some(REFUSED)) => CompileError::Refused(message.to_owned()),
+            (_, Some(EXIT_REFUSED)) => CompileError::Refused(message.to_owned()),
             _ => CompileError::Host(format!("the compiler ended with {status}: {message}")),
         }
     }
 }
 
-/// Reads until the end of the pipe, or at most `most` bytes.
-fn read(pipe: Option<impl Read>, most: u64) -> Vec<u8> {
-    let mut kept = Vec::new();
-    let _ = pipe.map(|pipe| pipe.take(most).read_to_end(&mut kept));
-    kept
+/// Reads until the end of the pipe, or at most `max_bytes` bytes.
+fn read(pipe: Option<impl Read>, max_bytes: u64) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let _ = pipe.map(|pipe| pipe.take(max_bytes).read_to_end(&mut bytes));
+    bytes
 }
 
 /// The exit code of a compiler that refuses a module.
-const REFUSED: i32 = 3;
+const EXIT_REFUSED: i32 = 3;
 
 /// Compiles the module on standard input to machine code on standard output, as the process that [`CompilerProcess`] starts. `arguments`
 /// are those that come after [`CompilerProcess::arguments`]. Returns the exit code.
@@ -213,7 +216,7 @@ pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
         }
         Err(error) => {
             let _ = write!(std::io::stderr(), "{error:#}");
-            Ok(REFUSED.unsigned_abs().try_into().unwrap_or(1))
+            Ok(EXIT_REFUSED.unsigned_abs().try_into().unwrap_or(1))
         }
     }
 }

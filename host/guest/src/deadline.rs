@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::drive::step_aside;
+use crate::drive::yield_once;
 
 /// Wall time is capped at this many times the deadline.
 const WALL_FACTOR: u32 = 10;
@@ -70,9 +70,9 @@ impl Stopwatch {
     }
 
     /// Stops the CPU clock, [yields](yield_once), and resumes with the clock of the thread that polls the call next.
-    pub(crate) async fn step_aside(self) {
+    pub(crate) async fn yield_once(self) {
         let used = self.cpu_nanos();
-        step_aside().await;
+        yield_once().await;
         let start = thread_cpu_nanos().saturating_sub(used);
         self.cpu.store(start, Ordering::Relaxed);
     }

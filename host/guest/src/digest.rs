@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_reads_back() {
+    fn a_digest_round_trips_through_text() {
         let digest = Digest::of(b"");
         let text = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         assert_eq!(digest.to_string(), text);
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_digest_is_refused() {
+    fn an_invalid_digest_is_refused() {
         for text in [
             "",
             "sha256:",

@@ -35,45 +35,45 @@ impl From<DriveError> for CallFault {
 }
 
 /// The state of a call after it has yielded or finished.
-pub(crate) enum Begun<'a, T> {
+pub(crate) enum Progress<'a, T> {
     /// The call has finished.
-    Ended(T),
+    Finished(T),
     /// The call has yielded, and needs more time.
-    Lasts(Fiber<'a, T>),
+    Yielded(Fiber<'a, T>),
 }
 
 /// Runs a call on this thread until it yields or finishes.
 ///
 /// Most calls take less time than waking another thread. A call yields at the first tick at which it has used a tick of CPU time, so no call
 /// holds a thread of the caller's runtime for more than two ticks.
-pub(crate) fn begin<T>(mut call: Fiber<'_, T>) -> Result<Begun<'_, T>, DriveError> {
+pub(crate) fn run_until_yield<T>(mut call: Fiber<'_, T>) -> Result<Progress<'_, T>, DriveError> {
     Ok(match step(&mut call)? {
-        Poll::Ready(result) => Begun::Ended(result),
-        Poll::Pending => Begun::Lasts(call),
+        Poll::Ready(result) => Progress::Finished(result),
+        Poll::Pending => Progress::Yielded(call),
     })
 }
 
 thread_local! {
-    static STEPS_OFTEN: Cell<bool> = const { Cell::new(false) };
+    static YIELDS_EVERY_TICK: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Returns whether a call on this thread yields at every tick, even if it has used less than a tick of CPU time.
-pub(crate) fn steps_often() -> bool {
-    STEPS_OFTEN.get()
+pub(crate) fn yields_every_tick() -> bool {
+    YIELDS_EVERY_TICK.get()
 }
 
-/// Runs a call on this thread to its end, or until `goes_on` returns false at a tick.
+/// Runs a call on this thread to its end, or until `should_continue` returns false at a tick.
 pub(crate) fn drive_while<T>(
     mut call: Fiber<'_, T>,
-    mut goes_on: impl FnMut() -> bool,
-) -> Result<Begun<'_, T>, DriveError> {
-    STEPS_OFTEN.set(true);
+    mut should_continue: impl FnMut() -> bool,
+) -> Result<Progress<'_, T>, DriveError> {
+    YIELDS_EVERY_TICK.set(true);
     loop {
         if let Poll::Ready(result) = step(&mut call)? {
-            return Ok(Begun::Ended(result));
+            return Ok(Progress::Finished(result));
         }
-        if !goes_on() {
-            return Ok(Begun::Lasts(call));
+        if !should_continue() {
+            return Ok(Progress::Yielded(call));
         }
     }
 }
@@ -88,10 +88,10 @@ pub(crate) fn drive_blocking<T>(mut call: Fiber<'_, T>) -> Result<T, DriveError>
 }
 
 /// Yields once to the code that polls the call. Does not notify any waker.
-pub(crate) async fn step_aside() {
-    let mut stepped = false;
+pub(crate) async fn yield_once() {
+    let mut has_yielded = false;
     poll_fn(|_| {
-        if std::mem::replace(&mut stepped, true) {
+        if std::mem::replace(&mut has_yielded, true) {
             Poll::Ready(())
         } else {
             Poll::Pending
@@ -128,7 +128,7 @@ mod tests {
         Box::pin(async move {
             let mut threads = vec![current().id()];
             for _ in 0..ticks {
-                step_aside().await;
+                yield_once().await;
                 threads.push(current().id());
             }
             threads.dedup();
@@ -137,12 +137,12 @@ mod tests {
     }
 
     #[test]
-    fn a_call_runs_on_its_caller_s_thread_until_the_first_tick() {
-        let Ok(Begun::Ended(threads)) = begin(call(0)) else {
+    fn a_call_runs_on_the_calling_thread_until_the_first_tick() {
+        let Ok(Progress::Finished(threads)) = run_until_yield(call(0)) else {
             panic!("a short call must finish");
         };
         assert_eq!(threads, [current().id()]);
-        let Ok(Begun::Lasts(call)) = begin(call(3)) else {
+        let Ok(Progress::Yielded(call)) = run_until_yield(call(3)) else {
             panic!("a long call must yield");
         };
         let other = std::thread::spawn(move || drive_blocking(call).unwrap());
@@ -152,21 +152,21 @@ mod tests {
     }
 
     #[test]
-    fn a_call_is_given_back_at_a_tick() {
-        assert!(!steps_often());
+    fn a_call_can_be_suspended_at_a_tick() {
+        assert!(!yields_every_tick());
         let on_thread = std::thread::spawn(|| {
             let mut ticks = 0;
-            let begun = drive_while(call(3), || {
+            let progress = drive_while(call(3), || {
                 ticks += 1;
                 ticks < 2
             });
-            assert!(steps_often());
-            begun.unwrap()
+            assert!(yields_every_tick());
+            progress.unwrap()
         });
-        let Begun::Lasts(rest) = on_thread.join().unwrap() else {
+        let Progress::Yielded(suspended) = on_thread.join().unwrap() else {
             panic!("a long call must yield");
         };
-        let Begun::Ended(threads) = drive_while(rest, || true).unwrap() else {
+        let Progress::Finished(threads) = drive_while(suspended, || true).unwrap() else {
             panic!("the call must finish");
         };
         assert_eq!(threads.last(), Some(&current().id()));
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_blocking_call_stays_on_its_caller_s_thread() {
+    fn a_blocking_call_stays_on_the_calling_thread() {
         assert_eq!(drive_blocking(call(3)).unwrap(), [current().id()]);
     }
 

@@ -14,13 +14,13 @@ pub(crate) const TABLES: u32 = 8;
 pub(crate) const TABLE_ELEMENTS: usize = 20_000;
 /// The maximum bytes of a memory that a slot keeps resident between instances, because page faults dominate the cost of an instance. All
 /// slots together keep at most an eighth of the guest memory budget, in addition to that budget.
-const KEEP_MEMORY: u64 = 16 << 20;
+const MAX_RESIDENT_MEMORY: u64 = 16 << 20;
 /// The largest linear memory, in bytes.
 const MAX_MEMORY: u64 = 1 << 32;
 /// Memories are reserved in pages of this size, in bytes.
 const PAGE: u64 = 64 << 10;
 /// The bytes of a table that a slot keeps resident between instances.
-const KEEP_TABLE: usize = 1 << 20;
+const MAX_RESIDENT_TABLE: usize = 1 << 20;
 /// The stack space that a fiber reserves for the host, in addition to the guest's. The host uses it to convert inputs and outputs.
 const HOST_STACK: usize = 2 << 20;
 /// The maximum size of the bookkeeping for one component instance, including its core instances.
@@ -51,7 +51,7 @@ pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Eng
 
 fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
     let memories = slots.saturating_mul(MEMORIES);
-    let kept = options.memory / 8 / u64::from(memories.max(1));
+    let resident = options.memory / 8 / u64::from(memories.max(1));
     let size = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(slots)
@@ -65,8 +65,8 @@ fn pool(options: &GuestOptions, slots: u32) -> PoolingAllocationConfig {
         .table_elements(TABLE_ELEMENTS)
         .max_component_instance_size(INSTANCE_SIZE)
         .max_memory_size(size(options.memory.min(MAX_MEMORY).next_multiple_of(PAGE)))
-        .linear_memory_keep_resident(size(kept.min(KEEP_MEMORY) / PAGE * PAGE))
-        .table_keep_resident(KEEP_TABLE)
+        .linear_memory_keep_resident(size(resident.min(MAX_RESIDENT_MEMORY) / PAGE * PAGE))
+        .table_keep_resident(MAX_RESIDENT_TABLE)
         .pagemap_scan(Enabled::Auto);
     pool
 }

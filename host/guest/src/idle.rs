@@ -7,23 +7,23 @@ use wasmtime::Store;
 
 use crate::module::Module;
 use crate::state::CallState;
-use crate::v0_1::Live;
+use crate::v0_1::LiveInstance;
 
 /// An instance, with its host state.
 pub(crate) struct Instance {
     pub(crate) store: Store<CallState>,
-    pub(crate) live: Live,
+    pub(crate) live: LiveInstance,
     /// The number of calls that the instance has served.
     pub(crate) calls: u32,
 }
 
 /// A bounded pool of instances that wait for their next call. The instance that has been idle the longest is evicted first.
 pub(crate) struct IdleInstances {
-    room: usize,
-    idle: Mutex<VecDeque<Idle>>,
+    capacity: usize,
+    idle: Mutex<VecDeque<IdleEntry>>,
 }
 
-struct Idle {
+struct IdleEntry {
     module: Weak<Module>,
     /// The owner whose calls the instance has served. No other owner may see the data that those calls left in memory.
     owner: u128,
@@ -33,9 +33,9 @@ struct Idle {
 }
 
 impl IdleInstances {
-    pub(crate) const fn new(room: usize) -> Self {
+    pub(crate) const fn new(capacity: usize) -> Self {
         Self {
-            room,
+            capacity,
             idle: Mutex::new(VecDeque::new()),
         }
     }
@@ -48,13 +48,13 @@ impl IdleInstances {
         memory_limit: u64,
     ) -> Option<Instance> {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_it = |one: &Idle| {
-            one.memory_limit == memory_limit
-                && one.owner == owner
-                && one.module.as_ptr() == Arc::as_ptr(module)
+        let matches = |entry: &IdleEntry| {
+            entry.memory_limit == memory_limit
+                && entry.owner == owner
+                && entry.module.as_ptr() == Arc::as_ptr(module)
         };
-        let at = idle.iter().rposition(is_it)?;
-        idle.remove(at).map(|one| one.instance)
+        let index = idle.iter().rposition(matches)?;
+        idle.remove(index).map(|entry| entry.instance)
     }
 
     /// Keeps an instance for the next call of its owner, with no more memory than it uses. The oldest instances beyond the limit are
@@ -62,17 +62,17 @@ impl IdleInstances {
     pub(crate) fn put(&self, module: &Arc<Module>, owner: u128, mut instance: Instance) {
         instance.store.data_mut().limiter.return_unused();
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        idle.push_back(Idle {
+        idle.push_back(IdleEntry {
             module: Arc::downgrade(module),
             owner,
             memory_limit: instance.store.data().limiter.limit(),
             instance,
         });
-        let surplus = idle.len().saturating_sub(self.room);
-        let gone: Vec<Idle> = idle.drain(..surplus).collect();
+        let surplus = idle.len().saturating_sub(self.capacity);
+        let removed: Vec<IdleEntry> = idle.drain(..surplus).collect();
         drop(idle);
         // Release their memory outside the lock.
-        drop(gone);
+        drop(removed);
     }
 
     /// Drops the instance that has been idle the longest. Returns whether there was one.
@@ -87,12 +87,14 @@ impl IdleInstances {
     /// Drops the instances whose module has been unloaded, which releases their memory.
     pub(crate) fn purge(&self) {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_gone = |one: &Idle| one.module.strong_count() == 0;
-        let (gone, left): (VecDeque<Idle>, VecDeque<Idle>) =
-            std::mem::take(&mut *idle).into_iter().partition(is_gone);
-        *idle = left;
+        let is_unloaded = |entry: &IdleEntry| entry.module.strong_count() == 0;
+        let (removed, remaining): (VecDeque<IdleEntry>, VecDeque<IdleEntry>) =
+            std::mem::take(&mut *idle)
+                .into_iter()
+                .partition(is_unloaded);
+        *idle = remaining;
         drop(idle);
-        drop(gone);
+        drop(removed);
     }
 
     /// Returns the number of idle instances.

@@ -38,7 +38,7 @@ pub(crate) fn input_size(input: &HandlerInput) -> u64 {
 
 fn results(entries: &[(String, ResultEntry)]) -> usize {
     let size = |entry: &ResultEntry| match entry {
-        ResultEntry::One(one) => result(one),
+        ResultEntry::One(single) => result(single),
         ResultEntry::Group(group) => group.iter().map(result).sum(),
     };
     entries

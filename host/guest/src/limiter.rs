@@ -24,20 +24,20 @@ pub(crate) struct MemoryLimiter {
     last_growth: u64,
     /// The size of the tables, in bytes. Their number and element count bound them, but the memory limit does not.
     tables: u64,
-    lacked_room: bool,
+    budget_exhausted: bool,
 }
 
 /// The guest requested more memory than its limit allows.
 #[derive(Debug, thiserror::Error)]
-#[error("it asked for {wanted} bytes of memory in total")]
+#[error("it asked for {requested} bytes of memory in total")]
 pub(crate) struct MemoryExceeded {
-    pub(crate) wanted: u64,
+    pub(crate) requested: u64,
 }
 
 /// Other calls are using the memory that the guest requested.
 #[derive(Debug, thiserror::Error)]
 #[error("other calls are using the memory that it asked for")]
-struct LacksRoom;
+struct BudgetExhausted;
 
 impl MemoryLimiter {
     /// Creates a limiter for at most `limit` bytes, starting with an existing reservation.
@@ -49,13 +49,13 @@ impl MemoryLimiter {
             peak: 0,
             last_growth: 0,
             tables: 0,
-            lacked_room: false,
+            budget_exhausted: false,
         }
     }
 
     /// Returns whether growth failed because the budget of the process had no room.
-    pub(crate) const fn lacked_room(&self) -> bool {
-        self.lacked_room
+    pub(crate) const fn budget_exhausted(&self) -> bool {
+        self.budget_exhausted
     }
 
     /// Returns reserved bytes that are not in use to the budget.
@@ -65,17 +65,17 @@ impl MemoryLimiter {
     }
 
     /// Grows the reservation to cover this many bytes of linear memory and tables.
-    fn hold(&mut self, memory: u64, tables: u64) -> wasmtime::Result<()> {
-        let wanted = memory.saturating_add(tables);
-        let lacking = wanted.saturating_sub(self.reservation.bytes());
-        if lacking == 0 || self.reservation.try_grow(lacking) {
+    fn reserve(&mut self, memory: u64, tables: u64) -> wasmtime::Result<()> {
+        let requested = memory.saturating_add(tables);
+        let missing = requested.saturating_sub(self.reservation.bytes());
+        if missing == 0 || self.reservation.try_grow(missing) {
             return Ok(());
         }
         if self.reservation.is_whole_budget() {
-            return Err(wasmtime::Error::new(MemoryExceeded { wanted }));
+            return Err(wasmtime::Error::new(MemoryExceeded { requested }));
         }
-        self.lacked_room = true;
-        Err(wasmtime::Error::new(LacksRoom))
+        self.budget_exhausted = true;
+        Err(wasmtime::Error::new(BudgetExhausted))
     }
 
     /// Returns the limit, in bytes.
@@ -97,13 +97,13 @@ impl ResourceLimiter for MemoryLimiter {
         _maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
         self.last_growth = desired.saturating_sub(current) as u64;
-        let wanted = self.used.saturating_add(self.last_growth);
-        if wanted > self.limit {
-            return Err(wasmtime::Error::new(MemoryExceeded { wanted }));
+        let requested = self.used.saturating_add(self.last_growth);
+        if requested > self.limit {
+            return Err(wasmtime::Error::new(MemoryExceeded { requested }));
         }
-        self.hold(wanted, self.tables)?;
-        self.used = wanted;
-        self.peak = self.peak.max(wanted);
+        self.reserve(requested, self.tables)?;
+        self.used = requested;
+        self.peak = self.peak.max(requested);
         Ok(true)
     }
 
@@ -122,10 +122,10 @@ impl ResourceLimiter for MemoryLimiter {
             return Ok(false);
         }
         let elements = desired.saturating_sub(current);
-        let more = elements.saturating_mul(TABLE_ELEMENT) as u64;
-        let wanted = self.tables.saturating_add(more);
-        self.hold(self.used, wanted)?;
-        self.tables = wanted;
+        let growth = elements.saturating_mul(TABLE_ELEMENT) as u64;
+        let requested = self.tables.saturating_add(growth);
+        self.reserve(self.used, requested)?;
+        self.tables = requested;
         Ok(true)
     }
 }
@@ -145,7 +145,10 @@ mod tests {
         assert!(limiter.memory_growing(0, 60, None).unwrap());
         assert!(limiter.memory_growing(0, 40, None).unwrap());
         let error = limiter.memory_growing(40, 41, None).unwrap_err();
-        assert_eq!(error.downcast_ref::<MemoryExceeded>().unwrap().wanted, 101);
+        assert_eq!(
+            error.downcast_ref::<MemoryExceeded>().unwrap().requested,
+            101
+        );
         assert_eq!(limiter.peak(), 100);
     }
 
@@ -160,13 +163,16 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_has_the_whole_budget_lacks_no_room() {
+    fn a_call_that_holds_the_whole_budget_fails_instead_of_waiting() {
         let budget = MemoryBudget::new(100);
         let mut limiter = MemoryLimiter::new(100, budget.try_reserve(100).unwrap());
         assert!(limiter.memory_growing(0, 100, None).unwrap());
         let error = limiter.table_growing(0, 1, None).unwrap_err();
-        assert_eq!(error.downcast_ref::<MemoryExceeded>().unwrap().wanted, 108);
-        assert!(!limiter.lacked_room());
+        assert_eq!(
+            error.downcast_ref::<MemoryExceeded>().unwrap().requested,
+            108
+        );
+        assert!(!limiter.budget_exhausted());
     }
 
     #[test]
@@ -180,22 +186,22 @@ mod tests {
     }
 
     #[test]
-    fn growth_takes_from_the_budget_what_is_not_reserved() {
+    fn growth_beyond_the_reservation_takes_from_the_budget() {
         let budget = MemoryBudget::new(100);
-        let mut one = MemoryLimiter::new(100, budget.try_reserve(50).unwrap());
-        let mut other = limiter(100, &budget);
-        assert!(one.memory_growing(0, 50, None).unwrap());
+        let mut first = MemoryLimiter::new(100, budget.try_reserve(50).unwrap());
+        let mut second = limiter(100, &budget);
+        assert!(first.memory_growing(0, 50, None).unwrap());
         assert_eq!(budget.reserved(), 50);
-        assert!(one.memory_growing(50, 60, None).unwrap());
+        assert!(first.memory_growing(50, 60, None).unwrap());
         assert_eq!(budget.reserved(), 60);
-        assert!(other.memory_growing(0, 41, None).is_err());
-        assert!(other.lacked_room() && !one.lacked_room());
-        drop(one);
+        assert!(second.memory_growing(0, 41, None).is_err());
+        assert!(second.budget_exhausted() && !first.budget_exhausted());
+        drop(first);
         assert_eq!(budget.reserved(), 0);
     }
 
     #[test]
-    fn what_is_not_used_is_returned() {
+    fn unused_memory_is_returned_to_the_budget() {
         let budget = MemoryBudget::new(100);
         let mut limiter = MemoryLimiter::new(100, budget.try_reserve(80).unwrap());
         assert!(limiter.memory_growing(0, 30, None).unwrap());

@@ -14,7 +14,7 @@ use crate::code_size::{self, CodeLimits, CodeTooLarge};
 use crate::compile_queue::CompileQueue;
 use crate::compiler::{CompileError, Compiler, EngineOptions};
 use crate::digest::Digest;
-use crate::module::{Facts, Module};
+use crate::module::{Module, ModuleMetadata};
 use crate::options::GuestOptions;
 use crate::state::CallState;
 use crate::v0_1;
@@ -293,7 +293,7 @@ impl Loader {
         let imports = check_imports(component, name)?;
         let pre = wasi::linker_for(component, &self.linker)
             .and_then(|linker| linker.instantiate_pre(component))
-            .and_then(v0_1::Pre::new)
+            .and_then(v0_1::PreparedModule::new)
             .map_err(|error| LoadError::OtherTypes {
                 name: name.into(),
                 message: format!("{error:#}"),
@@ -309,7 +309,7 @@ impl Loader {
             name: name.into(),
             message,
         })?;
-        let facts = Facts {
+        let metadata = ModuleMetadata {
             digest,
             size,
             version,
@@ -317,7 +317,7 @@ impl Loader {
             description,
         };
         Ok(Module {
-            facts,
+            metadata,
             pre,
             idle: Arc::clone(&caller.idle),
             memory: memory.into(),

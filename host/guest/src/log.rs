@@ -93,7 +93,7 @@ impl CallLog {
 
     /// Records a line that the guest logged.
     pub(crate) fn line(&mut self, mut line: LogLine) {
-        let bytes = line.cut(self.limits.line_bytes);
+        let bytes = line.truncate(self.limits.line_bytes);
         // Writing to memory does not fail.
         let _ = writeln!(self.tail, "{line}");
         self.trim_tail();
@@ -129,11 +129,11 @@ impl CallLog {
         let excess = self.tail.len().saturating_sub(self.limits.tail);
         let bytes = self.tail.get(excess..).unwrap_or_default();
         // The tail may start in the middle of a character.
-        let whole = bytes
+        let start = bytes
             .iter()
             .position(|byte| byte & 0xC0 != 0x80)
             .unwrap_or(bytes.len());
-        String::from_utf8_lossy(bytes.get(whole..).unwrap_or_default())
+        String::from_utf8_lossy(bytes.get(start..).unwrap_or_default())
             .trim_end()
             .to_owned()
     }
@@ -147,7 +147,7 @@ impl CallLog {
 }
 
 /// Returns sinks for successive attempts at one call. A line that several attempts log is delivered once.
-pub(crate) fn without_repetition(sink: LogSink) -> impl Fn() -> LogSink {
+pub(crate) fn deduplicated(sink: LogSink) -> impl Fn() -> LogSink {
     let delivered = Arc::new(AtomicUsize::new(0));
     move || {
         let (sink, delivered) = (sink.clone(), delivered.clone());
@@ -163,7 +163,7 @@ pub(crate) fn without_repetition(sink: LogSink) -> impl Fn() -> LogSink {
 
 impl LogLine {
     /// Truncates the line to `limit` bytes and returns its length. Fields that do not fit are dropped.
-    fn cut(&mut self, limit: usize) -> usize {
+    fn truncate(&mut self, limit: usize) -> usize {
         if self.message.len() > limit {
             let end = self.message.floor_char_boundary(limit.saturating_sub(3));
             self.message.truncate(end);
@@ -172,11 +172,11 @@ impl LogLine {
         let mut bytes = self.message.len();
         let mut fitting = 0;
         for (name, value) in &self.fields {
-            let more = bytes + name.len() + value.len();
-            if more > limit {
+            let total = bytes + name.len() + value.len();
+            if total > limit {
                 break;
             }
-            bytes = more;
+            bytes = total;
             fitting += 1;
         }
         self.fields.truncate(fitting);
@@ -192,8 +192,8 @@ mod tests {
 
     fn log(limits: LogLimits) -> (CallLog, Arc<Mutex<Vec<String>>>) {
         let seen = Arc::new(Mutex::new(Vec::new()));
-        let of_sink = Arc::clone(&seen);
-        let sink: LogSink = Arc::new(move |line| of_sink.lock().unwrap().push(line.to_string()));
+        let sink_lines = Arc::clone(&seen);
+        let sink: LogSink = Arc::new(move |line| sink_lines.lock().unwrap().push(line.to_string()));
         (CallLog::new(limits, sink), seen)
     }
 

@@ -6,50 +6,50 @@ use std::thread::Builder;
 use std::time::{Duration, Instant};
 
 use configurator_background::fair_queue::{FairQueue, Turn};
+use configurator_background::pause::PAUSE;
 use configurator_background::priority::{CpuShare, lower_priority, run_when_idle};
-use configurator_background::rest::REST;
 use configurator_core::handler::CallLimits;
 use tokio::sync::oneshot;
 
 use crate::deadline::thread_cpu_nanos;
-use crate::drive::{Begun, DriveError, Fiber, drive_blocking, drive_while};
+use crate::drive::{DriveError, Fiber, Progress, drive_blocking, drive_while};
 use crate::ticker::ShortTicks;
 
 /// The stack size of a long call's thread, in bytes. The call itself has a separate stack.
 const STACK: usize = 256 << 10;
 /// The time after which an idle-priority thread counts as starved if it gets less than a quarter of a processor.
-const STARVING: Duration = Duration::from_millis(100);
+const STARVATION_WINDOW: Duration = Duration::from_millis(100);
 /// The initial and the maximum time for which processors count as busy after a thread has starved. The time doubles if threads starve
 /// repeatedly. It is short at first, because processors are often busy only briefly. It grows because a thread takes up to 1.5 s to notice
 /// starvation.
-const BUSY: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
+const BUSY_PERIODS: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
 /// The time after one starvation within which another counts as a repetition.
-const AGAIN: Duration = Duration::from_secs(20);
+const REPEAT_WINDOW: Duration = Duration::from_secs(20);
 /// The maximum number of call kinds that are remembered as long.
-const KINDS: usize = 4096;
+const MAX_KINDS: usize = 4096;
 
 /// Long turns, and the kinds of call that need them.
 pub struct LongCalls {
     turns: Arc<FairQueue>,
-    lasted: Mutex<Lasted>,
+    history: Mutex<History>,
 }
 
 #[derive(Default)]
-struct Lasted {
+struct History {
     /// The CPU time of the last call of each kind, with its sequence number among the long calls.
-    kinds: HashMap<Kind, (Duration, u64)>,
+    kinds: HashMap<CallKind, (Duration, u64)>,
     /// The number of long calls recorded so far.
-    noted: u64,
+    recorded: u64,
 }
 
 /// A kind of calls that are expected to take the same time: those of one owner for the same objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Kind {
+pub struct CallKind {
     owner: u128,
     objects: u64,
 }
 
-impl Kind {
+impl CallKind {
     /// Returns the kind of a call with these limits.
     #[must_use]
     pub const fn of(limits: &CallLimits) -> Self {
@@ -66,7 +66,7 @@ impl LongCalls {
     pub fn new(turns: Arc<FairQueue>) -> Self {
         Self {
             turns,
-            lasted: Mutex::default(),
+            history: Mutex::default(),
         }
     }
 
@@ -78,30 +78,30 @@ impl LongCalls {
 
     /// Returns the CPU time of the last call of this kind, if that call was long.
     #[must_use]
-    pub fn expected(&self, kind: Kind) -> Option<Duration> {
-        Some(self.lasted().kinds.get(&kind)?.0)
+    pub fn expected(&self, kind: CallKind) -> Option<Duration> {
+        Some(self.history().kinds.get(&kind)?.0)
     }
 
     /// Records the CPU time of a long call. After a short call, forgets its kind.
-    pub fn note(&self, kind: Kind, lasted: Option<Duration>) {
-        let mut known = self.lasted();
-        let Some(time) = lasted else {
+    pub fn record(&self, kind: CallKind, long_time: Option<Duration>) {
+        let mut known = self.history();
+        let Some(time) = long_time else {
             known.kinds.remove(&kind);
             return;
         };
-        if known.kinds.len() >= KINDS && !known.kinds.contains_key(&kind) {
+        if known.kinds.len() >= MAX_KINDS && !known.kinds.contains_key(&kind) {
             let oldest = known.kinds.iter().min_by_key(|(_, (_, number))| *number);
             if let Some(oldest) = oldest.map(|(kind, _)| *kind) {
                 known.kinds.remove(&oldest);
             }
         }
-        known.noted = known.noted.saturating_add(1);
-        let number = known.noted;
+        known.recorded = known.recorded.saturating_add(1);
+        let number = known.recorded;
         known.kinds.insert(kind, (time, number));
     }
 
-    fn lasted(&self) -> MutexGuard<'_, Lasted> {
-        self.lasted.lock().unwrap_or_else(PoisonError::into_inner)
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -114,60 +114,63 @@ pub(crate) async fn run<T: Send + 'static>(
     mut call: Fiber<'static, T>,
     short_ticks: ShortTicks,
 ) -> Result<T, DriveError> {
-    if !are_busy() {
+    if !processors_are_busy() {
         let drive = move || {
             let _short_ticks = short_ticks;
             run_when_idle();
             let mut share = ProcessorShare::measure();
             drive_while(call, || {
-                std::thread::sleep(REST);
+                std::thread::sleep(PAUSE);
                 !share.is_starved()
             })
         };
-        let (returned, begun) = on_thread(turn, drive).await?;
-        match begun? {
-            Begun::Ended(ended) => return Ok(ended),
-            Begun::Lasts(rest) => (turn, call) = (returned, rest),
+        let (returned, progress) = on_thread(turn, drive).await?;
+        match progress? {
+            Progress::Finished(result) => return Ok(result),
+            Progress::Yielded(suspended) => (turn, call) = (returned, suspended),
         }
-        let mut starved = starved();
-        *starved = Some(Starved::after(*starved, Instant::now()));
+        let mut last_starvation = last_starvation();
+        *last_starvation = Some(Starvation::after(*last_starvation, Instant::now()));
     }
     let drive = move || {
         lower_priority(CpuShare::Quarter);
         drive_blocking(call)
     };
-    let (_turn, ended) = on_thread(turn, drive).await?;
-    ended
+    let (_turn, result) = on_thread(turn, drive).await?;
+    result
 }
 
 /// Returns whether an idle-priority thread is expected to starve.
-fn are_busy() -> bool {
-    starved().is_some_and(|starved| starved.at.elapsed() < starved.busy)
+fn processors_are_busy() -> bool {
+    last_starvation()
+        .is_some_and(|last_starvation| last_starvation.at.elapsed() < last_starvation.busy_for)
 }
 
 /// Returns the last time that an idle-priority thread of this process starved.
-fn starved() -> MutexGuard<'static, Option<Starved>> {
-    static STARVED: Mutex<Option<Starved>> = Mutex::new(None);
+fn last_starvation() -> MutexGuard<'static, Option<Starvation>> {
+    static STARVED: Mutex<Option<Starvation>> = Mutex::new(None);
     STARVED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The time at which a thread starved, and how long processors count as busy from then on.
 #[derive(Clone, Copy)]
-struct Starved {
+struct Starvation {
     at: Instant,
-    busy: Duration,
+    busy_for: Duration,
 }
 
-impl Starved {
+impl Starvation {
     /// Returns the state after a thread starves at this time. Threads that starve together count as one.
     fn after(last: Option<Self>, at: Instant) -> Self {
-        let [first, most] = BUSY;
-        let busy = match last.map(|last| (last, at.saturating_duration_since(last.at))) {
-            Some((last, ago)) if ago < last.busy => return last,
-            Some((last, ago)) if ago < AGAIN => last.busy.saturating_mul(2).min(most),
-            _ => first,
+        let [initial, max] = BUSY_PERIODS;
+        let busy_for = match last.map(|last| (last, at.saturating_duration_since(last.at))) {
+            Some((last, elapsed)) if elapsed < last.busy_for => return last,
+            Some((last, elapsed)) if elapsed < REPEAT_WINDOW => {
+                last.busy_for.saturating_mul(2).min(max)
+            }
+            _ => initial,
         };
-        Self { at, busy }
+        Self { at, busy_for }
     }
 }
 
@@ -176,14 +179,14 @@ async fn on_thread<T: Send + 'static>(
     turn: Turn,
     drive: impl FnOnce() -> T + Send + 'static,
 ) -> Result<(Turn, T), DriveError> {
-    let (reply, result) = oneshot::channel();
+    let (sender, result) = oneshot::channel();
     Builder::new()
         .name("guest-call".into())
         .stack_size(STACK)
         .spawn(move || {
-            let driven = drive();
+            let output = drive();
             // The caller may have dropped the future.
-            let _ = reply.send((turn, driven));
+            let _ = sender.send((turn, output));
         })
         .map_err(DriveError::Thread)?;
     result.await.map_err(|_| DriveError::Closed)
@@ -205,10 +208,10 @@ impl ProcessorShare {
         }
     }
 
-    /// Returns whether the thread got less than a quarter of a processor for [`STARVING`]. Starts over after that time.
+    /// Returns whether the thread got less than a quarter of a processor for [`STARVATION_WINDOW`]. Starts over after that time.
     fn is_starved(&mut self) -> bool {
         let wall = self.wall.elapsed();
-        if wall < STARVING {
+        if wall < STARVATION_WINDOW {
             return false;
         }
         let cpu = thread_cpu_nanos().saturating_sub(self.cpu);
@@ -225,27 +228,30 @@ mod tests {
     const EXPECTED: Duration = Duration::from_millis(50);
 
     #[test]
-    fn what_lasted_is_expected_to_last_until_it_does_not() {
+    fn a_kind_is_expected_to_be_long_until_a_call_of_it_is_short() {
         let calls = LongCalls::new(FairQueue::new(1));
-        let kind = |objects| Kind { owner: 1, objects };
-        calls.note(kind(0), Some(EXPECTED));
+        let kind = |objects| CallKind { owner: 1, objects };
+        calls.record(kind(0), Some(EXPECTED));
         assert_eq!(calls.expected(kind(0)), Some(EXPECTED));
         assert_eq!(calls.expected(kind(1)), None);
-        calls.note(kind(0), None);
+        calls.record(kind(0), None);
         assert_eq!(calls.expected(kind(0)), None);
-        for objects in 0..2 * KINDS as u64 {
-            calls.note(kind(objects), Some(EXPECTED));
+        for objects in 0..2 * MAX_KINDS as u64 {
+            calls.record(kind(objects), Some(EXPECTED));
         }
-        assert_eq!(calls.lasted().kinds.len(), KINDS);
+        assert_eq!(calls.history().kinds.len(), MAX_KINDS);
     }
 
     #[test]
-    fn processors_count_as_busy_for_longer_if_threads_starve_again_and_again() {
-        let mut starved = None;
+    fn the_busy_period_grows_if_threads_starve_repeatedly() {
+        let mut last_starvation = None;
         let mut at = Instant::now();
         let mut starve_after = |seconds| {
             at += Duration::from_secs(seconds);
-            starved.insert(Starved::after(starved, at)).busy.as_millis()
+            last_starvation
+                .insert(Starvation::after(last_starvation, at))
+                .busy_for
+                .as_millis()
         };
         let busy = [1, 1, 2, 3, 5, 9, 11, 19, 20, 0].map(&mut starve_after);
         let expected = [

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// The memory that is assumed if neither a limit nor the machine's memory is known, in bytes.
-const UNKNOWN: u64 = 1 << 30;
+const FALLBACK_MEMORY: u64 = 1 << 30;
 /// The mount point of control groups.
 const MOUNT: &str = "/sys/fs/cgroup";
 /// Limits at or above this stand for "no limit" in version 1 of control groups, in bytes.
@@ -15,26 +15,26 @@ pub struct Share {
     /// The number of equal parts, of which this is one.
     parts: u64,
     /// The minimum size, in bytes.
-    least: u64,
+    min_bytes: u64,
 }
 
 /// The share of guests: a quarter, and at least the default memory limit of one call.
 pub const GUEST_MEMORY: Share = Share {
     parts: 4,
-    least: 64 << 20,
+    min_bytes: 64 << 20,
 };
 
 impl Share {
-    /// Creates a share of one in `parts`, with a minimum of `least` bytes.
+    /// Creates a share of one in `parts`, with a minimum of `min_bytes` bytes.
     #[must_use]
-    pub const fn new(parts: u64, least: u64) -> Self {
-        Self { parts, least }
+    pub const fn new(parts: u64, min_bytes: u64) -> Self {
+        Self { parts, min_bytes }
     }
 
     /// Returns this share of a total, in bytes.
     #[must_use]
     pub fn of(self, bytes: u64) -> u64 {
-        (bytes / self.parts.max(1)).max(self.least)
+        (bytes / self.parts.max(1)).max(self.min_bytes)
     }
 }
 
@@ -58,7 +58,7 @@ fn available(read: &impl Fn(&Path) -> Option<String>) -> u64 {
         .into_iter()
         .flatten()
         .min()
-        .unwrap_or(UNKNOWN)
+        .unwrap_or(FALLBACK_MEMORY)
 }
 
 /// Returns the smallest limit of a control group and its ancestors. `group` is a line such as `0::/pod/container` or
@@ -119,30 +119,43 @@ mod tests {
             "/proc/self/cgroup",
             "5:cpu,cpuacct:/pod\n4:memory:/pod\n0::/\n",
         );
-        let own = "/sys/fs/cgroup/pod/app/memory.max";
-        let above = "/sys/fs/cgroup/pod/memory.max";
+        let group_limit = "/sys/fs/cgroup/pod/app/memory.max";
+        let parent_limit = "/sys/fs/cgroup/pod/memory.max";
         let mount = "/sys/fs/cgroup/memory.max";
-        let old = "/sys/fs/cgroup/memory/pod/memory.limit_in_bytes";
-        let old_mount = "/sys/fs/cgroup/memory/memory.limit_in_bytes";
+        let v1_limit = "/sys/fs/cgroup/memory/pod/memory.limit_in_bytes";
+        let v1_mount = "/sys/fs/cgroup/memory/memory.limit_in_bytes";
         let table: &[(&[(&str, &str)], u64)] = &[
             (&[], 1024),
             (&[machine], 8192),
             (&[machine, v2], 8192),
-            (&[machine, v2, (own, "1073741824\n")], 1024),
-            (&[machine, v2, (own, "max\n")], 8192),
-            (&[machine, v2, (own, "max\n"), (above, "536870912\n")], 512),
+            (&[machine, v2, (group_limit, "1073741824\n")], 1024),
+            (&[machine, v2, (group_limit, "max\n")], 8192),
             (
-                &[machine, v2, (own, "268435456\n"), (above, "536870912\n")],
+                &[
+                    machine,
+                    v2,
+                    (group_limit, "max\n"),
+                    (parent_limit, "536870912\n"),
+                ],
+                512,
+            ),
+            (
+                &[
+                    machine,
+                    v2,
+                    (group_limit, "268435456\n"),
+                    (parent_limit, "536870912\n"),
+                ],
                 256,
             ),
-            (&[machine, v2, (own, "99999999999999\n")], 8192),
+            (&[machine, v2, (group_limit, "99999999999999\n")], 8192),
             // The group's path is that of the node, and only the container's own group is mounted.
             (&[machine, v2, (mount, "1073741824\n")], 1024),
             (&[machine, container, (mount, "1073741824\n")], 1024),
-            (&[machine, v1, (old, "1073741824\n")], 1024),
-            (&[machine, v1, (old_mount, "1073741824\n")], 1024),
-            (&[machine, v1, (old, "9223372036854771712\n")], 8192),
-            (&[v1, (old, "9223372036854771712\n")], 1024),
+            (&[machine, v1, (v1_limit, "1073741824\n")], 1024),
+            (&[machine, v1, (v1_mount, "1073741824\n")], 1024),
+            (&[machine, v1, (v1_limit, "9223372036854771712\n")], 8192),
+            (&[v1, (v1_limit, "9223372036854771712\n")], 1024),
             (&[machine, ("/proc/self/cgroup", "nonsense\n")], 8192),
             (&[("/proc/meminfo", "MemTotal: much\n")], 1024),
         ];
@@ -152,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_has_a_least_size() {
+    fn a_share_has_a_minimum_size() {
         assert_eq!(GUEST_MEMORY.of(2 * GIB), GIB / 2);
         assert_eq!(GUEST_MEMORY.of(GIB / 8), 64 << 20);
     }

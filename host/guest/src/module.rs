@@ -8,12 +8,12 @@ use configurator_core::handler::ModuleDescription;
 
 use crate::digest::Digest;
 use crate::idle::IdleInstances;
-use crate::v0_1::Pre;
+use crate::v0_1::PreparedModule;
 
 /// A compiled and validated module. Only one copy per digest is in memory, regardless of how many Configurators use it.
 pub struct Module {
-    pub(crate) facts: Facts,
-    pub(crate) pre: Pre,
+    pub(crate) metadata: ModuleMetadata,
+    pub(crate) pre: PreparedModule,
     /// The pool that holds the module's idle instances.
     pub(crate) idle: Arc<IdleInstances>,
     /// The peak memory of any call so far, in bytes.
@@ -28,7 +28,7 @@ impl Drop for Module {
 }
 
 /// The static properties of a module.
-pub(crate) struct Facts {
+pub(crate) struct ModuleMetadata {
     pub(crate) digest: Digest,
     pub(crate) size: usize,
     pub(crate) version: String,
@@ -40,19 +40,19 @@ impl Module {
     /// Returns the SHA-256 of the component's bytes.
     #[must_use]
     pub const fn digest(&self) -> &Digest {
-        &self.facts.digest
+        &self.metadata.digest
     }
 
     /// Returns the module's description. It has at least one handler, and the handlers' names are unique.
     #[must_use]
     pub const fn description(&self) -> &ModuleDescription {
-        &self.facts.description
+        &self.metadata.description
     }
 
     /// Returns the names of the handlers, separated by commas, for messages.
     #[must_use]
     pub fn handler_names(&self) -> String {
-        let handlers = &self.facts.description.handlers;
+        let handlers = &self.metadata.description.handlers;
         let names: Vec<&str> = handlers.iter().map(|handler| &*handler.name).collect();
         names.join(", ")
     }
@@ -60,22 +60,22 @@ impl Module {
     /// Returns the size of the component, in bytes.
     #[must_use]
     pub const fn size(&self) -> usize {
-        self.facts.size
+        self.metadata.size
     }
 
     /// Returns the imports as the component names them, such as `configurator:handler/log@0.1.0`.
     #[must_use]
     pub fn imports(&self) -> &[String] {
-        &self.facts.imports
+        &self.metadata.imports
     }
 
     /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.
     #[must_use]
     pub fn world_version(&self) -> &str {
-        &self.facts.version
+        &self.metadata.version
     }
 
-    pub(crate) const fn pre(&self) -> &Pre {
+    pub(crate) const fn pre(&self) -> &PreparedModule {
         &self.pre
     }
 }
@@ -84,7 +84,7 @@ impl fmt::Debug for Module {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Module")
             .field("digest", self.digest())
-            .field("version", &self.facts.version)
+            .field("version", &self.metadata.version)
             .field("handlers", &self.handler_names())
             .finish_non_exhaustive()
     }

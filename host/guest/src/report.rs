@@ -32,7 +32,7 @@ pub struct CallCost {
 
 impl CallReport {
     /// Returns the report of a call that never started.
-    pub(crate) fn not_begun(fault: CallFault) -> Self {
+    pub(crate) fn not_started(fault: CallFault) -> Self {
         Self {
             result: Err(fault),
             cost: CallCost::default(),

@@ -11,13 +11,13 @@ use tokio::sync::oneshot;
 use crate::budget::MemoryBudget;
 use crate::bytes::ModuleBytes;
 use crate::cache::{CacheError, ModuleCache};
-use crate::call::{Caller, Need, Start, Work, check_call};
+use crate::call::{Caller, InstanceNeed, PendingCall, Start, check_call};
 use crate::call_queue::{CallQueue, QueuedCall};
-use crate::drive::{Begun, DriveError, Fiber, begin};
+use crate::drive::{DriveError, Fiber, Progress, run_until_yield};
 use crate::engine::engine;
 use crate::idle::IdleInstances;
 use crate::load::{LoadError, Loader};
-use crate::log::{LogSink, without_repetition};
+use crate::log::{LogSink, deduplicated};
 use crate::long_calls;
 use crate::module::Module;
 use crate::options::GuestOptions;
@@ -88,7 +88,7 @@ impl GuestRuntime {
             .saturating_add(BLOCKING_SLOTS)
             .saturating_add(options.idle_instances);
         let engine = engine(&options, slots).map_err(engine_error)?;
-        let linker = v0_1::Pre::linker(&engine).map_err(engine_error)?;
+        let linker = v0_1::PreparedModule::linker(&engine).map_err(engine_error)?;
         let cache = options
             .module_cache
             .as_deref()
@@ -146,9 +146,9 @@ impl GuestRuntime {
     ) -> Result<Arc<Module>, LoadError> {
         let owner = owner.into();
         let bytes = bytes.into();
-        let (reply, result) = oneshot::channel();
+        let (sender, result) = oneshot::channel();
         let runtime = self.clone();
-        let of_thread = name.to_owned();
+        let module_name = name.to_owned();
         let failed = |message: String| LoadError::Host {
             name: name.into(),
             message,
@@ -158,7 +158,7 @@ impl GuestRuntime {
             .stack_size(COMPILER_STACK)
             .spawn(move || {
                 let Inner { loader, caller, .. } = &*runtime.inner;
-                let _ = reply.send(loader.load(caller, owner, &bytes, &of_thread));
+                let _ = sender.send(loader.load(caller, owner, &bytes, &module_name));
             })
             .map_err(|error| failed(format!("cannot start a thread: {error}")))?;
         result
@@ -245,7 +245,7 @@ impl GuestRuntime {
     ) -> CallReport {
         let inner = &self.inner;
         let mut queue_time = Duration::ZERO;
-        let mut need = Need::Any;
+        let mut need = InstanceNeed::Any;
         let checked = check_call(
             module,
             handler,
@@ -255,46 +255,46 @@ impl GuestRuntime {
         );
         let input_size = match checked {
             Ok(size) => size,
-            Err(fault) => return CallReport::not_begun(fault),
+            Err(fault) => return CallReport::not_started(fault),
         };
-        let log = without_repetition(log);
+        let log = deduplicated(log);
         let mut queued = inner.queue.enqueue(&limits, input_size);
         loop {
-            let waiting = Instant::now();
+            let wait_started_at = Instant::now();
             let log = log();
-            let work = Work {
+            let call = PendingCall {
                 module,
                 handler,
                 input: &input,
                 limits: &limits,
                 log: log.clone(),
             };
-            let start = match inner.admit(&work, need, &mut queued).await {
+            let start = match inner.admit(&call, need, &mut queued).await {
                 Ok(start) => start,
-                Err(fault) => return CallReport::not_begun(fault),
+                Err(fault) => return CallReport::not_started(fault),
             };
-            queue_time = queue_time.saturating_add(waiting.elapsed());
-            let of_attempt = Arc::clone(inner);
+            queue_time = queue_time.saturating_add(wait_started_at.elapsed());
+            let shared = Arc::clone(inner);
             let (module, handler) = (Arc::clone(module), handler.to_owned());
             let input = Arc::clone(&input);
             let attempt = async move {
-                let work = Work {
+                let call = PendingCall {
                     module: &module,
                     handler: &handler,
                     input: &input,
                     limits: &limits,
                     log,
                 };
-                of_attempt.caller.attempt(&work, start).await
+                shared.caller.attempt(&call, start).await
             };
             let ticker = &inner.caller.ticker;
-            let ended = match run(Box::pin(attempt), &mut queued, ticker).await {
-                Ok(Some(ended)) => ended,
+            let result = match run(Box::pin(attempt), &mut queued, ticker).await {
+                Ok(Some(result)) => result,
                 // The call runs again, with a long turn.
                 Ok(None) => continue,
-                Err(error) => return CallReport::not_begun(error.into()),
+                Err(error) => return CallReport::not_started(error.into()),
             };
-            match ended {
+            match result {
                 Ok(mut report) => {
                     queued.end(report.cost.cpu_time);
                     report.cost.queue_time = queue_time;
@@ -318,9 +318,9 @@ impl GuestRuntime {
     ) -> CallReport {
         let caller = &self.inner.caller;
         if let Err(fault) = check_call(module, handler, input, limits, caller.budget.limit()) {
-            return CallReport::not_begun(fault);
+            return CallReport::not_started(fault);
         }
-        caller.call_blocking(&Work {
+        caller.call_blocking(&PendingCall {
             module,
             handler,
             input,
@@ -334,16 +334,16 @@ impl Inner {
     /// Waits for a turn, and for the instance or memory that the call starts with. The call holds no short turn while it waits for memory.
     async fn admit(
         &self,
-        work: &Work<'_>,
-        need: Need,
+        call: &PendingCall<'_>,
+        need: InstanceNeed,
         queued: &mut QueuedCall<'_>,
     ) -> Result<Start, CallFault> {
         queued.take_turn().await;
-        if let Some(start) = self.caller.try_start(work, need) {
+        if let Some(start) = self.caller.try_start(call, need) {
             return Ok(start);
         }
-        queued.return_short_turn();
-        let memory = self.caller.queue(work, need)?.await;
+        queued.release_short_turn();
+        let memory = self.caller.queue(call, need)?.await;
         queued.take_turn().await;
         Ok(Start::New(memory))
     }
@@ -358,18 +358,18 @@ async fn run<T: Send + 'static>(
 ) -> Result<Option<T>, DriveError> {
     let attempt = match queued.is_long() {
         true => attempt,
-        false => match begin(attempt)? {
-            Begun::Ended(ended) => {
-                queued.return_short_turn();
-                return Ok(Some(ended));
+        false => match run_until_yield(attempt)? {
+            Progress::Finished(result) => {
+                queued.release_short_turn();
+                return Ok(Some(result));
             }
-            Begun::Lasts(attempt) => attempt,
+            Progress::Yielded(attempt) => attempt,
         },
     };
     match queued.exchange_turn() {
         Some(turn) => {
-            let ended = long_calls::run(turn, attempt, ticker.shorten()).await?;
-            Ok(Some(ended))
+            let result = long_calls::run(turn, attempt, ticker.shorten()).await?;
+            Ok(Some(result))
         }
         None => Ok(None),
     }

@@ -23,9 +23,9 @@ pub(crate) struct Ticker {
 struct Shared {
     running: AtomicUsize,
     /// The number of calls that need short ticks.
-    resting: AtomicUsize,
+    short_tick_calls: AtomicUsize,
     asleep: AtomicBool,
-    ended: AtomicBool,
+    stopped: AtomicBool,
 }
 
 /// A guard that marks a call as running.
@@ -39,15 +39,15 @@ impl Ticker {
     pub(crate) fn start(engine: Engine, tick: Duration) -> std::io::Result<Self> {
         let shared = Arc::new(Shared {
             running: AtomicUsize::new(0),
-            resting: AtomicUsize::new(0),
+            short_tick_calls: AtomicUsize::new(0),
             asleep: AtomicBool::new(false),
-            ended: AtomicBool::new(false),
+            stopped: AtomicBool::new(false),
         });
-        let of_thread = Arc::clone(&shared);
+        let thread_shared = Arc::clone(&shared);
         let thread = Builder::new()
             .name("guest-ticker".into())
             .stack_size(128 << 10)
-            .spawn(move || of_thread.run(&engine, tick))?
+            .spawn(move || thread_shared.run(&engine, tick))?
             .thread()
             .clone();
         Ok(Self { shared, thread })
@@ -65,7 +65,7 @@ impl Ticker {
 
     /// Shortens the ticks, starting with the next one.
     pub(crate) fn shorten(&self) -> ShortTicks {
-        self.shared.resting.fetch_add(1, Ordering::Relaxed);
+        self.shared.short_tick_calls.fetch_add(1, Ordering::Relaxed);
         ShortTicks(Arc::clone(&self.shared))
     }
 }
@@ -73,7 +73,7 @@ impl Ticker {
 impl Shared {
     fn run(&self, engine: &Engine, tick: Duration) {
         let mut idle = 0;
-        while !self.ended.load(Ordering::SeqCst) {
+        while !self.stopped.load(Ordering::SeqCst) {
             if self.running.load(Ordering::SeqCst) > 0 {
                 idle = 0;
             } else {
@@ -83,14 +83,14 @@ impl Shared {
                 self.asleep.store(true, Ordering::SeqCst);
                 while self.asleep.load(Ordering::SeqCst)
                     && self.running.load(Ordering::SeqCst) == 0
-                    && !self.ended.load(Ordering::SeqCst)
+                    && !self.stopped.load(Ordering::SeqCst)
                 {
                     std::thread::park();
                 }
                 self.asleep.store(false, Ordering::SeqCst);
                 idle = 0;
             }
-            std::thread::park_timeout(match self.resting.load(Ordering::Relaxed) {
+            std::thread::park_timeout(match self.short_tick_calls.load(Ordering::Relaxed) {
                 0 => tick,
                 _ => tick.min(SHORT_TICK),
             });
@@ -107,13 +107,13 @@ impl Drop for Running<'_> {
 
 impl Drop for ShortTicks {
     fn drop(&mut self) {
-        self.0.resting.fetch_sub(1, Ordering::Relaxed);
+        self.0.short_tick_calls.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
 impl Drop for Ticker {
     fn drop(&mut self) {
-        self.shared.ended.store(true, Ordering::SeqCst);
+        self.shared.stopped.store(true, Ordering::SeqCst);
         self.thread.unpark();
     }
 }

@@ -10,7 +10,7 @@ use crate::limiter::MemoryExceeded;
 use crate::state::CallState;
 
 /// The maximum number of guest frames in a message.
-const FRAMES: usize = 8;
+const MAX_FRAMES: usize = 8;
 
 /// An allowance for the host-side overhead of values. For example, a list of empty strings is larger on the host than in the guest.
 const OVERHEAD: u64 = 1 << 20;
@@ -95,13 +95,13 @@ fn message(mut text: String, backtrace: Option<&WasmBacktrace>, state: &CallStat
     if let Some(backtrace) = backtrace {
         // The text has a heading, then one frame per line: `0: module!function`.
         let frames = backtrace.to_string();
-        for frame in frames.lines().skip(1).take(FRAMES) {
+        for frame in frames.lines().skip(1).take(MAX_FRAMES) {
             let function = frame
                 .split_once(": ")
                 .map_or(frame, |(_, function)| function);
             let _ = write!(text, "\n  in {}", function.trim());
         }
-        let more = backtrace.frames().len().saturating_sub(FRAMES);
+        let more = backtrace.frames().len().saturating_sub(MAX_FRAMES);
         if more > 0 {
             let _ = write!(text, "\n  … and {more} more");
         }

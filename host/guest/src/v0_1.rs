@@ -50,7 +50,7 @@ pub(crate) const IMPORTS: [&str; 4] = [
 pub(crate) const VERSION: &str = "0.1";
 
 /// A module of this version, ready to be instantiated.
-pub(crate) struct Pre {
+pub(crate) struct PreparedModule {
     instance: InstancePre<CallState>,
     describe: Export<(), (wit::ModuleDescription,)>,
     handle: Export<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
@@ -65,12 +65,12 @@ struct Export<Params, Return> {
 }
 
 /// An instance that can be called.
-pub(crate) struct Live {
+pub(crate) struct LiveInstance {
     handle:
         TypedFunc<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
 }
 
-/// The reason why [`Live::handle`] produced no output.
+/// The reason why [`LiveInstance::handle`] produced no output.
 pub(crate) enum HandleError {
     /// The guest trapped, or what it returned could not be read.
     Wasm(wasmtime::Error),
@@ -78,7 +78,7 @@ pub(crate) enum HandleError {
     Fault(CallFault),
 }
 
-impl Pre {
+impl PreparedModule {
     /// Returns a linker with the imports that modules of this world may use.
     pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<CallState>> {
         let mut linker = Linker::new(engine);
@@ -90,8 +90,8 @@ impl Pre {
     /// Looks up the exports and checks their types.
     pub(crate) fn new(instance: InstancePre<CallState>) -> wasmtime::Result<Self> {
         Ok(Self {
-            describe: Export::checked(&instance, "describe")?,
-            handle: Export::checked(&instance, "handle")?,
+            describe: Export::type_checked(&instance, "describe")?,
+            handle: Export::type_checked(&instance, "handle")?,
             instance,
         })
     }
@@ -103,7 +103,7 @@ impl Pre {
         limit: u64,
     ) -> Result<ModuleDescription, HandleError> {
         let instance = self.instance.instantiate_async(&mut *store).await?;
-        let function = self.describe.of(&mut *store, &instance)?;
+        let function = self.describe.get(&mut *store, &instance)?;
         let (description,) = function.call_async(&mut *store, ()).await?;
         Ok(from_guest::module_description(description, limit)?)
     }
@@ -112,14 +112,14 @@ impl Pre {
     pub(crate) async fn instantiate(
         &self,
         store: &mut Store<CallState>,
-    ) -> Result<Live, HandleError> {
+    ) -> Result<LiveInstance, HandleError> {
         let instance = self.instance.instantiate_async(&mut *store).await?;
-        let handle = self.handle.of(&mut *store, &instance)?;
-        Ok(Live { handle })
+        let handle = self.handle.get(&mut *store, &instance)?;
+        Ok(LiveInstance { handle })
     }
 }
 
-impl Live {
+impl LiveInstance {
     /// Calls a handler.
     pub(crate) async fn handle(
         &self,
@@ -142,7 +142,7 @@ where
     Params: ComponentNamedList + Lower,
     Return: ComponentNamedList + Lift,
 {
-    fn checked(instance: &InstancePre<CallState>, name: &str) -> wasmtime::Result<Self> {
+    fn type_checked(instance: &InstancePre<CallState>, name: &str) -> wasmtime::Result<Self> {
         let component = instance.component();
         let missing = || wasmtime::Error::msg(format!("it has no function {name:?}"));
         let (_, interface) = component
@@ -169,7 +169,7 @@ where
         unsafe_code,
         reason = "the type is not checked again with every instance"
     )]
-    fn of(
+    fn get(
         &self,
         store: &mut Store<CallState>,
         instance: &Instance,

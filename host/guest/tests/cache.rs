@@ -69,15 +69,15 @@ fn a_function_that_was_compiled_is_not_compiled_again() {
     let compiled = compile_and_call(&module);
     assert!(compiled > 1);
     // The same code with an additional custom section.
-    let noted = [&*module, b"\x00\x02\x01v"].concat();
+    let with_section = [&*module, b"\x00\x02\x01v"].concat();
     // Wasmtime misses the cache for a few of its own functions if its threads compile them in another order.
-    assert!(compile_and_call(&noted) < compiled * 3 / 2);
+    assert!(compile_and_call(&with_section) < compiled * 3 / 2);
     let other = Guest::new().body("(drop (i32.const 1))").build();
     assert!(compile_and_call(&other) > compiled);
 }
 
 /// Returns a cache folder with the entry of one module, and that module.
-fn filled() -> (TempDir, PathBuf, Vec<u8>) {
+fn populated_cache() -> (TempDir, PathBuf, Vec<u8>) {
     let folder = TempDir::new().unwrap();
     let bytes = Guest::new().build();
     load(folder.path(), &bytes);
@@ -90,9 +90,9 @@ fn filled() -> (TempDir, PathBuf, Vec<u8>) {
 
 /// Checks that a corrupted entry is rejected, and replaced with a valid one by compiling the module again.
 #[track_caller]
-fn check_replaced(folder: &TempDir, entry: &Path, bytes: &[u8], spoil: impl FnOnce()) {
+fn check_replaced(folder: &TempDir, entry: &Path, bytes: &[u8], corrupt: impl FnOnce()) {
     let good = fs::read(entry).unwrap();
-    spoil();
+    corrupt();
     load(folder.path(), bytes);
     assert_eq!(entries(folder.path()), [entry]);
     let metadata = fs::symlink_metadata(entry).unwrap();
@@ -103,7 +103,7 @@ fn check_replaced(folder: &TempDir, entry: &Path, bytes: &[u8], spoil: impl FnOn
 
 #[test]
 fn a_module_is_compiled_once() {
-    let (folder, entry, bytes) = filled();
+    let (folder, entry, bytes) = populated_cache();
     let written = fs::metadata(&entry).unwrap().ino();
     load(folder.path(), &bytes);
     assert_eq!(
@@ -115,7 +115,7 @@ fn a_module_is_compiled_once() {
 }
 
 #[test]
-fn the_folder_is_made_for_this_user_alone() {
+fn the_folder_is_created_for_this_user_only() {
     let folder = TempDir::new().unwrap();
     let inner = folder.path().join("a/b");
     try_runtime(&inner, 1 << 30).unwrap();
@@ -148,8 +148,8 @@ fn a_folder_behind_a_symbolic_link_is_refused() {
 }
 
 #[test]
-fn a_file_that_others_can_write_to_is_not_taken() {
-    let (folder, entry, bytes) = filled();
+fn a_file_that_others_can_write_to_is_rejected() {
+    let (folder, entry, bytes) = populated_cache();
     check_replaced(&folder, &entry, &bytes, || {
         fs::set_permissions(&entry, Permissions::from_mode(0o620)).unwrap();
     });
@@ -157,7 +157,7 @@ fn a_file_that_others_can_write_to_is_not_taken() {
 
 #[test]
 fn a_symbolic_link_is_not_followed() {
-    let (folder, entry, bytes) = filled();
+    let (folder, entry, bytes) = populated_cache();
     let elsewhere = TempDir::new().unwrap();
     let target = elsewhere.path().join("code");
     check_replaced(&folder, &entry, &bytes, || {
@@ -168,21 +168,21 @@ fn a_symbolic_link_is_not_followed() {
 }
 
 #[test]
-fn a_folder_in_the_place_of_a_file_is_not_taken() {
-    let (folder, entry, bytes) = filled();
+fn a_folder_in_place_of_a_file_is_rejected() {
+    let (folder, entry, bytes) = populated_cache();
     fs::remove_file(&entry).unwrap();
     fs::create_dir(&entry).unwrap();
     load(folder.path(), &bytes);
 }
 
 #[test]
-fn a_damaged_file_is_not_taken() {
-    let (folder, entry, bytes) = filled();
+fn a_damaged_file_is_rejected() {
+    let (folder, entry, bytes) = populated_cache();
     let good = fs::read(&entry).unwrap();
-    for at in [0, good.len() / 2, good.len() - 1] {
+    for index in [0, good.len() / 2, good.len() - 1] {
         check_replaced(&folder, &entry, &bytes, || {
             let mut bad = good.clone();
-            bad[at] ^= 1;
+            bad[index] ^= 1;
             fs::write(&entry, bad).unwrap();
         });
     }
@@ -194,8 +194,8 @@ fn a_damaged_file_is_not_taken() {
 }
 
 #[test]
-fn a_file_of_another_module_is_not_taken() {
-    let (folder, entry, bytes) = filled();
+fn a_file_of_another_module_is_rejected() {
+    let (folder, entry, bytes) = populated_cache();
     let other = TempDir::new().unwrap();
     let module = Guest::new()
         .describe(json!({"handlers": [handler("root"), handler("other")]}))
@@ -211,16 +211,16 @@ fn a_file_of_another_module_is_not_taken() {
 }
 
 #[test]
-fn an_operator_sees_what_is_there_and_what_is_wrong_with_it() {
-    let (folder, entry, _) = filled();
+fn cached_files_can_be_listed_verified_and_removed() {
+    let (folder, entry, _) = populated_cache();
     let options = GuestOptions {
         parallel_calls: 1,
         module_cache: Some(folder.path().into()),
         ..GuestOptions::default()
     };
     let name = entry.file_name().unwrap().to_string_lossy().into_owned();
-    let left = format!(".{name}.1.0");
-    fs::write(folder.path().join(&left), "half").unwrap();
+    let leftover = format!(".{name}.1.0");
+    fs::write(folder.path().join(&leftover), "half").unwrap();
     let foreign = name.replace(".cwasm", "0.cwasm");
     fs::copy(&entry, folder.path().join(&foreign)).unwrap();
     fs::write(folder.path().join("notes.txt"), "mine").unwrap();
@@ -229,14 +229,20 @@ fn an_operator_sees_what_is_there_and_what_is_wrong_with_it() {
         .list()
         .unwrap()
         .iter()
-        .map(|module| (module.file.clone(), module.fits, cache.verify(module)))
+        .map(|module| {
+            (
+                module.file.clone(),
+                module.is_compatible,
+                cache.verify(module),
+            )
+        })
         .collect();
     found.sort();
     let mut expected = vec![
         (name.clone(), true, None),
         (foreign, false, None),
         (
-            left,
+            leftover,
             false,
             Some("it was left behind by a crash".to_owned()),
         ),
@@ -248,19 +254,19 @@ fn an_operator_sees_what_is_there_and_what_is_wrong_with_it() {
     bad[100] ^= 1;
     fs::write(&entry, bad).unwrap();
     let all = cache.list().unwrap();
-    let spoiled = all.iter().find(|module| module.file == name).unwrap();
-    let why = cache.verify(spoiled);
+    let corrupted = all.iter().find(|module| module.file == name).unwrap();
+    let reason = cache.verify(corrupted);
     assert_eq!(
-        why.as_deref(),
+        reason.as_deref(),
         Some("it is damaged: its checksum does not match")
     );
-    cache.remove(spoiled).unwrap();
+    cache.remove(corrupted).unwrap();
     assert!(!entry.exists());
 }
 
 #[test]
-fn a_file_of_another_user_is_not_taken() {
-    let (folder, entry, bytes) = filled();
+fn a_file_of_another_user_is_rejected() {
+    let (folder, entry, bytes) = populated_cache();
     // Only root can change the owner of a file.
     if fs::metadata(&entry).unwrap().uid() != 0 {
         return;
@@ -278,7 +284,7 @@ fn a_file_of_another_user_is_not_taken() {
 }
 
 #[test]
-fn what_was_not_used_for_longest_goes_first() {
+fn the_least_recently_used_file_is_evicted_first() {
     let folder = TempDir::new().unwrap();
     let module = |name: &str| {
         Guest::new()
@@ -299,13 +305,13 @@ fn what_was_not_used_for_longest_goes_first() {
     load(folder.path(), &module("a"));
     let runtime = try_runtime(folder.path(), size * 5 / 2).unwrap();
     runtime.load_blocking(module("c"), "c.wasm").unwrap();
-    let left = entries(folder.path());
-    assert_eq!(left.len(), 2);
-    assert!(left.contains(a));
+    let remaining = entries(folder.path());
+    assert_eq!(remaining.len(), 2);
+    assert!(remaining.contains(a));
 }
 
 #[test]
-fn a_file_that_cannot_be_written_costs_only_the_time() {
+fn a_module_loads_even_if_the_cache_cannot_be_written() {
     let folder = TempDir::new().unwrap();
     let runtime = try_runtime(folder.path(), 1 << 30).unwrap();
     folder.close().unwrap();

@@ -11,8 +11,8 @@ use crate::fixture::{Guest, handler, input, runtime};
 
 fn sink() -> (LogSink, Arc<Mutex<Vec<String>>>) {
     let lines = Arc::new(Mutex::new(Vec::new()));
-    let of_sink = Arc::clone(&lines);
-    let sink: LogSink = Arc::new(move |line| of_sink.lock().unwrap().push(line.to_string()));
+    let sink_lines = Arc::clone(&lines);
+    let sink: LogSink = Arc::new(move |line| sink_lines.lock().unwrap().push(line.to_string()));
     (sink, lines)
 }
 
@@ -87,7 +87,7 @@ fn a_module_is_described_once_and_shared() {
 }
 
 #[test]
-fn an_unknown_handler_is_refused_with_the_names_there_are() {
+fn an_unknown_handler_is_refused_with_the_available_names() {
     let runtime = runtime();
     let bytes = Guest::new()
         .describe(json!({"handlers": [handler("root"), handler("write")]}))

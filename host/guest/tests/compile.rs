@@ -30,7 +30,7 @@ fn check(code: CodeLimits, bytes: &[u8], expected: Expect) {
 }
 
 #[test]
-fn code_that_passes_a_limit_is_refused_with_both_numbers() {
+fn code_that_exceeds_a_limit_is_refused_with_both_numbers() {
     let large = Guest::new()
         .items(&format!("(func {})", "nop ".repeat(3 << 20)))
         .build();
@@ -64,7 +64,7 @@ impl Script {
     }
 
     /// Stores the machine code of this module for the script.
-    fn knows(&self, bytes: &[u8]) {
+    fn store_code(&self, bytes: &[u8]) {
         let cache = self.path("cache");
         let runtime = GuestRuntime::new(GuestOptions {
             module_cache: Some(cache.clone()),
@@ -94,9 +94,9 @@ impl Script {
     }
 }
 
-fn pipe(path: &Path) {
-    let made = std::process::Command::new("mkfifo").arg(path).status();
-    assert!(made.unwrap().success());
+fn create_fifo(path: &Path) {
+    let status = std::process::Command::new("mkfifo").arg(path).status();
+    assert!(status.unwrap().success());
 }
 
 #[tokio::test]
@@ -104,7 +104,7 @@ async fn a_slow_compilation_does_not_delay_another_module() {
     let script = Script::new(
         "cat > module.$$; if grep -q slow module.$$; then cat gate; fi; echo refused >&2; exit 3",
     );
-    pipe(&script.path("gate"));
+    create_fifo(&script.path("gate"));
     let runtime = script.runtime();
     let slow = tokio::spawn({
         let runtime = runtime.clone();
@@ -121,11 +121,11 @@ async fn a_slow_compilation_does_not_delay_another_module() {
 }
 
 #[tokio::test]
-async fn a_module_that_several_load_is_compiled_once() {
+async fn concurrent_loads_of_a_module_compile_it_once() {
     let script = Script::new("cat > module; echo once >> count; cat gate; cat code");
-    pipe(&script.path("gate"));
+    create_fifo(&script.path("gate"));
     let bytes = module("shared");
-    script.knows(&bytes);
+    script.store_code(&bytes);
     let runtime = script.runtime();
     let loads = [1, 2, 3].map(|owner| {
         let (runtime, bytes) = (runtime.clone(), bytes.clone());
@@ -147,7 +147,7 @@ async fn a_module_that_several_load_is_compiled_once() {
 }
 
 #[test]
-fn a_compiler_that_passes_its_limits_is_named_with_them() {
+fn a_compiler_failure_is_reported_with_the_exceeded_limit() {
     let check = |text, expected: Expect| {
         let error = Script::new(text)
             .runtime()

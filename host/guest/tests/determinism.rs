@@ -21,15 +21,15 @@ fn call(
     input: &HandlerInput,
 ) -> (HandlerOutput, Vec<String>) {
     let lines = Arc::new(Mutex::new(Vec::new()));
-    let of_sink = Arc::clone(&lines);
-    let sink: LogSink = Arc::new(move |line| of_sink.lock().unwrap().push(line.to_string()));
+    let sink_lines = Arc::clone(&lines);
+    let sink: LogSink = Arc::new(move |line| sink_lines.lock().unwrap().push(line.to_string()));
     let report = runtime.call_blocking(module, "root", input, &CallLimits::default(), sink);
     let lines = lines.lock().unwrap().clone();
     (report.result.unwrap(), lines)
 }
 
 #[test]
-fn a_nan_has_one_pattern() {
+fn nans_are_canonical() {
     // Without canonicalization, the sign of 0/0 differs between x86 and ARM.
     let guest = Guest::new()
         .items("(global $zero (mut f64) (f64.const 0))")
@@ -61,7 +61,7 @@ fn each_call_has_memory_of_its_own() {
 }
 
 /// Returns a guest that grows by a page with each call, and traps in its fourth call.
-fn counts_its_calls() -> Guest {
+fn counting_guest() -> Guest {
     Guest::new()
         .items("(global $calls (mut i32) (i32.const 0))")
         .body(
@@ -75,7 +75,7 @@ fn counts_its_calls() -> Guest {
 fn pages(limits: &CallLimits, calls: u32) -> Vec<u64> {
     let runtime = runtime();
     let module = runtime
-        .load_blocking(counts_its_calls().build(), "calls")
+        .load_blocking(counting_guest().build(), "calls")
         .unwrap();
     let call = |_| {
         let report = runtime.call_blocking(&module, "root", &input("{}"), limits, no_log());
@@ -107,7 +107,7 @@ fn an_instance_may_serve_several_calls() {
 fn an_instance_serves_calls_of_one_owner() {
     let runtime = runtime();
     let module = runtime
-        .load_blocking(counts_its_calls().build(), "calls")
+        .load_blocking(counting_guest().build(), "calls")
         .unwrap();
     let reused = CallLimits {
         instance_calls: 100,
@@ -139,13 +139,13 @@ fn the_same_input_gives_the_same_output_and_log() {
         assert_eq!(call(&runtime, &module, &input("{}")), first);
         first
     };
-    let another = runtime();
-    let module = another.load_blocking(guest.build(), "all").unwrap();
-    assert_eq!(call(&another, &module, &input("{}")), first);
+    let second_runtime = runtime();
+    let module = second_runtime.load_blocking(guest.build(), "all").unwrap();
+    assert_eq!(call(&second_runtime, &module, &input("{}")), first);
 }
 
 #[test]
-fn one_of_everything_comes_back() {
+fn every_output_field_is_converted() {
     let runtime = runtime();
     let module = runtime
         .load_blocking(Guest::new().returns(everything()).build(), "all")
@@ -783,7 +783,7 @@ fn one_of_everything_comes_back() {
 }
 
 #[test]
-fn one_of_everything_goes_in_and_out_again() {
+fn every_plan_field_round_trips_through_the_guest() {
     let runtime = runtime();
     let returning = Guest::new().returns(everything()).build();
     let module = runtime.load_blocking(&returning, "all").unwrap();

@@ -120,7 +120,7 @@ fn endless_allocation_stops_at_the_limit() {
 }
 
 #[test]
-fn a_module_that_begins_too_large_is_a_memory_fault() {
+fn initial_memory_above_the_limit_is_a_memory_fault() {
     let CallFault::Memory { .. } = call(&Guest::new().memory(100)) else {
         panic!("expected a memory fault");
     };
@@ -155,7 +155,7 @@ fn an_output_past_the_limit_is_refused() {
 }
 
 #[test]
-fn an_input_past_the_limit_is_not_handed_over() {
+fn an_input_past_the_limit_is_refused() {
     let limits = CallLimits {
         input_size: 3,
         ..limits()
@@ -168,9 +168,9 @@ fn an_input_past_the_limit_is_not_handed_over() {
 #[test]
 fn a_flood_of_log_lines_is_cut() {
     let seen = Arc::new(AtomicUsize::new(0));
-    let of_sink = Arc::clone(&seen);
+    let sink_count = Arc::clone(&seen);
     let sink: LogSink = Arc::new(move |_| {
-        of_sink.fetch_add(1, Ordering::SeqCst);
+        sink_count.fetch_add(1, Ordering::SeqCst);
     });
     let guest = Guest::new().body(&format!(
         "(loop $more {LOG} (br_if $more (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 5000))))"
@@ -264,7 +264,7 @@ fn documents_are_checked() {
 }
 
 #[test]
-fn an_error_of_the_handler_is_handed_on() {
+fn a_handler_error_is_returned() {
     check_returned(
         json!({"err": {"message": "no node yet", "retry-after": 5000, "code": "WAIT"}}),
         expect!["the handler returned an error: no node yet"],
@@ -323,8 +323,8 @@ async fn more_loops_than_turns_keep_no_short_call_waiting() {
             lines.fetch_add(1, Ordering::SeqCst);
         });
         tokio::spawn(async move {
-            let called = runtime.call(&hostile, "root", input("{}"), limits, log);
-            called.await
+            let call_future = runtime.call(&hostile, "root", input("{}"), limits, log);
+            call_future.await
         })
     });
     // All calls have started, and all but one were aborted at their first tick.
@@ -333,8 +333,8 @@ async fn more_loops_than_turns_keep_no_short_call_waiting() {
     }
     assert_eq!(lines.load(Ordering::SeqCst), LOOPS);
     for _ in 0..10 {
-        let called = runtime.call(&good, "root", input("{}"), limits(), no_log());
-        called.await.result.unwrap();
+        let call_future = runtime.call(&good, "root", input("{}"), limits(), no_log());
+        call_future.await.result.unwrap();
     }
     assert!(!endless.iter().all(tokio::task::JoinHandle::is_finished));
     for call in endless {
@@ -353,15 +353,18 @@ async fn a_call_that_the_system_interrupts_for_some_ticks_is_a_short_one() {
     let guest = Guest::new().body(&format!("{LOG} {spin} {LOG}"));
     let guest = runtime.load_blocking(guest.build(), "short").unwrap();
     let threads = Arc::new(Mutex::new(Vec::new()));
-    let of_lines = Arc::clone(&threads);
+    let sink_threads = Arc::clone(&threads);
     // While this thread sleeps, it uses no CPU time, as when the system runs another one.
     let log: LogSink = Arc::new(move |_| {
         let interruption = 5 * GuestOptions::default().tick;
         std::thread::sleep(interruption);
-        of_lines.lock().unwrap().push(std::thread::current().id());
+        sink_threads
+            .lock()
+            .unwrap()
+            .push(std::thread::current().id());
     });
-    let called = runtime.call(&guest, "root", input("{}"), limits(), log);
-    called.await.result.unwrap();
+    let call_future = runtime.call(&guest, "root", input("{}"), limits(), log);
+    call_future.await.result.unwrap();
     // A long call would continue on another thread.
     let here = std::thread::current().id();
     assert_eq!(*threads.lock().unwrap(), [here, here]);
@@ -369,13 +372,13 @@ async fn a_call_that_the_system_interrupts_for_some_ticks_is_a_short_one() {
 
 #[tokio::test]
 async fn a_long_call_gets_cpu_time_though_all_processors_are_busy() {
-    let is_over = Arc::new(AtomicBool::new(false));
+    let is_finished = Arc::new(AtomicBool::new(false));
     let processors = std::thread::available_parallelism().unwrap().get();
     let busy: Vec<_> = (0..processors)
         .map(|_| {
-            let is_over = Arc::clone(&is_over);
+            let is_finished = Arc::clone(&is_finished);
             std::thread::spawn(move || {
-                while !is_over.load(Ordering::Relaxed) {
+                while !is_finished.load(Ordering::Relaxed) {
                     std::hint::spin_loop();
                 }
             })
@@ -388,16 +391,16 @@ async fn a_long_call_gets_cpu_time_though_all_processors_are_busy() {
         deadline: Duration::from_secs(1),
         ..limits()
     };
-    let called = runtime.call(&endless, "root", input("{}"), limits, no_log());
-    let fault = called.await.result.unwrap_err();
-    is_over.store(true, Ordering::Relaxed);
+    let call_future = runtime.call(&endless, "root", input("{}"), limits, no_log());
+    let fault = call_future.await.result.unwrap_err();
+    is_finished.store(true, Ordering::Relaxed);
     busy.into_iter().for_each(|thread| thread.join().unwrap());
     // The call used up its CPU time before it hit the wall time limit, which is ten times as long.
     assert!(fault.to_string().contains("of CPU time"), "{fault}");
 }
 
 #[tokio::test]
-async fn loops_leave_the_thread_of_their_callers() {
+async fn long_calls_move_off_the_calling_thread() {
     let runtime = runtime();
     let hostile = Guest::new().body("(loop $again (br $again))");
     let hostile = runtime.load_blocking(hostile.build(), "hostile").unwrap();

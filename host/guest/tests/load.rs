@@ -27,7 +27,7 @@ fn check_text(wat: &str, expected: Expect) {
 }
 
 #[test]
-fn what_is_no_wasm() {
+fn a_file_that_is_not_wasm_is_refused() {
     check(
         b"",
         expect![
@@ -73,7 +73,7 @@ fn what_is_no_wasm() {
 }
 
 #[test]
-fn a_core_module() {
+fn a_core_module_is_refused() {
     check_text(
         "(module (func (export \"root\")))",
         expect![
@@ -83,7 +83,7 @@ fn a_core_module() {
 }
 
 #[test]
-fn a_component_of_another_world() {
+fn a_component_of_another_world_is_refused() {
     check_text(
         "(component)",
         expect![
@@ -99,7 +99,7 @@ fn a_component_of_another_world() {
 }
 
 #[test]
-fn a_component_of_another_version() {
+fn a_component_of_another_version_is_refused() {
     check_text(
         r#"(component (instance $i) (export "configurator:handler/handler@0.2.0" (instance $i)))"#,
         expect![
@@ -115,7 +115,7 @@ fn a_component_of_another_version() {
 }
 
 #[test]
-fn a_component_with_other_types() {
+fn a_component_with_other_types_is_refused() {
     check_text(
         r#"(component (instance $i) (export "configurator:handler/handler@0.1.0" (instance $i)))"#,
         expect![[
@@ -136,7 +136,7 @@ fn a_component_with_other_types() {
 }
 
 #[test]
-fn an_import_that_is_not_offered() {
+fn an_import_that_is_not_offered_is_refused() {
     let guest = Guest::new()
         .imports(
             "import wasi:http/outgoing@0.2.0; import wasi:cli/stdin@0.2.0;",
@@ -162,7 +162,7 @@ fn an_import_that_is_not_offered() {
 }
 
 #[test]
-fn switched_off_features() {
+fn disabled_features_are_refused() {
     check_text(
         r#"(component (core module (memory 1 1 shared)))"#,
         expect![
@@ -179,7 +179,7 @@ fn switched_off_features() {
 }
 
 #[test]
-fn a_module_that_does_not_fit() {
+fn a_module_that_exceeds_the_instance_limits_is_refused() {
     let module = Guest::new().items("(table 30000 funcref)").build();
     check(
         &module,
@@ -204,7 +204,7 @@ fn a_module_that_does_not_fit() {
 }
 
 #[test]
-fn a_module_that_is_too_large() {
+fn a_module_that_is_too_large_is_refused() {
     let runtime = GuestRuntime::new(GuestOptions {
         max_module_size: 10,
         ..GuestOptions::default()
@@ -215,7 +215,7 @@ fn a_module_that_is_too_large() {
 }
 
 #[test]
-fn a_module_that_does_not_describe_itself() {
+fn a_module_whose_describe_fails_is_refused() {
     check(
         &Guest::new().describe_body("(unreachable)").build(),
         expect![[r#"
@@ -247,7 +247,7 @@ fn a_module_that_does_not_describe_itself() {
 }
 
 #[test]
-fn a_module_that_describes_itself_wrongly() {
+fn an_invalid_description_is_refused() {
     check(
         &Guest::new().describe(json!({"handlers": []})).build(),
         expect!["a.wasm has an invalid description: it lists no handler"],
@@ -283,7 +283,7 @@ fn a_module_that_describes_itself_wrongly() {
 }
 
 #[test]
-fn options_without_sense() {
+fn invalid_options_are_refused() {
     let error = GuestRuntime::new(GuestOptions {
         parallel_calls: 0,
         ..GuestOptions::default()

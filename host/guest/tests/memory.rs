@@ -31,7 +31,7 @@ fn runtime(memory: u64, parallel_calls: u32) -> GuestRuntime {
 }
 
 /// Returns a module whose handler grows its memory by `pages`, and traps if it cannot.
-fn grows(runtime: &GuestRuntime, pages: u32, then: &str) -> Arc<Module> {
+fn growing_module(runtime: &GuestRuntime, pages: u32, then: &str) -> Arc<Module> {
     let body = format!(
         "(if (i32.eq (memory.grow (i32.const {pages})) (i32.const -1)) (then (unreachable))) {then}"
     );
@@ -47,7 +47,7 @@ fn limits(memory: u64) -> CallLimits {
 }
 
 /// Waits until the condition holds. Only the test harness limits the wait.
-async fn until(condition: impl Fn() -> bool) {
+async fn wait_until(condition: impl Fn() -> bool) {
     while !condition() {
         tokio::task::yield_now().await;
     }
@@ -64,32 +64,32 @@ async fn calls_that_allocate_never_hold_more_than_the_budget() {
         ..GuestOptions::default()
     });
     let runtime = runtime.unwrap();
-    let module = grows(&runtime, 60, &format!("{LOG} {SPIN} {LOG}"));
-    let (held, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+    let module = growing_module(&runtime, 60, &format!("{LOG} {SPIN} {LOG}"));
+    let (held, peak) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
     let calls = (0..CALLS).map(|_| {
-        let (held, most) = (held.clone(), most.clone());
-        let first = AtomicUsize::new(0);
+        let (held, peak) = (held.clone(), peak.clone());
+        let lines = AtomicUsize::new(0);
         // A handler writes its first line when it has the memory, and its second before it ends.
         let log: LogSink = Arc::new(move |_| {
-            if first.fetch_add(1, Ordering::SeqCst) == 0 {
+            if lines.fetch_add(1, Ordering::SeqCst) == 0 {
                 let now = held.fetch_add(1, Ordering::SeqCst) + 1;
-                most.fetch_max(now, Ordering::SeqCst);
+                peak.fetch_max(now, Ordering::SeqCst);
             } else {
                 held.fetch_sub(1, Ordering::SeqCst);
             }
         });
         let (runtime, module) = (runtime.clone(), module.clone());
         tokio::spawn(async move {
-            let called = runtime.call(&module, "root", input("{}"), limits(4 * MIB), log);
-            called.await
+            let call_future = runtime.call(&module, "root", input("{}"), limits(4 * MIB), log);
+            call_future.await
         })
     });
     for call in calls.collect::<Vec<_>>() {
         call.await.unwrap().result.unwrap();
     }
     assert_eq!(held.load(Ordering::SeqCst), 0);
-    let most = most.load(Ordering::SeqCst);
-    assert!((1..=2).contains(&most), "{most} calls of 4 MiB at a time");
+    let peak = peak.load(Ordering::SeqCst);
+    assert!((1..=2).contains(&peak), "{peak} calls of 4 MiB at a time");
     assert_eq!(
         (runtime.memory().reserved(), runtime.memory().waiting()),
         (0, 0)
@@ -99,7 +99,7 @@ async fn calls_that_allocate_never_hold_more_than_the_budget() {
 #[tokio::test]
 async fn a_call_that_waits_for_memory_holds_no_turn() {
     let runtime = runtime(8 * MIB, 1);
-    let large = grows(&runtime, 60, "");
+    let large = growing_module(&runtime, 60, "");
     let small = runtime
         .load_blocking(Guest::new().build(), "small")
         .unwrap();
@@ -107,11 +107,11 @@ async fn a_call_that_waits_for_memory_holds_no_turn() {
     let waiting = tokio::spawn({
         let (runtime, large) = (runtime.clone(), large.clone());
         async move {
-            let called = runtime.call(&large, "root", input("{}"), limits(4 * MIB), no_log());
-            called.await
+            let call_future = runtime.call(&large, "root", input("{}"), limits(4 * MIB), no_log());
+            call_future.await
         }
     });
-    until(|| runtime.memory().waiting() == 1).await;
+    wait_until(|| runtime.memory().waiting() == 1).await;
     let report = runtime
         .call(&small, "root", input("{}"), limits(4 * MIB), no_log())
         .await;
@@ -125,16 +125,16 @@ async fn a_call_that_waits_for_memory_holds_no_turn() {
 #[tokio::test]
 async fn a_call_that_is_dropped_while_it_waits_leaves_the_queue() {
     let runtime = runtime(8 * MIB, 1);
-    let large = grows(&runtime, 60, "");
+    let large = growing_module(&runtime, 60, "");
     let held = runtime.memory().try_reserve(8 * MIB).unwrap();
     let waiting = tokio::spawn({
         let runtime = runtime.clone();
         async move {
-            let called = runtime.call(&large, "root", input("{}"), limits(4 * MIB), no_log());
-            called.await
+            let call_future = runtime.call(&large, "root", input("{}"), limits(4 * MIB), no_log());
+            call_future.await
         }
     });
-    until(|| runtime.memory().waiting() == 1).await;
+    wait_until(|| runtime.memory().waiting() == 1).await;
     waiting.abort();
     assert!(waiting.await.unwrap_err().is_cancelled());
     assert_eq!(runtime.memory().waiting(), 0);
@@ -143,42 +143,45 @@ async fn a_call_that_is_dropped_while_it_waits_leaves_the_queue() {
 }
 
 #[tokio::test]
-async fn idle_instances_give_way_before_a_call_waits() {
+async fn idle_instances_are_evicted_before_a_call_waits() {
     let runtime = runtime(6 * MIB, 2);
-    let (one, other) = (grows(&runtime, 60, ""), grows(&runtime, 61, ""));
+    let (first_module, second_module) = (
+        growing_module(&runtime, 60, ""),
+        growing_module(&runtime, 61, ""),
+    );
     let limits = CallLimits {
         instance_calls: 10,
         ..limits(5 * MIB)
     };
-    for module in [&one, &other, &one] {
-        let called = runtime.call(module, "root", input("{}"), limits, no_log());
-        called.await.result.unwrap();
+    for module in [&first_module, &second_module, &first_module] {
+        let call_future = runtime.call(module, "root", input("{}"), limits, no_log());
+        call_future.await.result.unwrap();
         assert_eq!(runtime.idle_instances(), 1);
         assert!(runtime.memory().reserved() > 3 * MIB);
     }
-    drop((one, other));
+    drop((first_module, second_module));
     assert_eq!(runtime.memory().reserved(), 0);
 }
 
 #[test]
 fn a_call_that_can_never_fit_is_refused_with_both_numbers() {
     let runtime = runtime(8 * MIB, 1);
-    let module = grows(&runtime, 1, "");
+    let module = growing_module(&runtime, 1, "");
     let report = runtime.call_blocking(&module, "root", &input("{}"), &limits(9 * MIB), no_log());
     expect!["the handler exceeded its memory limit of 8388608 bytes: limits.memory is 9437184 bytes, and the guests of this host have 8388608 bytes in total; lower limits.memory, or raise guest_memory of the host"]
         .assert_eq(&report.result.unwrap_err().to_string());
 }
 
 #[test]
-fn a_thread_that_calls_waits_for_memory_without_a_slot() {
+fn a_blocking_call_waits_for_memory_without_a_slot() {
     let runtime = runtime(8 * MIB, 1);
-    let large = grows(&runtime, 60, "");
+    let large = growing_module(&runtime, 60, "");
     let held = runtime.memory().try_reserve(5 * MIB).unwrap();
     std::thread::scope(|scope| {
         let call = || {
-            let called =
+            let call_result =
                 runtime.call_blocking(&large, "root", &input("{}"), &limits(4 * MIB), no_log());
-            called.result.unwrap();
+            call_result.result.unwrap();
         };
         // Start more calls than the number of slots for blocking callers.
         let calls = [(); 6].map(|()| scope.spawn(call));

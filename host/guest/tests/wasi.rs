@@ -41,8 +41,8 @@ fn run(guest: &Guest, input: &Arc<HandlerInput>) -> (Vec<String>, Result<(), Cal
         .load_blocking(guest.build(), "a.wasm")
         .unwrap_or_else(|error| panic!("{error}"));
     let lines = Arc::new(Mutex::new(Vec::new()));
-    let of_sink = Arc::clone(&lines);
-    let sink: LogSink = Arc::new(move |line| of_sink.lock().unwrap().push(line.message));
+    let sink_lines = Arc::clone(&lines);
+    let sink: LogSink = Arc::new(move |line| sink_lines.lock().unwrap().push(line.message));
     let report = runtime.call_blocking(&module, "root", input, &CallLimits::default(), sink);
     let lines = lines.lock().unwrap().clone();
     (lines, report.result.map(drop))
@@ -123,7 +123,7 @@ fn polling_nothing_is_a_trap() {
 }
 
 #[test]
-fn chance_comes_from_the_seed() {
+fn randomness_comes_from_the_seed() {
     let guest = Guest::new()
         .imports(
             "import wasi:random/random@0.2.0; import wasi:random/insecure-seed@0.2.0;",
@@ -153,7 +153,7 @@ fn chance_comes_from_the_seed() {
 }
 
 #[test]
-fn too_much_chance_at_once_is_a_trap() {
+fn requesting_too_many_random_bytes_is_a_trap() {
     let guest = Guest::new()
         .imports("import wasi:random/random@0.2.0;", "")
         .items(r#"(import "wasi:random/random@0.2.0" "get-random-bytes" (func $bytes (param i64 i32)))"#)

@@ -9,7 +9,8 @@ use crate::{
     Schema,
     field_set::{Entry, FieldSet},
     managed::{
-        Id, Managed, Owned, Writer, managed_fields, set_managed_fields, stamp, system_fields,
+        EntryId, ManagedFields, ManagerEntry, Writer, format_time, managed_fields,
+        set_managed_fields, system_fields,
     },
     schema::Node,
     typed::Comparison,
@@ -115,7 +116,7 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
 
     let stored = live.and_then(managed_fields);
     let mut managed = stored
-        .and_then(|m| Managed::read(m).ok())
+        .and_then(|m| ManagedFields::read(m).ok())
         .unwrap_or_default();
     if let Some(live) = live
         && managed.entries.is_empty()
@@ -125,49 +126,49 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
             subresource: "",
             ..writer
         };
-        managed.update(schema, None, live, Id::update(first), writer.now);
+        managed.update(schema, None, live, EntryId::update(first), writer.now);
     }
 
-    let id = Id::apply(writer);
+    let id = EntryId::apply(writer);
     let owned_now = root.field_set(&config);
     let mut after = root.merge(without_managed_fields(live), config);
-    let last = managed.entries.remove(&id);
-    if let Some(last) = &last
-        && !last.fields.is_subset(&owned_now)
+    let last_applied = managed.entries.remove(&id);
+    if let Some(last_applied) = &last_applied
+        && !last_applied.fields.is_subset(&owned_now)
     {
-        let everybody = managed
+        let all_owned = managed
             .entries
             .values()
             .fold(owned_now.clone(), |all, owned| all.union(&owned.fields));
-        after = prune(root, after, &last.fields, &everybody);
+        after = prune(root, after, &last_applied.fields, &all_owned);
     }
 
     if !managed.entries.is_empty() {
         // `live` has managed fields and `after` does not, so they appear as removed. No manager owns them.
-        let nothing = Value::Object(Map::new());
-        let found = root.compare(live.unwrap_or(&nothing), &after);
-        take_fields(&mut managed, &found, force)?;
+        let empty = Value::Object(Map::new());
+        let comparison = root.compare(live.unwrap_or(&empty), &after);
+        take_fields(&mut managed, &comparison, force)?;
     }
     managed.drop_empty();
     schema.canonicalize(&mut after);
 
     let fields = owned_now.difference(system_fields());
-    let same_fields = last
-        .as_ref()
-        .is_some_and(|last| last.fields == fields && last.api_version == writer.api_version);
-    let same = live.filter(|live| is_same(live, &after));
-    if same_fields && let Some(live) = same {
+    let same_fields = last_applied.as_ref().is_some_and(|last_applied| {
+        last_applied.fields == fields && last_applied.api_version == writer.api_version
+    });
+    let unchanged = live.filter(|live| is_same(live, &after));
+    if same_fields && let Some(live) = unchanged {
         return Ok(live.clone());
     }
     if !fields.is_empty() {
         // The time records the last change of the object, so an apply that changes nothing keeps it.
-        let time = match (same, last) {
-            (Some(_), last) => last.and_then(|last| last.time),
-            (None, _) => Some(stamp(writer.now)),
+        let time = match (unchanged, last_applied) {
+            (Some(_), last_applied) => last_applied.and_then(|last_applied| last_applied.time),
+            (None, _) => Some(format_time(writer.now)),
         };
         managed.entries.insert(
             id,
-            Owned {
+            ManagerEntry {
                 api_version: writer.api_version.to_owned(),
                 time,
                 fields,
@@ -184,20 +185,24 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
 }
 
 /// Takes the fields that an apply changes from their managers. Without `force`, a field that another manager owns is a conflict.
-fn take_fields(managed: &mut Managed, found: &Comparison, force: bool) -> Result<(), ApplyError> {
-    let touched = found.added.union(&found.modified);
+fn take_fields(
+    managed: &mut ManagedFields,
+    comparison: &Comparison,
+    force: bool,
+) -> Result<(), ApplyError> {
+    let touched = comparison.added.union(&comparison.modified);
     let mut conflicts = Vec::new();
     for (other, owned) in &mut managed.entries {
         let taken = owned.fields.intersection(&touched);
         if !taken.is_empty() && !force {
-            let manager = other.shown(&owned.api_version);
+            let manager = other.format_manager(&owned.api_version);
             conflicts.extend(taken.paths().into_iter().map(|field| Conflict {
                 field,
                 manager: manager.clone(),
             }));
         }
         owned.fields.subtract(&taken);
-        owned.fields.subtract(&found.removed);
+        owned.fields.subtract(&comparison.removed);
     }
     match conflicts.is_empty() {
         true => Ok(()),
@@ -206,28 +211,28 @@ fn take_fields(managed: &mut Managed, found: &Comparison, force: bool) -> Result
 }
 
 /// Removes the fields that were applied last time and that no manager owns now.
-fn prune(root: &Node, merged: Value, last: &FieldSet, claimed: &FieldSet) -> Value {
+fn prune(root: &Node, merged: Value, last_applied: &FieldSet, claimed: &FieldSet) -> Value {
     let empty = || Value::Object(Map::new());
     let keep = Entry {
         member: true,
         children: claimed.clone(),
     };
-    let last = root.with_named_parents(last);
+    let last_applied = root.with_named_parents(last_applied);
     let claimed = root.with_named_parents(claimed);
     let all = root.with_named_parents(&root.field_set(&merged));
-    let left =
+    let remove =
         |value: Value, set: &FieldSet| root.without(value, set, Some(&keep)).unwrap_or_else(empty);
 
     // Remove all fields that were applied last time. Then restore the fields that a manager owns, and then those that were never applied.
-    let without_last = left(merged.clone(), &last);
+    let without_last = remove(merged.clone(), &last_applied);
     let kept = root
         .with_named_parents(&root.field_set(&without_last))
         .union(&claimed);
-    let with_claimed = left(merged.clone(), &all.clone().difference(&kept));
+    let with_claimed = remove(merged.clone(), &all.clone().difference(&kept));
     let kept = root
         .with_named_parents(&root.field_set(&with_claimed))
         .union(&claimed);
-    left(merged, &all.difference(&kept).intersection(&last))
+    remove(merged, &all.difference(&kept).intersection(&last_applied))
 }
 
 /// Returns whether two objects are equal, ignoring the `metadata.managedFields` of the first. Unlike a field comparison, this also compares

@@ -31,7 +31,7 @@ impl Node {
                         continue;
                     }
                     if let Some(node) = self.field(name) {
-                        node.fill(inner);
+                        node.default_if_null(inner);
                         node.default_children(inner, false);
                     }
                 }
@@ -39,7 +39,7 @@ impl Node {
             Value::Array(items) => {
                 if let Some(node) = &self.items {
                     for item in items {
-                        node.fill(item);
+                        node.default_if_null(item);
                         node.default_children(item, false);
                     }
                 }
@@ -49,7 +49,7 @@ impl Node {
     }
 
     /// Replaces a null item or map entry with the default, if a default exists and the schema does not allow null.
-    fn fill(&self, value: &mut Value) {
+    fn default_if_null(&self, value: &mut Value) {
         if value.is_null()
             && !self.accepts_null()
             && let Some(default) = &self.default
@@ -74,7 +74,7 @@ impl Node {
                         (Some(_), _) if inner.is_null() => false,
                         (Some(node), _) => {
                             node.canonicalize(inner);
-                            !node.is_left_out(name, inner)
+                            !node.is_omitted(name, inner)
                         }
                         // In a map of strings, null stands for the empty string.
                         (None, Some(node)) if inner.is_null() && node.kind == Kind::String => {
@@ -104,7 +104,7 @@ impl Node {
     }
 
     /// Returns whether an API server omits a field with this value, which is the case for an optional map or list that is empty.
-    fn is_left_out(&self, name: &str, value: &Value) -> bool {
+    fn is_omitted(&self, name: &str, value: &Value) -> bool {
         match value {
             Value::Array(items) => {
                 items.is_empty() && self.kind == Kind::Array && !KEPT_LISTS.contains(&name)

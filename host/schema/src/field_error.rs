@@ -79,7 +79,11 @@ impl Reason {
 impl FieldError {
     /// Creates the error for a required field that is absent. `detail` may be empty.
     pub fn required(path: impl Into<String>, detail: &str) -> Self {
-        Self::new(path, Reason::Required, join("Required value", detail))
+        Self::new(
+            path,
+            Reason::Required,
+            with_detail("Required value", detail),
+        )
     }
 
     /// Creates the error for a malformed value.
@@ -87,7 +91,10 @@ impl FieldError {
         Self::new(
             path,
             Reason::Invalid,
-            join(&format!("Invalid value: {}", shown(value)), detail.as_ref()),
+            with_detail(
+                &format!("Invalid value: {}", format_value(value)),
+                detail.as_ref(),
+            ),
         )
     }
 
@@ -96,7 +103,10 @@ impl FieldError {
         Self::new(
             path,
             Reason::TypeInvalid,
-            join(&format!("Invalid value: {}", shown(value)), detail.as_ref()),
+            with_detail(
+                &format!("Invalid value: {}", format_value(value)),
+                detail.as_ref(),
+            ),
         )
     }
 
@@ -115,7 +125,10 @@ impl FieldError {
         Self::new(
             path,
             Reason::NotSupported,
-            join(&format!("Unsupported value: {}", shown(value)), &detail),
+            with_detail(
+                &format!("Unsupported value: {}", format_value(value)),
+                &detail,
+            ),
         )
     }
 
@@ -124,13 +137,13 @@ impl FieldError {
         Self::new(
             path,
             Reason::Duplicate,
-            format!("Duplicate value: {}", shown(value)),
+            format!("Duplicate value: {}", format_value(value)),
         )
     }
 
     /// Creates the error for a field that may not be set here.
     pub fn forbidden(path: impl Into<String>, detail: &str) -> Self {
-        Self::new(path, Reason::Forbidden, join("Forbidden", detail))
+        Self::new(path, Reason::Forbidden, with_detail("Forbidden", detail))
     }
 
     /// Creates the error for a string of more than `max` bytes or characters.
@@ -156,7 +169,7 @@ impl FieldError {
         Self::new(
             path,
             Reason::Internal,
-            join("Internal error", detail.as_ref()),
+            with_detail("Internal error", detail.as_ref()),
         )
     }
 
@@ -171,8 +184,8 @@ impl FieldError {
 
     /// Prepends `prefix` to the path, for an object that is nested in a larger one.
     #[must_use]
-    pub fn under(mut self, prefix: &str) -> Self {
-        self.path = joined(prefix, &self.path);
+    pub fn with_prefix(mut self, prefix: &str) -> Self {
+        self.path = join_path(prefix, &self.path);
         self
     }
 }
@@ -191,7 +204,7 @@ impl fmt::Display for FieldError {
 impl std::error::Error for FieldError {}
 
 /// Joins `prefix` and `path` into one path. Either may be empty.
-pub(crate) fn joined(prefix: &str, path: &str) -> String {
+pub(crate) fn join_path(prefix: &str, path: &str) -> String {
     let mut full_path = prefix.to_owned();
     append(&mut full_path, path);
     full_path
@@ -205,7 +218,7 @@ pub(crate) fn append(parent: &mut String, path: &str) {
     parent.push_str(path);
 }
 
-fn join(head: &str, detail: &str) -> String {
+fn with_detail(head: &str, detail: &str) -> String {
     if detail.is_empty() {
         head.to_owned()
     } else {
@@ -214,7 +227,7 @@ fn join(head: &str, detail: &str) -> String {
 }
 
 /// Formats a value as Kubernetes does in a message: as compact JSON, truncated if it is too long.
-fn shown(value: &Value) -> String {
+fn format_value(value: &Value) -> String {
     const LIMIT: usize = 10 << 10;
     let mut text = value.to_string();
     if text.len() > LIMIT {
@@ -228,13 +241,13 @@ fn shown(value: &Value) -> String {
     text
 }
 /// Formats a value like Go's `%v`.
-pub fn in_go(value: &Value) -> String {
+pub fn format_go(value: &Value) -> String {
     match value {
         Value::Null => "<nil>".to_owned(),
         Value::String(text) => text.clone(),
         Value::Bool(_) | Value::Number(_) => value.to_string(),
         Value::Array(items) => {
-            let items: Vec<String> = items.iter().map(in_go).collect();
+            let items: Vec<String> = items.iter().map(format_go).collect();
             format!("[{}]", items.join(" "))
         }
         Value::Object(map) => {
@@ -242,7 +255,7 @@ pub fn in_go(value: &Value) -> String {
             fields.sort_by_key(|(name, _)| *name);
             let fields: Vec<String> = fields
                 .into_iter()
-                .map(|(name, value)| format!("{name}:{}", in_go(value)))
+                .map(|(name, value)| format!("{name}:{}", format_go(value)))
                 .collect();
             format!("map[{}]", fields.join(" "))
         }
@@ -250,17 +263,17 @@ pub fn in_go(value: &Value) -> String {
 }
 
 /// Formats a value like Go's `%#v`.
-pub(crate) fn in_go_syntax(value: &Value) -> String {
+pub(crate) fn format_go_syntax(value: &Value) -> String {
     match value {
         Value::Null => "interface {}(nil)".to_owned(),
         Value::Array(items) => {
-            let items: Vec<String> = items.iter().map(in_go_syntax).collect();
+            let items: Vec<String> = items.iter().map(format_go_syntax).collect();
             format!("[]interface {{}}{{{}}}", items.join(", "))
         }
         Value::Object(map) => {
             let fields: Vec<String> = map
                 .iter()
-                .map(|(name, value)| format!("{name:?}:{}", in_go_syntax(value)))
+                .map(|(name, value)| format!("{name:?}:{}", format_go_syntax(value)))
                 .collect();
             format!("map[string]interface {{}}{{{}}}", fields.join(", "))
         }

@@ -29,7 +29,7 @@ pub enum FieldSetError {
     Step(String),
     /// The value under a step is not an object.
     #[error("the value of {0:?} in fieldsV1 is not an object")]
-    NoObject(String),
+    NotAnObject(String),
 }
 
 impl Entry {
@@ -53,24 +53,24 @@ impl FieldSet {
     /// Fails with a [`FieldSetError`] that names the invalid step.
     pub fn from_value(fields: &Value) -> Result<FieldSet, FieldSetError> {
         let Value::Object(map) = fields else {
-            return Err(FieldSetError::NoObject(String::new()));
+            return Err(FieldSetError::NotAnObject(String::new()));
         };
         let mut set = FieldSet {
             entries: Vec::with_capacity(map.len()),
         };
-        for (step, below) in map {
+        for (step, nested) in map {
             if step == "." {
                 continue;
             }
-            let Value::Object(inner) = below else {
-                return Err(FieldSetError::NoObject(step.clone()));
+            let Value::Object(inner) = nested else {
+                return Err(FieldSetError::NotAnObject(step.clone()));
             };
             let entry = if inner.is_empty() {
                 Entry::leaf()
             } else {
                 Entry {
                     member: inner.contains_key("."),
-                    children: FieldSet::from_value(below)?,
+                    children: FieldSet::from_value(nested)?,
                 }
             };
             set.push(canonical(step)?, entry);
@@ -88,12 +88,12 @@ impl FieldSet {
 
     fn write(&self, map: &mut Map<String, Value>) {
         for (step, entry) in &self.entries {
-            let mut below = Map::new();
+            let mut nested = Map::new();
             if entry.member && !entry.children.is_empty() {
-                below.insert(".".to_owned(), Value::Object(Map::new()));
+                nested.insert(".".to_owned(), Value::Object(Map::new()));
             }
-            entry.children.write(&mut below);
-            map.insert(step.to_string(), Value::Object(below));
+            entry.children.write(&mut nested);
+            map.insert(step.to_string(), Value::Object(nested));
         }
     }
 
@@ -108,17 +108,18 @@ impl FieldSet {
             return;
         };
         let step = format!("f:{first}");
-        let at = match self
+        let position = match self
             .entries
             .binary_search_by(|(s, _)| s.as_ref().cmp(&step))
         {
-            Ok(at) => at,
-            Err(at) => {
-                self.entries.insert(at, (step.into(), Entry::default()));
-                at
+            Ok(position) => position,
+            Err(position) => {
+                self.entries
+                    .insert(position, (step.into(), Entry::default()));
+                position
             }
         };
-        if let Some((_, entry)) = self.entries.get_mut(at) {
+        if let Some((_, entry)) = self.entries.get_mut(position) {
             if rest.is_empty() {
                 entry.member = true;
             } else {
@@ -168,20 +169,20 @@ impl FieldSet {
 
     /// The entry of a step.
     pub(crate) fn get(&self, step: &str) -> Option<&Entry> {
-        let at = self
+        let position = self
             .entries
             .binary_search_by(|(s, _)| s.as_ref().cmp(step))
             .ok()?;
-        self.entries.get(at).map(|(_, e)| e)
+        self.entries.get(position).map(|(_, e)| e)
     }
 
     /// The entry of a field.
     pub(crate) fn get_field(&self, name: &str) -> Option<&Entry> {
-        let at = self
+        let position = self
             .entries
             .binary_search_by(|(s, _)| compare_field(s, name))
             .ok()?;
-        self.entries.get(at).map(|(_, e)| e)
+        self.entries.get(position).map(|(_, e)| e)
     }
 
     /// Returns the fields that are in either set.
@@ -195,7 +196,7 @@ impl FieldSet {
                 member: a.member || b.member,
                 children: a.children.union(&b.children),
             },
-            (Some(one), None) | (None, Some(one)) => one.clone(),
+            (Some(only), None) | (None, Some(only)) => only.clone(),
             (None, None) => Entry::default(),
         })
     }
@@ -276,7 +277,7 @@ impl FieldSet {
 
     fn collect_paths(&self, prefix: &str, out: &mut Vec<String>) {
         for (step, entry) in &self.entries {
-            let path = format!("{prefix}{}", shown(step));
+            let path = format!("{prefix}{}", format_step(step));
             if entry.member {
                 out.push(path.clone());
             }
@@ -297,17 +298,17 @@ impl FieldSet {
     fn strip(&self, value: &Value) -> Option<Value> {
         match value {
             Value::Object(map) => {
-                let mut left = Map::new();
+                let mut remaining = Map::new();
                 for (name, value) in map {
                     let kept = match self.get_field(name) {
                         None => Some(value.clone()),
                         Some(entry) => entry.strip(value),
                     };
                     if let Some(value) = kept {
-                        left.insert(name.clone(), value);
+                        remaining.insert(name.clone(), value);
                     }
                 }
-                (!left.is_empty() || map.is_empty()).then_some(Value::Object(left))
+                (!remaining.is_empty() || map.is_empty()).then_some(Value::Object(remaining))
             }
             Value::Array(items) => {
                 let steps: Vec<(ItemStep, &Entry)> = self
@@ -315,17 +316,17 @@ impl FieldSet {
                     .iter()
                     .filter_map(|(step, entry)| Some((ItemStep::read(step)?, entry)))
                     .collect();
-                let mut left = Vec::with_capacity(items.len());
-                for (at, item) in items.iter().enumerate() {
+                let mut remaining = Vec::with_capacity(items.len());
+                for (position, item) in items.iter().enumerate() {
                     match steps
                         .iter()
-                        .find(|(step, entry)| step.matches(at, item, entry))
+                        .find(|(step, entry)| step.matches(position, item, entry))
                     {
-                        None => left.push(item.clone()),
-                        Some((_, entry)) => left.extend(entry.strip(item)),
+                        None => remaining.push(item.clone()),
+                        Some((_, entry)) => remaining.extend(entry.strip(item)),
                     }
                 }
-                (!left.is_empty() || items.is_empty()).then_some(Value::Array(left))
+                (!remaining.is_empty() || items.is_empty()).then_some(Value::Array(remaining))
             }
             scalar => Some(scalar.clone()),
         }
@@ -362,20 +363,20 @@ impl ItemStep {
 
     /// Returns whether this step identifies the item. A key that the item lacks is assumed to have its default value, provided that the
     /// entry does not own that key.
-    fn matches(&self, at: usize, item: &Value, entry: &Entry) -> bool {
+    fn matches(&self, position: usize, item: &Value, entry: &Entry) -> bool {
         match self {
             ItemStep::Keys(keys) => {
                 let mut found = false;
-                keys.iter().all(|(name, want)| match item.get(name) {
-                    Some(have) => {
+                keys.iter().all(|(name, expected)| match item.get(name) {
+                    Some(actual) => {
                         found = true;
-                        have == want
+                        actual == expected
                     }
                     None => entry.children.get_field(name).is_none(),
                 }) && found
             }
             ItemStep::Value(value) => item == value,
-            ItemStep::Index(index) => at == *index,
+            ItemStep::Index(index) => position == *index,
         }
     }
 }
@@ -391,20 +392,20 @@ fn compare_field(step: &str, name: &str) -> Ordering {
 
 /// Canonicalizes the JSON in a step, so that equal steps are equal strings.
 fn canonical(step: &str) -> Result<Box<str>, FieldSetError> {
-    let wrong = || FieldSetError::Step(step.to_owned());
+    let invalid_step = || FieldSetError::Step(step.to_owned());
     if step.starts_with("f:") {
         return Ok(step.into());
     }
     if let Some(keys) = step.strip_prefix("k:") {
         let Ok(Value::Object(keys)) = serde_json::from_str(keys) else {
-            return Err(wrong());
+            return Err(invalid_step());
         };
         return Ok(key_step(
             keys.iter().map(|(k, v)| (k.as_str(), v)).collect(),
         ));
     }
     if let Some(value) = step.strip_prefix("v:") {
-        let value: Value = serde_json::from_str(value).map_err(|_| wrong())?;
+        let value: Value = serde_json::from_str(value).map_err(|_| invalid_step())?;
         return Ok(value_step(&value));
     }
     match step
@@ -412,7 +413,7 @@ fn canonical(step: &str) -> Result<Box<str>, FieldSetError> {
         .and_then(|i| i.parse::<usize>().ok())
     {
         Some(i) => Ok(format!("i:{i}").into()),
-        None => Err(wrong()),
+        None => Err(invalid_step()),
     }
 }
 
@@ -428,8 +429,8 @@ pub(crate) fn field_step(name: &str) -> Box<str> {
 pub(crate) fn key_step(mut keys: Vec<(&str, &Value)>) -> Box<str> {
     keys.sort_by(|a, b| a.0.cmp(b.0));
     let mut step = String::from("k:{");
-    for (at, (name, value)) in keys.iter().enumerate() {
-        if at > 0 {
+    for (position, (name, value)) in keys.iter().enumerate() {
+        if position > 0 {
             step.push(',');
         }
         write_string(&mut step, name);
@@ -460,7 +461,7 @@ fn write_string(out: &mut String, text: &str) {
 }
 
 /// Formats a step as Kubernetes writes it in a path.
-pub(crate) fn shown(step: &str) -> String {
+pub(crate) fn format_step(step: &str) -> String {
     if let Some(name) = step.strip_prefix("f:") {
         return format!(".{name}");
     }
@@ -518,7 +519,7 @@ mod tests {
 
     #[test]
     fn malformed_steps_are_refused() {
-        for wrong in [
+        for malformed in [
             json!({"x": {}}),
             json!({"k:[]": {}}),
             json!({"v:{": {}}),
@@ -526,7 +527,7 @@ mod tests {
             json!({"f:a": 1}),
             json!(1),
         ] {
-            assert!(FieldSet::from_value(&wrong).is_err(), "{wrong}");
+            assert!(FieldSet::from_value(&malformed).is_err(), "{malformed}");
         }
     }
 
@@ -544,7 +545,7 @@ mod tests {
     }
 
     #[test]
-    fn removes_what_it_names() {
+    fn remove_from_removes_only_the_fields_of_the_set() {
         let object = json!({
             "metadata": {"labels": {"mine": "1", "yours": "2"}, "annotations": {"mine": "1"}},
             "status": {"conditions": [{"type": "A", "status": "True"}, {"type": "B", "status": "True"}]},

@@ -33,9 +33,9 @@ pub(crate) fn is_valid(format: &str, text: &str) -> bool {
 
 /// Returns whether `text` is an RFC 1123 label: at most 63 characters from a-z, 0-9 and '-', with no '-' at either end.
 pub(crate) fn is_dns_label(text: &str) -> bool {
-    let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+    let is_allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=63).contains(&text.len())
-        && text.bytes().all(inner)
+        && text.bytes().all(is_allowed)
         && !text.starts_with('-')
         && !text.ends_with('-')
 }
@@ -43,10 +43,10 @@ pub(crate) fn is_dns_label(text: &str) -> bool {
 /// Returns whether `text` is an RFC 1123 subdomain: dot-separated labels with at most 253 characters in total. As in Kubernetes, a label may
 /// be longer than 63 characters.
 pub(crate) fn is_dns_name(text: &str) -> bool {
-    let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+    let is_allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=253).contains(&text.len())
         && text.split('.').all(|l| {
-            !l.is_empty() && l.bytes().all(inner) && !l.starts_with('-') && !l.ends_with('-')
+            !l.is_empty() && l.bytes().all(is_allowed) && !l.starts_with('-') && !l.ends_with('-')
         })
 }
 
@@ -164,11 +164,11 @@ fn is_email(text: &str) -> bool {
 }
 
 fn is_hostname(text: &str) -> bool {
-    let inner = |b: u8| b.is_ascii_alphanumeric() || b == b'-';
+    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || b == b'-';
     (1..=255).contains(&text.len())
         && text.split('.').all(|l| {
             (1..=63).contains(&l.len())
-                && l.bytes().all(inner)
+                && l.bytes().all(is_allowed)
                 && !l.starts_with('-')
                 && !l.ends_with('-')
         })
@@ -211,7 +211,7 @@ fn is_isbn(format: &str, text: &str) -> bool {
         .map(|c| if c == 'X' { Some(10) } else { c.to_digit(10) })
         .collect::<Option<_>>()
         .unwrap_or_default();
-    let ten = digits.len() == 10
+    let is_isbn10 = digits.len() == 10
         && digits
             .iter()
             .zip((1..=10).rev())
@@ -219,7 +219,7 @@ fn is_isbn(format: &str, text: &str) -> bool {
             .sum::<u32>()
             % 11
             == 0;
-    let thirteen = digits.len() == 13
+    let is_isbn13 = digits.len() == 13
         && digits
             .iter()
             .zip([1, 3].into_iter().cycle())
@@ -228,9 +228,9 @@ fn is_isbn(format: &str, text: &str) -> bool {
             % 10
             == 0;
     match format {
-        "isbn10" => ten,
-        "isbn13" => thirteen,
-        _ => ten || thirteen,
+        "isbn10" => is_isbn10,
+        "isbn13" => is_isbn13,
+        _ => is_isbn10 || is_isbn13,
     }
 }
 
@@ -239,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn formats() {
+    fn each_format_accepts_valid_and_rejects_invalid_text() {
         let table = [
             ("date-time", "2026-01-02T03:04:05Z", "2026-01-02"),
             ("date", "2026-01-02", "2026-1-2"),

@@ -40,29 +40,31 @@ pub fn record_update(
     writer: Writer<'_>,
 ) {
     let metadata = after.get_mut("metadata").and_then(Value::as_object_mut);
-    let sent = metadata.and_then(|metadata| metadata.remove("managedFields"));
+    let sent_fields = metadata.and_then(|metadata| metadata.remove("managedFields"));
     let stored = before.and_then(managed_fields);
-    let reset = writer.subresource.is_empty() && sent.as_ref().is_some_and(is_reset);
+    let reset = writer.subresource.is_empty() && sent_fields.as_ref().is_some_and(is_reset);
     let mut managed = if reset {
-        Managed::default()
+        ManagedFields::default()
     } else {
-        let sent = if writer.subresource.is_empty() {
-            sent.as_ref().and_then(|s| Managed::read(s).ok())
+        let sent_fields = if writer.subresource.is_empty() {
+            sent_fields
+                .as_ref()
+                .and_then(|s| ManagedFields::read(s).ok())
         } else {
             None
         };
-        match sent.filter(|m| !m.entries.is_empty()) {
+        match sent_fields.filter(|m| !m.entries.is_empty()) {
             Some(managed) => managed,
             None => stored
-                .and_then(|s| Managed::read(s).ok())
+                .and_then(|s| ManagedFields::read(s).ok())
                 .unwrap_or_default(),
         }
     };
     if before.is_some() && managed.entries.is_empty() {
         return;
     }
-    managed.update(schema, before, after, Id::update(writer), writer.now);
-    managed.cap();
+    managed.update(schema, before, after, EntryId::update(writer), writer.now);
+    managed.cap_updates();
     set_managed_fields(after, managed.to_value());
 }
 
@@ -72,11 +74,11 @@ pub fn record_update(
 pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> FieldSet {
     let mut set = FieldSet::default();
     for entry in managed_fields.as_array().into_iter().flatten() {
-        let named = entry
+        let manager = entry
             .get("manager")
             .and_then(Value::as_str)
             .unwrap_or_default();
-        if predicate(named)
+        if predicate(manager)
             && let Some(Ok(fields)) = entry.get("fieldsV1").map(FieldSet::from_value)
         {
             set = set.union(&fields);
@@ -89,7 +91,7 @@ pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> Fi
 #[derive(Debug, Error)]
 pub(crate) enum ManagedError {
     #[error("managedFields is not a list of objects")]
-    NoList,
+    NotAList,
     #[error("metadata.managedFields[{0}].{1}: invalid or missing")]
     Entry(usize, &'static str),
     #[error(transparent)]
@@ -98,7 +100,7 @@ pub(crate) enum ManagedError {
 
 /// The identity of an entry. IDs are ordered like the entries in an object, except that the time is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Id {
+pub(crate) struct EntryId {
     pub apply: bool,
     pub manager: String,
     /// The API version. Empty for applies, because a manager has one apply entry regardless of the version.
@@ -106,9 +108,9 @@ pub(crate) struct Id {
     pub subresource: String,
 }
 
-impl Id {
-    pub(crate) fn update(writer: Writer<'_>) -> Id {
-        Id {
+impl EntryId {
+    pub(crate) fn update(writer: Writer<'_>) -> EntryId {
+        EntryId {
             apply: false,
             manager: writer.manager.to_owned(),
             version: writer.api_version.to_owned(),
@@ -116,16 +118,16 @@ impl Id {
         }
     }
 
-    pub(crate) fn apply(writer: Writer<'_>) -> Id {
-        Id {
+    pub(crate) fn apply(writer: Writer<'_>) -> EntryId {
+        EntryId {
             apply: true,
             version: String::new(),
-            ..Id::update(writer)
+            ..EntryId::update(writer)
         }
     }
 
     /// Formats the manager as it appears in conflict messages.
-    pub(crate) fn shown(&self, api_version: &str) -> String {
+    pub(crate) fn format_manager(&self, api_version: &str) -> String {
         let mut text = format!("{:?}", self.manager);
         if !self.subresource.is_empty() {
             text.push_str(&format!(" with subresource {:?}", self.subresource));
@@ -139,7 +141,7 @@ impl Id {
 
 /// One manager's fields.
 #[derive(Clone, Debug)]
-pub(crate) struct Owned {
+pub(crate) struct ManagerEntry {
     pub api_version: String,
     pub time: Option<String>,
     pub fields: FieldSet,
@@ -147,17 +149,17 @@ pub(crate) struct Owned {
 
 /// All entries of an object.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Managed {
-    pub entries: BTreeMap<Id, Owned>,
+pub(crate) struct ManagedFields {
+    pub entries: BTreeMap<EntryId, ManagerEntry>,
 }
 
-impl Managed {
-    pub(crate) fn read(value: &Value) -> Result<Managed, ManagedError> {
+impl ManagedFields {
+    pub(crate) fn read(value: &Value) -> Result<ManagedFields, ManagedError> {
         let Value::Array(list) = value else {
-            return Err(ManagedError::NoList);
+            return Err(ManagedError::NotAList);
         };
-        let mut managed = Managed::default();
-        for (at, entry) in list.iter().enumerate() {
+        let mut managed = ManagedFields::default();
+        for (index, entry) in list.iter().enumerate() {
             let text = |name: &str| {
                 entry
                     .get(name)
@@ -168,21 +170,21 @@ impl Managed {
             let apply = match text("operation").as_str() {
                 "Apply" => true,
                 "Update" => false,
-                _ => return Err(ManagedError::Entry(at, "operation")),
+                _ => return Err(ManagedError::Entry(index, "operation")),
             };
             let api_version = text("apiVersion");
             if api_version.is_empty() {
-                return Err(ManagedError::Entry(at, "apiVersion"));
+                return Err(ManagedError::Entry(index, "apiVersion"));
             }
             if text("fieldsType") != "FieldsV1" {
-                return Err(ManagedError::Entry(at, "fieldsType"));
+                return Err(ManagedError::Entry(index, "fieldsType"));
             }
             let fields = entry
                 .get("fieldsV1")
                 .map(FieldSet::from_value)
                 .transpose()?
                 .unwrap_or_default();
-            let id = Id {
+            let id = EntryId {
                 apply,
                 manager: text("manager"),
                 version: if apply {
@@ -195,7 +197,7 @@ impl Managed {
             let time = entry.get("time").and_then(Value::as_str).map(str::to_owned);
             managed.entries.insert(
                 id,
-                Owned {
+                ManagerEntry {
                     api_version,
                     time,
                     fields,
@@ -207,18 +209,18 @@ impl Managed {
 
     /// Serializes the entries. Returns `None` if the list would be empty.
     pub(crate) fn to_value(&self) -> Option<Value> {
-        let mut sorted: Vec<(&Id, &Owned)> = self.entries.iter().collect();
+        let mut sorted: Vec<(&EntryId, &ManagerEntry)> = self.entries.iter().collect();
         sorted.sort_by(|(a, owned_a), (b, owned_b)| {
             (
                 !a.apply,
-                seconds(owned_a),
+                sort_time(owned_a),
                 &a.manager,
                 &owned_a.api_version,
                 &a.subresource,
             )
                 .cmp(&(
                     !b.apply,
-                    seconds(owned_b),
+                    sort_time(owned_b),
                     &b.manager,
                     &owned_b.api_version,
                     &b.subresource,
@@ -260,12 +262,12 @@ impl Managed {
         schema: &Schema,
         before: Option<&Value>,
         after: &Value,
-        id: Id,
+        id: EntryId,
         now: Timestamp,
     ) {
-        let nothing = schema.empty_object_for(after);
-        let found = schema.root.compare(before.unwrap_or(&nothing), after);
-        let mut touched = found.added.union(&found.modified);
+        let empty = schema.empty_object_for(after);
+        let comparison = schema.root.compare(before.unwrap_or(&empty), after);
+        let mut touched = comparison.added.union(&comparison.modified);
         if schema.builtin && id.subresource.is_empty() {
             // Only writes to the status subresource change the status. The server sets the initial status.
             touched = touched.without_field("status");
@@ -274,19 +276,19 @@ impl Managed {
         let is_scale = id.subresource == "scale";
         for owned in self.entries.values_mut() {
             // The writer's own entry gets the fields back below.
-            owned.fields.subtract(&found.removed);
+            owned.fields.subtract(&comparison.removed);
             owned.fields.subtract(&touched);
         }
-        let mine = touched.difference(system_fields());
-        if !mine.is_empty() {
-            let entry = self.entries.entry(id).or_insert_with(|| Owned {
+        let gained = touched.difference(system_fields());
+        if !gained.is_empty() {
+            let entry = self.entries.entry(id).or_insert_with(|| ManagerEntry {
                 api_version: version,
                 time: None,
                 fields: FieldSet::default(),
             });
-            entry.fields = entry.fields.union(&mine);
+            entry.fields = entry.fields.union(&gained);
             // Kubernetes servers record no time for writes through the `scale` subresource.
-            entry.time = (!is_scale).then(|| stamp(now));
+            entry.time = (!is_scale).then(|| format_time(now));
         }
         self.drop_empty();
     }
@@ -296,19 +298,19 @@ impl Managed {
     }
 
     /// Merges the oldest `Update` entries until their number is within the limit.
-    fn cap(&mut self) {
-        let mut updates: Vec<(String, Id)> = self
+    fn cap_updates(&mut self) {
+        let mut updates: Vec<(String, EntryId)> = self
             .entries
             .iter()
             .filter(|(id, _)| !id.apply)
-            .map(|(id, owned)| (seconds(owned).to_owned(), id.clone()))
+            .map(|(id, owned)| (sort_time(owned).to_owned(), id.clone()))
             .collect();
         let mut count = updates.len();
         if count <= UPDATE_MANAGERS_MAX {
             return;
         }
         updates.sort();
-        let mut first: BTreeMap<String, Id> = BTreeMap::new();
+        let mut first: BTreeMap<String, EntryId> = BTreeMap::new();
         for (_, id) in updates {
             if count <= UPDATE_MANAGERS_MAX {
                 return;
@@ -317,7 +319,7 @@ impl Managed {
                 first.insert(id.version.clone(), id);
                 continue;
             };
-            let bucket = Id {
+            let bucket = EntryId {
                 apply: false,
                 manager: "ancient-changes".to_owned(),
                 version: id.version.clone(),
@@ -377,7 +379,7 @@ impl Schema {
             }
             if let Some(spec) = object.get_mut("spec") {
                 let after = after.get("spec").unwrap_or(&Value::Null);
-                hollow_template(after, spec);
+                insert_empty_template(after, spec);
                 if after.get("policyTypes").is_some() {
                     insert(spec, "podSelector", json!({}));
                 }
@@ -390,7 +392,7 @@ impl Schema {
                 }
                 if let Some(job) = after.get("jobTemplate") {
                     let mut inner = json!({});
-                    hollow_template(job.get("spec").unwrap_or(&Value::Null), &mut inner);
+                    insert_empty_template(job.get("spec").unwrap_or(&Value::Null), &mut inner);
                     insert(spec, "jobTemplate", json!({"metadata": {}, "spec": inner}));
                 }
                 for name in ["strategy", "updateStrategy", "resources", "scaleTargetRef"] {
@@ -404,7 +406,7 @@ impl Schema {
     }
 }
 
-fn hollow_template(after: &Value, spec: &mut Value) {
+fn insert_empty_template(after: &Value, spec: &mut Value) {
     if after.get("template").is_some() {
         insert(
             spec,
@@ -446,7 +448,7 @@ pub(crate) fn system_fields() -> &'static FieldSet {
 }
 
 /// Formats the time of an entry in RFC 3339, in whole seconds and UTC.
-pub(crate) fn stamp(now: Timestamp) -> String {
+pub(crate) fn format_time(now: Timestamp) -> String {
     now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
@@ -475,6 +477,6 @@ fn is_reset(value: &Value) -> bool {
 }
 
 /// Returns the time of an entry as a sort key. UTC times in whole seconds sort correctly as text.
-fn seconds(owned: &Owned) -> &str {
+fn sort_time(owned: &ManagerEntry) -> &str {
     owned.time.as_deref().unwrap_or_default()
 }

@@ -18,7 +18,7 @@ pub fn validate_metadata(object: &Value) -> Vec<FieldError> {
     let Some(metadata) = object.get("metadata") else {
         return errors;
     };
-    labels(metadata.get("labels"), "metadata.labels", &mut errors);
+    validate_labels(metadata.get("labels"), "metadata.labels", &mut errors);
     let mut size = 0;
     for (key, value) in metadata
         .get("annotations")
@@ -28,10 +28,9 @@ pub fn validate_metadata(object: &Value) -> Vec<FieldError> {
     {
         size += key.len() + value.as_str().map_or(0, str::len);
         let lower = key.to_lowercase();
-        errors.extend(
-            qualified_name(&lower)
-                .map(|why| FieldError::invalid("metadata.annotations", &key.as_str().into(), why)),
-        );
+        errors.extend(qualified_name_error(&lower).map(|detail| {
+            FieldError::invalid("metadata.annotations", &key.as_str().into(), detail)
+        }));
     }
     if size > ANNOTATIONS_SIZE_MAX {
         errors.push(FieldError::too_long(
@@ -50,27 +49,27 @@ fn finalizers(metadata: &Value, errors: &mut Vec<FieldError>) {
     };
     let names = || list.iter().map(|name| name.as_str().unwrap_or_default());
     for (name, finalizer) in names().zip(list) {
-        let mut faults = Vec::from_iter(qualified_name(name));
+        let mut details = Vec::from_iter(qualified_name_error(name));
         if name.is_empty() {
-            faults.push(NAME_PART.to_owned());
+            details.push(NAME_PART.to_owned());
         }
         errors.extend(
-            faults
+            details
                 .into_iter()
-                .map(|why| FieldError::invalid("metadata.finalizers", finalizer, why)),
+                .map(|detail| FieldError::invalid("metadata.finalizers", finalizer, detail)),
         );
     }
     if names().any(|name| name == "orphan") && names().any(|name| name == "foregroundDeletion") {
-        let shown = Value::Array(list.clone());
-        let why = "finalizer orphan and foregroundDeletion cannot be both set";
-        errors.push(FieldError::invalid("metadata.finalizers", &shown, why));
+        let value = Value::Array(list.clone());
+        let detail = "finalizer orphan and foregroundDeletion cannot be both set";
+        errors.push(FieldError::invalid("metadata.finalizers", &value, detail));
     }
-    for (at, (name, finalizer)) in names().zip(list).enumerate() {
+    for (index, (name, finalizer)) in names().zip(list).enumerate() {
         let known =
             ["orphan", "foregroundDeletion", "kubernetes"].contains(&name) || name.contains('/');
         if !known {
             errors.push(FieldError::invalid(
-                format!("metadata.finalizers[{at}]"),
+                format!("metadata.finalizers[{index}]"),
                 finalizer,
                 "name is neither a standard finalizer name nor is it fully qualified",
             ));
@@ -86,7 +85,7 @@ fn owners(metadata: &Value, errors: &mut Vec<FieldError>) {
     let mut controllers = Vec::new();
     for owner in list {
         let text = |field: &str| owner.get(field).and_then(Value::as_str).unwrap_or_default();
-        for (field, why) in [
+        for (field, detail) in [
             ("apiVersion", "version must not be empty"),
             ("kind", "must not be empty"),
             ("name", "must not be empty"),
@@ -96,7 +95,7 @@ fn owners(metadata: &Value, errors: &mut Vec<FieldError>) {
                 errors.push(FieldError::invalid(
                     format!("{path}.{field}"),
                     &"".into(),
-                    why,
+                    detail,
                 ));
             }
         }
@@ -104,18 +103,22 @@ fn owners(metadata: &Value, errors: &mut Vec<FieldError>) {
             let group = text("apiVersion")
                 .rsplit_once('/')
                 .map_or("", |(group, _)| group);
-            let why = format!("{group}/v1, Kind=Event is disallowed from being an owner");
-            errors.push(FieldError::invalid(path, owner, why));
+            let detail = format!("{group}/v1, Kind=Event is disallowed from being an owner");
+            errors.push(FieldError::invalid(path, owner, detail));
         }
         if owner.get("controller") == Some(&Value::Bool(true)) {
             controllers.push(text("name"));
         }
     }
     if let [first, second, ..] = controllers.as_slice() {
-        let why = format!(
+        let detail = format!(
             "Only one reference can have Controller set to true. Found \"true\" in references for {first} and {second}"
         );
-        errors.push(FieldError::invalid(path, &Value::Array(list.clone()), why));
+        errors.push(FieldError::invalid(
+            path,
+            &Value::Array(list.clone()),
+            detail,
+        ));
     }
 }
 
@@ -125,20 +128,21 @@ pub fn canonicalize_metadata(metadata: &mut Value) {
 }
 
 /// Checks a map of labels.
-pub(crate) fn labels(map: Option<&Value>, path: &str, errors: &mut Vec<FieldError>) {
+pub(crate) fn validate_labels(map: Option<&Value>, path: &str, errors: &mut Vec<FieldError>) {
     for (key, value) in map.and_then(Value::as_object).into_iter().flatten() {
         errors.extend(
-            qualified_name(key).map(|why| FieldError::invalid(path, &key.as_str().into(), why)),
+            qualified_name_error(key)
+                .map(|detail| FieldError::invalid(path, &key.as_str().into(), detail)),
         );
         errors.extend(
-            label_value(value.as_str().unwrap_or_default())
-                .map(|why| FieldError::invalid(path, value, why)),
+            label_value_error(value.as_str().unwrap_or_default())
+                .map(|detail| FieldError::invalid(path, value, detail)),
         );
     }
 }
 
 /// Returns the reason why a label value is invalid, if any.
-fn label_value(text: &str) -> Option<String> {
+fn label_value_error(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }
@@ -151,7 +155,7 @@ fn label_value(text: &str) -> Option<String> {
 }
 
 /// Returns the reason why a label or annotation key is invalid, if any.
-pub(crate) fn qualified_name(text: &str) -> Option<String> {
+pub(crate) fn qualified_name_error(text: &str) -> Option<String> {
     let (prefix, name) = match text.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
         None => (None, text),
@@ -186,7 +190,7 @@ const DNS_NAME: &str = "a lowercase RFC 1123 subdomain must consist of lower cas
      '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 
 /// Returns the reason why a DNS label is invalid, if any.
-pub(crate) fn dns_label(text: &str) -> Option<String> {
+pub(crate) fn dns_label_error(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }
@@ -198,7 +202,7 @@ pub(crate) fn dns_label(text: &str) -> Option<String> {
 }
 
 /// Returns the reason why a DNS-1035 label is invalid, if any. Such a label must start with a letter.
-pub(crate) fn dns_1035_label(text: &str) -> Option<String> {
+pub(crate) fn dns_1035_label_error(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }
@@ -210,17 +214,17 @@ pub(crate) fn dns_1035_label(text: &str) -> Option<String> {
 }
 
 /// Returns the reason why a DNS subdomain is invalid, if any.
-pub(crate) fn dns_name(text: &str) -> Option<String> {
+pub(crate) fn dns_name_error(text: &str) -> Option<String> {
     (!is_dns_name(text)).then(|| DNS_NAME.to_owned())
 }
 
 /// Returns the reason why a ConfigMap or Secret key is invalid, if any.
-pub(crate) fn config_key(text: &str) -> Option<String> {
+pub(crate) fn config_key_error(text: &str) -> Option<String> {
     if text.len() > 253 {
         return Some("must be no more than 253 bytes".to_owned());
     }
-    let inner = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
-    if text.is_empty() || !text.bytes().all(inner) {
+    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
+    if text.is_empty() || !text.bytes().all(is_allowed) {
         return Some(
             "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or \
              'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
@@ -236,7 +240,7 @@ pub(crate) fn config_key(text: &str) -> Option<String> {
 }
 
 fn is_name(text: &str) -> bool {
-    let inner = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
-    let ends = |c: char| c.is_ascii_alphanumeric();
-    text.bytes().all(inner) && text.starts_with(ends) && text.ends_with(ends)
+    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
+    let is_valid_end = |c: char| c.is_ascii_alphanumeric();
+    text.bytes().all(is_allowed) && text.starts_with(is_valid_end) && text.ends_with(is_valid_end)
 }

@@ -42,7 +42,7 @@ impl Resource<'_> {
     /// Returns the name of its definition, such as `io.k8s.api.core.v1.Pod`, or `com.example.v1.Widget` for a custom kind.
     fn definition(&self) -> String {
         match kinds::find(self.group, self.version, self.kind) {
-            Some((_, known)) if self.crd_schema.is_none() => known.definition.to_owned(),
+            Some((_, entry)) if self.crd_schema.is_none() => entry.definition.to_owned(),
             _ => {
                 let reversed: Vec<&str> = self.group.rsplit('.').collect();
                 format!("{}.{}.{}", reversed.join("."), self.version, self.kind)
@@ -121,7 +121,7 @@ enum Dialect {
 }
 
 /// Media types of patches; the last is for built-in kinds only.
-const PATCHES: [&str; 4] = [
+const PATCH_MEDIA_TYPES: [&str; 4] = [
     "application/apply-patch+yaml",
     "application/json-patch+json",
     "application/merge-patch+json",
@@ -134,8 +134,8 @@ fn definitions(resources: &[Resource<'_>]) -> Map<String, Value> {
     generator.subschema_for::<ListMeta>();
     generator.subschema_for::<Status>();
     for resource in resources.iter().filter(|r| r.crd_schema.is_none()) {
-        if let Some((_, known)) = kinds::find(resource.group, resource.version, resource.kind) {
-            known.add_to(&mut generator);
+        if let Some((_, entry)) = kinds::find(resource.group, resource.version, resource.kind) {
+            entry.add_to(&mut generator);
         }
     }
     let mut schemas = generator.take_definitions(false);
@@ -218,12 +218,12 @@ fn paths(resources: &[Resource<'_>], dialect: Dialect) -> Value {
         } else {
             format!("{prefix}/{}", resource.plural)
         };
-        let many = [
+        let collection_verbs = [
             ("get", "list"),
             ("post", "post"),
             ("delete", "deletecollection"),
         ];
-        let one = [
+        let object_verbs = [
             ("get", "get"),
             ("put", "put"),
             ("patch", "patch"),
@@ -231,11 +231,11 @@ fn paths(resources: &[Resource<'_>], dialect: Dialect) -> Value {
         ];
         paths.insert(
             collection.clone(),
-            operations(resource, dialect, &many, true),
+            operations(resource, dialect, &collection_verbs, true),
         );
         paths.insert(
             format!("{collection}/{{name}}"),
-            operations(resource, dialect, &one, false),
+            operations(resource, dialect, &object_verbs, false),
         );
         for subresource in resource.subresources {
             let verbs = [("get", "get"), ("put", "put"), ("patch", "patch")];
@@ -261,7 +261,7 @@ fn operations(
     let definition = resource.definition();
     let mut item = Map::new();
     for (verb, action) in verbs {
-        let answer = match *action {
+        let response_definition = match *action {
             "list" => format!("{definition}List"),
             "delete" | "deletecollection" => format!("{META}Status"),
             _ => definition.clone(),
@@ -282,22 +282,26 @@ fn operations(
             "x-kubernetes-action": action,
             "x-kubernetes-group-version-kind": resource.gvk(),
         });
-        let schema = json!({"$ref": format!("{V3_REFERENCE_PREFIX}{answer}")});
+        let schema = json!({"$ref": format!("{V3_REFERENCE_PREFIX}{response_definition}")});
         let types: &[&str] = if *verb == "patch" {
             // Custom kinds do not support strategic merge patches, and clients choose from the listed types.
             let is_custom = resource.crd_schema.is_some();
-            if is_custom { &PATCHES[..3] } else { &PATCHES }
+            if is_custom {
+                &PATCH_MEDIA_TYPES[..3]
+            } else {
+                &PATCH_MEDIA_TYPES
+            }
         } else {
             &["application/json", "application/yaml"]
         };
         let patch = json!({"type": "object"});
-        let sent = if *verb == "patch" { &patch } else { &reference };
+        let request_schema = if *verb == "patch" { &patch } else { &reference };
         let response = match dialect {
             Dialect::V3 => {
                 if body {
                     let content: Map<String, Value> = types
                         .iter()
-                        .map(|t| ((*t).to_owned(), json!({"schema": sent})))
+                        .map(|t| ((*t).to_owned(), json!({"schema": request_schema})))
                         .collect();
                     set(
                         &mut operation,
@@ -310,7 +314,7 @@ fn operations(
             Dialect::V2 => {
                 if body {
                     parameters.push(
-                        json!({"in": "body", "name": "body", "required": true, "schema": sent}),
+                        json!({"in": "body", "name": "body", "required": true, "schema": request_schema}),
                     );
                     set(&mut operation, "consumes", json!(types));
                 }
@@ -462,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn the_third_version_has_what_kubectl_looks_for() {
+    fn v3_has_the_extensions_that_kubectl_reads() {
         let document = v3(&[pods()]);
         check_references(&document, &document);
         let schemas = &document["components"]["schemas"];
@@ -523,7 +527,7 @@ mod tests {
     }
 
     #[test]
-    fn the_second_version_has_no_references_of_the_third() {
+    fn v2_has_no_v3_references() {
         let document = v2(&[pods()]);
         check_references(&document, &document);
         assert!(!document.to_string().contains(V3_REFERENCE_PREFIX));

@@ -52,8 +52,8 @@ impl Node {
             }
             Value::Array(items) => {
                 let Some(node) = &self.items else { return };
-                for (at, item) in items.iter_mut().enumerate() {
-                    path.push_str(&format!("[{at}]"));
+                for (index, item) in items.iter_mut().enumerate() {
+                    path.push_str(&format!("[{index}]"));
                     node.prune(item, path, unknown);
                     path.truncate(length);
                 }

@@ -56,21 +56,24 @@ impl Quantity {
             .find(|c: char| !c.is_ascii_digit() && c != '.')
             .unwrap_or(rest.len());
         let (number, suffix) = rest.split_at_checked(end).ok_or(QuantityError)?;
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') || number.len() > 64
+        let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
+        if (integer.is_empty() && fraction.is_empty())
+            || fraction.contains('.')
+            || number.len() > 64
         {
             return Err(QuantityError);
         }
         let (format, exponent, factor) = suffix_of(suffix)?;
-        let digits: String = format!("{whole}{fraction}");
+        let digits: String = format!("{integer}{fraction}");
         let mantissa: i128 = digits
             .trim_start_matches('0')
             .get(..30.min(digits.trim_start_matches('0').len()))
             .map_or(Ok(0), |d| if d.is_empty() { Ok(0) } else { d.parse() })
             .map_err(|_| QuantityError)?;
-        let cut =
+        let dropped_digits =
             i32::try_from(digits.trim_start_matches('0').len().saturating_sub(30)).unwrap_or(0);
-        let scale = exponent - i32::try_from(fraction.len()).unwrap_or(i32::MAX) + cut + 9;
+        let scale =
+            exponent - i32::try_from(fraction.len()).unwrap_or(i32::MAX) + dropped_digits + 9;
         let nanos = scaled(mantissa.saturating_mul(factor), scale);
         let nanos = nanos.min(i128::from(i64::MAX) * NANO);
         Ok(Quantity {
@@ -127,7 +130,10 @@ impl Quantity {
     }
 
     /// The nearest floating-point number.
-    #[expect(clippy::cast_precision_loss, reason = "the caller asks for an approximation")]
+    #[expect(
+        clippy::cast_precision_loss,
+        reason = "the caller asks for an approximation"
+    )]
     pub fn approximate(self) -> f64 {
         self.nanos as f64 / NANO as f64
     }
@@ -145,9 +151,10 @@ impl fmt::Display for Quantity {
         if self.nanos == 0 {
             return f.write_str("0");
         }
-        let whole = self.nanos / NANO;
-        if self.format == Format::Binary && self.nanos % NANO == 0 && whole.unsigned_abs() >= 1024 {
-            let (mut value, mut suffix) = (whole, "");
+        let integer = self.nanos / NANO;
+        if self.format == Format::Binary && self.nanos % NANO == 0 && integer.unsigned_abs() >= 1024
+        {
+            let (mut value, mut suffix) = (integer, "");
             for next in BINARY {
                 if value % 1024 != 0 {
                     break;
@@ -181,8 +188,8 @@ fn suffix_of(suffix: &str) -> Result<(Format, i32, i128), QuantityError> {
     if let Some((_, exponent)) = DECIMAL.iter().find(|(s, _)| *s == suffix) {
         return Ok((Format::Decimal, *exponent, 1));
     }
-    if let Some(at) = BINARY.iter().position(|s| *s == suffix) {
-        return Ok((Format::Binary, 0, 1_i128 << (10 * (at + 1))));
+    if let Some(index) = BINARY.iter().position(|s| *s == suffix) {
+        return Ok((Format::Binary, 0, 1_i128 << (10 * (index + 1))));
     }
     let exponent = suffix.strip_prefix(['e', 'E']).ok_or(QuantityError)?;
     let exponent: i32 = exponent.parse().map_err(|_| QuantityError)?;
@@ -208,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn canonical_forms() {
+    fn quantities_are_formatted_canonically() {
         let table = [
             ("0", "0"),
             ("1", "1"),
@@ -235,19 +242,19 @@ mod tests {
             ("64Mi", "64Mi"),
             ("2000Ki", "2000Ki"),
         ];
-        for (text, want) in table {
+        for (text, expected) in table {
             let got = Quantity::parse(text).unwrap().to_string();
-            assert_eq!(got, want, "{text}");
+            assert_eq!(got, expected, "{text}");
             assert_eq!(
                 Quantity::parse(&got).unwrap().to_string(),
-                want,
+                expected,
                 "again: {text}"
             );
         }
     }
 
     #[test]
-    fn malformed() {
+    fn malformed_quantities_are_refused() {
         for text in [
             "", "x", "1x", ".", "1.2.3", "1 Gi", "Gi", "1e", "--1", "1KI", "1ki",
         ] {

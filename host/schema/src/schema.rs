@@ -26,7 +26,7 @@ impl Schema {
     ///
     /// # Errors
     /// Fails with every violation of the rules of structural schemas. The paths are relative to `openAPIV3Schema`. See
-    /// [`FieldError::under`].
+    /// [`FieldError::with_prefix`].
     pub fn from_crd(schema: &Value) -> Result<Schema, Vec<FieldError>> {
         structural::read(schema)
     }
@@ -56,9 +56,9 @@ impl Schema {
     /// Returns the error that a Kubernetes server reports for the first value of the wrong type in an object of a built-in kind.
     ///
     /// Returns `None` if all types are correct, or if that server's message cannot be reproduced.
-    pub fn unmarshal_fault(&self, object: &Value) -> Option<String> {
+    pub fn unmarshal_error(&self, object: &Value) -> Option<String> {
         self.builtin
-            .then(|| crate::unmarshal::fault(&self.root, object))
+            .then(|| crate::unmarshal::first_error(&self.root, object))
             .flatten()
     }
 
@@ -182,16 +182,16 @@ impl Node {
     /// The field that is declared under this name.
     pub(crate) fn property(&self, name: &str) -> Option<&Arc<Node>> {
         // Most names differ in length, so a scan of a short list compares fewer bytes than a binary search.
-        const SHORT: usize = 32;
-        if self.properties.len() <= SHORT {
+        const MAX_SCAN_LEN: usize = 32;
+        if self.properties.len() <= MAX_SCAN_LEN {
             let mut properties = self.properties.iter();
-            return properties.find_map(|(own, node)| (**own == *name).then_some(node));
+            return properties.find_map(|(declared, node)| (**declared == *name).then_some(node));
         }
-        let at = self
+        let index = self
             .properties
             .binary_search_by(|(n, _)| n.as_ref().cmp(name))
             .ok()?;
-        self.properties.get(at).map(|(_, node)| node)
+        self.properties.get(index).map(|(_, node)| node)
     }
 
     /// Returns the schema of a field: the declared property, or else the schema of the map's values. Returns `None` if the field is unknown.
@@ -212,7 +212,7 @@ impl Node {
 }
 
 /// Returns the node that accepts any value.
-pub(crate) fn anything() -> &'static Node {
+pub(crate) fn any_node() -> &'static Node {
     static ANY: std::sync::OnceLock<Node> = std::sync::OnceLock::new();
     ANY.get_or_init(|| Node::new(Kind::Any))
 }

@@ -27,28 +27,28 @@ const DEPTH_MAX: usize = 100;
 pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
     let mut reader = Reader {
         errors: Vec::new(),
-        unmatched: None,
+        uncorrelatable: None,
         patterns: HashMap::new(),
     };
     let mut root = reader.node(schema, "", Level::Root, 0);
     if reader.errors.is_empty() {
         for (name, node) in [
-            ("apiVersion", text()),
-            ("kind", text()),
+            ("apiVersion", string_node()),
+            ("kind", string_node()),
             ("metadata", builtin::object_meta()),
         ] {
             match root
                 .properties
                 .binary_search_by(|(n, _)| n.as_ref().cmp(name))
             {
-                Ok(at) => {
-                    if let Some((_, declared)) = root.properties.get_mut(at)
+                Ok(index) => {
+                    if let Some((_, declared)) = root.properties.get_mut(index)
                         && name == "metadata"
                     {
                         *declared = Arc::new(with_checks(&node, declared));
                     }
                 }
-                Err(at) => root.properties.insert(at, (name.into(), node)),
+                Err(index) => root.properties.insert(index, (name.into(), node)),
             }
         }
         root.kind = Kind::Object;
@@ -64,7 +64,7 @@ pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
     Err(reader.errors)
 }
 
-fn text() -> Arc<Node> {
+fn string_node() -> Arc<Node> {
     Arc::new(Node::new(Kind::String))
 }
 
@@ -73,8 +73,8 @@ fn with_checks(meta: &Node, declared: &Arc<Node>) -> Node {
     let mut node = Node::new(Kind::Object);
     node.properties = meta.properties.clone();
     for (name, field) in &mut node.properties {
-        if let Some(own) = declared.property(name) {
-            *field = own.clone();
+        if let Some(constrained) = declared.property(name) {
+            *field = constrained.clone();
         }
     }
     node
@@ -90,7 +90,7 @@ enum Level {
 struct Reader {
     errors: Vec<FieldError>,
     /// The enclosing list or map, if an update cannot match its new contents with the old ones.
-    unmatched: Option<String>,
+    uncorrelatable: Option<String>,
     /// The compiled patterns, by their source. Generated schemas repeat a few patterns hundreds of times.
     patterns: HashMap<String, Result<Regex, regex::Error>>,
 }
@@ -110,7 +110,7 @@ impl Reader {
                 .push(FieldError::type_invalid(path, schema, "must be an object"));
             return Node::new(Kind::Any);
         };
-        let at = |name: &str| join(path, name);
+        let path_of = |name: &str| join(path, name);
         let flag = |name: &str| map.get(name).and_then(Value::as_bool).unwrap_or(false);
         let int_or_string = flag("x-kubernetes-int-or-string");
         let preserve = flag("x-kubernetes-preserve-unknown-fields");
@@ -124,28 +124,28 @@ impl Reader {
             .is_some_and(|v| *v == Value::Bool(false))
         {
             self.invalid(
-                at("x-kubernetes-preserve-unknown-fields"),
+                path_of("x-kubernetes-preserve-unknown-fields"),
                 &Value::Bool(false),
                 "must be true or undefined",
             );
         }
         if int_or_string && preserve {
             self.invalid(
-                at("x-kubernetes-preserve-unknown-fields"),
+                path_of("x-kubernetes-preserve-unknown-fields"),
                 &Value::Bool(true),
                 "must be false if x-kubernetes-int-or-string is true",
             );
         }
         if int_or_string && embedded {
             self.invalid(
-                at("x-kubernetes-embedded-resource"),
+                path_of("x-kubernetes-embedded-resource"),
                 &Value::Bool(true),
                 "must be false if x-kubernetes-int-or-string is true",
             );
         }
         if embedded && node.kind != Kind::Object {
             self.errors.push(FieldError::required(
-                at("type"),
+                path_of("type"),
                 "must be object if x-kubernetes-embedded-resource is true",
             ));
         }
@@ -160,7 +160,7 @@ impl Reader {
         ] {
             if map.get(forbidden).is_some_and(|v| !v.is_null()) {
                 self.errors.push(FieldError::forbidden(
-                    at(forbidden),
+                    path_of(forbidden),
                     &format!("{forbidden} is not supported"),
                 ));
             }
@@ -178,8 +178,8 @@ impl Reader {
         if embedded {
             // An embedded resource always has `apiVersion`, `kind` and `metadata`, even if they are not declared.
             for (name, header) in [
-                ("apiVersion", text()),
-                ("kind", text()),
+                ("apiVersion", string_node()),
+                ("kind", string_node()),
                 ("metadata", builtin::object_meta()),
             ] {
                 if let Err(index) = node
@@ -205,7 +205,7 @@ impl Reader {
     fn kind(&mut self, map: &Map<String, Value>, path: &str, level: Level) -> Kind {
         let name = map.get("type").and_then(Value::as_str).unwrap_or_default();
         let flag = |name: &str| map.get(name).and_then(Value::as_bool).unwrap_or(false);
-        let at = join(path, "type");
+        let type_path = join(path, "type");
         let kind = match name {
             "" if flag("x-kubernetes-int-or-string") => return Kind::IntOrString,
             "" if flag("x-kubernetes-preserve-unknown-fields") => Kind::Any,
@@ -215,7 +215,7 @@ impl Reader {
                     Level::Item => "must not be empty for specified array items",
                     Level::Field => "must not be empty for specified object fields",
                 };
-                self.errors.push(FieldError::required(at, detail));
+                self.errors.push(FieldError::required(type_path, detail));
                 return Kind::Any;
             }
             "object" => Kind::Object,
@@ -227,12 +227,12 @@ impl Reader {
             other => {
                 let known = ["array", "boolean", "integer", "number", "object", "string"];
                 self.errors
-                    .push(FieldError::not_supported(at, &other.into(), known));
+                    .push(FieldError::not_supported(type_path, &other.into(), known));
                 return Kind::Any;
             }
         };
         if level == Level::Root && kind != Kind::Object && !name.is_empty() {
-            self.invalid(at, &name.into(), "must be object at the root");
+            self.invalid(type_path, &name.into(), "must be object at the root");
         }
         kind
     }
@@ -245,23 +245,23 @@ impl Reader {
         level: Level,
         depth: usize,
     ) {
-        let around = self.unmatched.clone();
-        let named = |name: &str| map.get(name).and_then(Value::as_str);
-        if self.unmatched.is_none()
-            && (named("x-kubernetes-map-type") == Some("atomic")
-                || (node.kind == Kind::Array && named("x-kubernetes-list-type") != Some("map")))
+        let outer = self.uncorrelatable.clone();
+        let keyword = |name: &str| map.get(name).and_then(Value::as_str);
+        if self.uncorrelatable.is_none()
+            && (keyword("x-kubernetes-map-type") == Some("atomic")
+                || (node.kind == Kind::Array && keyword("x-kubernetes-list-type") != Some("map")))
         {
-            self.unmatched = Some(path.to_owned());
+            self.uncorrelatable = Some(path.to_owned());
         }
         if let Some(properties) = map.get("properties").and_then(Value::as_object) {
             for (name, schema) in properties {
-                let at = join(path, &format!("properties[{name}]"));
+                let child_path = join(path, &format!("properties[{name}]"));
                 if level == Level::Root && name == "metadata" {
-                    self.metadata(schema, &at);
+                    self.metadata(schema, &child_path);
                 }
                 node.properties.push((
                     name.as_str().into(),
-                    Arc::new(self.node(schema, &at, Level::Field, depth + 1)),
+                    Arc::new(self.node(schema, &child_path, Level::Field, depth + 1)),
                 ));
             }
             node.properties.sort_by(|a, b| a.0.cmp(&b.0));
@@ -286,8 +286,13 @@ impl Reader {
                 ));
             }
             Some(schema) => {
-                let at = join(path, "additionalProperties");
-                node.additional = Some(Arc::new(self.node(schema, &at, Level::Field, depth + 1)));
+                let child_path = join(path, "additionalProperties");
+                node.additional = Some(Arc::new(self.node(
+                    schema,
+                    &child_path,
+                    Level::Field,
+                    depth + 1,
+                )));
             }
         }
         match map.get("items") {
@@ -309,7 +314,7 @@ impl Reader {
             )),
             _ => {}
         }
-        self.unmatched = around;
+        self.uncorrelatable = outer;
     }
 
     /// Checks the schema of the root `metadata`, which may restrict only `name` and `generateName`.
@@ -344,14 +349,14 @@ impl Reader {
             match Rule::compile(entry, node, root) {
                 Ok(rule) => {
                     if rule.is_transition()
-                        && let Some(around) = &self.unmatched
+                        && let Some(ancestor) = &self.uncorrelatable
                     {
                         let detail = format!(
-                            "oldSelf cannot be used on the uncorrelatable portion of the schema within {around}"
+                            "oldSelf cannot be used on the uncorrelatable portion of the schema within {ancestor}"
                         );
-                        let at = join(path, &format!("x-kubernetes-validations[{i}].rule"));
+                        let rule_path = join(path, &format!("x-kubernetes-validations[{i}].rule"));
                         self.errors.push(FieldError::invalid(
-                            at,
+                            rule_path,
                             entry.get("rule").unwrap_or(&Value::Null),
                             detail,
                         ));
@@ -359,8 +364,9 @@ impl Reader {
                     rules.push(rule);
                 }
                 Err(errors) => {
-                    let at = join(path, &format!("x-kubernetes-validations[{i}]"));
-                    self.errors.extend(errors.into_iter().map(|e| e.under(&at)));
+                    let rule_path = join(path, &format!("x-kubernetes-validations[{i}]"));
+                    self.errors
+                        .extend(errors.into_iter().map(|e| e.with_prefix(&rule_path)));
                 }
             }
         }
@@ -371,24 +377,28 @@ impl Reader {
 
     /// Checks that a default is valid for its node and has no unknown fields.
     fn default(&mut self, default: &Value, node: &mut Node, path: &str, level: Level) {
-        let at = join(path, "default");
+        let default_path = join(path, "default");
         if level == Level::Root {
-            self.errors
-                .push(FieldError::forbidden(at, "must not be set at the root"));
+            self.errors.push(FieldError::forbidden(
+                default_path,
+                "must not be set at the root",
+            ));
             return;
         }
         let mut value = default.clone();
         let mut unknown = UnknownFields::default();
         node.prune(&mut value, &mut String::new(), &mut unknown);
         if !unknown.paths.is_empty() {
-            self.invalid(at, default, "must not have unknown fields");
+            self.invalid(default_path, default, "must not have unknown fields");
             return;
         }
         node.default_children(&mut value, false);
-        let mut errors = crate::validate::part(node, &value, &at);
+        let mut errors = crate::validate::value_at(node, &value, &default_path);
         for error in &mut errors {
             // A default is validated as a standalone value, which has no path.
-            error.message = error.message.replace(&format!("{at} in body"), " in body");
+            error.message = error
+                .message
+                .replace(&format!("{default_path} in body"), " in body");
         }
         if errors.is_empty() {
             node.default = Some(Box::new(value));
@@ -403,5 +413,5 @@ impl Reader {
 }
 
 fn join(path: &str, name: &str) -> String {
-    crate::field_error::joined(path, name)
+    crate::field_error::join_path(path, name)
 }

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     field_set::{Entry, FieldSet, field_step, key_step, value_step},
-    schema::{Kind, ListType, Node, anything},
+    schema::{Kind, ListType, Node, any_node},
 };
 
 /// How the right object differs from the left. No field is in two of the sets.
@@ -40,7 +40,7 @@ impl Node {
             Value::Object(map) => {
                 for (name, value) in map {
                     let node = self.child(name);
-                    let mut entry = node.own(value);
+                    let mut entry = node.field_entry(value);
                     let empty = value.is_null() || value.as_object().is_some_and(Map::is_empty);
                     entry.member |= empty || self.property(name).is_none();
                     set.push(field_step(name), entry);
@@ -51,7 +51,7 @@ impl Node {
                     return set;
                 };
                 for (step, item) in steps.into_iter().zip(items) {
-                    let mut entry = self.item().own(item);
+                    let mut entry = self.item().field_entry(item);
                     entry.member = true;
                     set.push(step, entry);
                 }
@@ -62,8 +62,8 @@ impl Node {
         set
     }
 
-    fn own(&self, value: &Value) -> Entry {
-        if self.merges(value) && self.keyed(value) {
+    fn field_entry(&self, value: &Value) -> Entry {
+        if self.merges(value) && self.has_keys(value) {
             Entry {
                 member: false,
                 children: self.field_set(value),
@@ -88,14 +88,15 @@ impl Node {
         if left == right {
             return found;
         }
-        let empty = |v: Option<&Value>| v.is_none_or(is_hollow);
-        let apart =
-            |v: Option<&Value>| v.is_none_or(|v| v.is_null() || self.merges(v) && self.keyed(v));
+        let empty = |v: Option<&Value>| v.is_none_or(is_null_or_empty);
+        let is_granular =
+            |v: Option<&Value>| v.is_none_or(|v| v.is_null() || self.merges(v) && self.has_keys(v));
         let same_kind = match (left, right) {
             (Some(l), Some(r)) => l.is_null() || r.is_null() || l.is_object() == r.is_object(),
             _ => true,
         };
-        if (empty(left) && empty(right)) || !apart(left) || !apart(right) || !same_kind {
+        if (empty(left) && empty(right)) || !is_granular(left) || !is_granular(right) || !same_kind
+        {
             match (left, right) {
                 (None, Some(_)) => found.added.member = true,
                 (Some(_), None) => found.removed.member = true,
@@ -188,11 +189,14 @@ impl Node {
 
     /// Merges `config` over `live`. Every field of `config` wins. Items keep the order of `live` where `config` allows it.
     pub(crate) fn merge(&self, live: Value, config: Value) -> Value {
-        if config.is_null() && self.merges(&live) && !is_hollow(&live) {
+        if config.is_null() && self.merges(&live) && !is_null_or_empty(&live) {
             return live;
         }
-        let apart = |v: &Value| self.merges(v) && self.keyed(v);
-        if !apart(&live) || !apart(&config) || (is_hollow(&live) && is_hollow(&config)) {
+        let is_granular = |v: &Value| self.merges(v) && self.has_keys(v);
+        if !is_granular(&live)
+            || !is_granular(&config)
+            || (is_null_or_empty(&live) && is_null_or_empty(&config))
+        {
             return config;
         }
         match (live, config) {
@@ -218,40 +222,40 @@ impl Node {
         let in_right: HashSet<&str> = right.iter().map(AsRef::as_ref).collect();
         // Items that are in both lists are held here until they are placed. Items that occur twice in `live` are not merged.
         let mut shared: HashMap<&str, Option<Value>> = HashMap::new();
-        let mut own: VecDeque<(&str, Option<Value>)> = VecDeque::with_capacity(live.len());
+        let mut live_items: VecDeque<(&str, Option<Value>)> = VecDeque::with_capacity(live.len());
         for (step, item) in left.iter().zip(live) {
             if !in_right.contains(step.as_ref()) {
-                own.push_back((step, Some(item)));
+                live_items.push_back((step, Some(item)));
                 continue;
             }
-            own.push_back((step, None));
+            live_items.push_back((step, None));
             shared
                 .entry(step)
-                .and_modify(|twice| *twice = None)
+                .and_modify(|slot| *slot = None)
                 .or_insert(Some(item));
         }
-        let mut turns: VecDeque<&str> = right
+        let mut shared_order: VecDeque<&str> = right
             .iter()
             .map(AsRef::as_ref)
             .filter(|s| shared.contains_key(s))
             .collect();
-        let mut out = Vec::with_capacity(own.len().max(config.len()));
-        let mut theirs = right.iter().zip(config).peekable();
+        let mut out = Vec::with_capacity(live_items.len().max(config.len()));
+        let mut config_items = right.iter().zip(config).peekable();
         let mut done: HashSet<&str> = HashSet::new();
         loop {
             // First emit the items that only `live` has and that precede the next item. Shared items take their position from `config`.
-            while let Some((step, mine)) = own.front_mut() {
-                if let Some(item) = mine.take() {
+            while let Some((step, live_only)) = live_items.front_mut() {
+                if let Some(item) = live_only.take() {
                     out.push(item);
                 } else if !done.contains(step)
-                    && turns.front().is_none_or(|turn| turn == step)
-                    && theirs.peek().is_some()
+                    && shared_order.front().is_none_or(|next| next == step)
+                    && config_items.peek().is_some()
                 {
                     break;
                 }
-                own.pop_front();
+                live_items.pop_front();
             }
-            let Some((step, item)) = theirs.next() else {
+            let Some((step, item)) = config_items.next() else {
                 break;
             };
             let before = shared.remove(step.as_ref()).flatten();
@@ -260,8 +264,11 @@ impl Node {
                 None => item,
             });
             done.insert(step);
-            if turns.front().is_some_and(|turn| *turn == step.as_ref()) {
-                turns.pop_front();
+            if shared_order
+                .front()
+                .is_some_and(|next| *next == step.as_ref())
+            {
+                shared_order.pop_front();
             }
         }
         Value::Array(out)
@@ -286,10 +293,10 @@ impl Node {
                 Some(value)
             };
         }
-        let stays = keep.is_some_and(|k| k.member) || is_hollow(&value);
+        let keeps_container = keep.is_some_and(|k| k.member) || is_null_or_empty(&value);
         match value {
             Value::Object(map) => {
-                let mut left = Map::new();
+                let mut remaining = Map::new();
                 for (name, value) in map {
                     let kept = match set.get_field(&name) {
                         Some(entry) if entry.member => None,
@@ -300,27 +307,27 @@ impl Node {
                         None => Some(value),
                     };
                     if let Some(value) = kept {
-                        left.insert(name, value);
+                        remaining.insert(name, value);
                     }
                 }
-                (stays || !left.is_empty()).then_some(Value::Object(left))
+                (keeps_container || !remaining.is_empty()).then_some(Value::Object(remaining))
             }
             Value::Array(items) => {
                 let Some(steps) = self.item_steps(&items) else {
                     return Some(Value::Array(items));
                 };
-                let mut left = Vec::with_capacity(items.len());
+                let mut remaining = Vec::with_capacity(items.len());
                 for (step, item) in steps.into_iter().zip(items) {
                     match set.get(&step) {
                         Some(entry) if entry.member => {}
                         Some(entry) => {
                             let keep = keep.and_then(|k| k.children.get(&step));
-                            left.extend(self.item().without(item, &entry.children, keep));
+                            remaining.extend(self.item().without(item, &entry.children, keep));
                         }
-                        None => left.push(item),
+                        None => remaining.push(item),
                     }
                 }
-                (stays || !left.is_empty()).then_some(Value::Array(left))
+                (keeps_container || !remaining.is_empty()).then_some(Value::Array(remaining))
             }
             scalar => Some(scalar),
         }
@@ -332,7 +339,7 @@ impl Node {
         for (step, entry) in set.entries() {
             let name = step.strip_prefix("f:");
             let declared = name.and_then(|n| self.property(n));
-            let below = match name {
+            let child = match name {
                 Some(name) => self.child(name),
                 None => self.item(),
             };
@@ -340,7 +347,7 @@ impl Node {
                 step.into(),
                 Entry {
                     member: entry.member || (declared.is_some() && !entry.children.is_empty()),
-                    children: below.with_named_parents(&entry.children),
+                    children: child.with_named_parents(&entry.children),
                 },
             );
         }
@@ -378,24 +385,24 @@ impl Node {
         };
         Err(format!(
             "{path}: expected {expected}, got {}",
-            shown_value(expected, config)
+            format_wrong_value(expected, config)
         ))
     }
 
     fn check_items(&self, items: &[Value], path: &dyn Display) -> Result<(), String> {
         let mut seen = HashSet::new();
-        for (at, item) in items.iter().enumerate() {
+        for (index, item) in items.iter().enumerate() {
             let unkeyed = matches!(self.list, ListType::Map(_))
                 && item.is_object()
                 && self.item_step(item).is_err();
             let key = if self.list == ListType::Atomic || unkeyed {
                 // Validation rejects an item without any key later, because each key is required or has a default.
-                format!("[{at}]")
+                format!("[{index}]")
             } else {
                 let step = self
                     .item_step(item)
-                    .map_err(|e| format!("{path}: element {at}: {e}"))?;
-                let key = crate::field_set::shown(&step);
+                    .map_err(|e| format!("{path}: element {index}: {e}"))?;
+                let key = crate::field_set::format_step(&step);
                 if !seen.insert(step) {
                     return Err(format!("{path}: duplicate entries for key {key}"));
                 }
@@ -409,16 +416,16 @@ impl Node {
 
     /// Returns the schema of a field. An unknown field accepts any value.
     pub(crate) fn child(&self, name: &str) -> &Node {
-        self.field(name).unwrap_or_else(|| anything())
+        self.field(name).unwrap_or_else(|| any_node())
     }
 
     /// Returns the schema of a list item.
     pub(crate) fn item(&self) -> &Node {
-        self.items.as_deref().unwrap_or_else(|| anything())
+        self.items.as_deref().unwrap_or_else(|| any_node())
     }
 
     /// Returns whether every item of a list has a key. Returns true for a value that is not a list.
-    fn keyed(&self, value: &Value) -> bool {
+    fn has_keys(&self, value: &Value) -> bool {
         value
             .as_array()
             .is_none_or(|items| items.iter().all(|item| self.can_key(item)))
@@ -490,37 +497,37 @@ impl Node {
 }
 
 /// Formats a value of the wrong type as a Go server does.
-fn shown_value(expected: &str, value: &Value) -> String {
+fn format_wrong_value(expected: &str, value: &Value) -> String {
     match value {
         Value::String(_) if expected.starts_with("numeric") => "string".to_owned(),
         Value::Bool(_) if expected.starts_with("numeric") => "boolean".to_owned(),
         Value::Object(_) | Value::Array(_) if expected.starts_with("numeric") => "map".to_owned(),
         Value::Object(_) if matches!(expected, "list" | "map") => {
-            format!("&{{{}}}", crate::field_error::in_go(value))
+            format!("&{{{}}}", crate::field_error::format_go(value))
         }
         scalar => format!(
             "&value.valueUnstructured{{Value:{}}}",
-            crate::field_error::in_go_syntax(scalar)
+            crate::field_error::format_go_syntax(scalar)
         ),
     }
 }
 
 impl Difference {
     fn push(&mut self, inner: Difference, step: impl Fn() -> Box<str>) {
-        for (whole, part) in [
+        for (parent, child) in [
             (&mut self.added, inner.added),
             (&mut self.modified, inner.modified),
             (&mut self.removed, inner.removed),
         ] {
-            if !part.is_empty() {
-                whole.children.push(step(), part);
+            if !child.is_empty() {
+                parent.children.push(step(), child);
             }
         }
     }
 }
 
 /// Returns whether a value is null or an empty container.
-fn is_hollow(value: &Value) -> bool {
+fn is_null_or_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Array(items) => items.is_empty(),

@@ -6,32 +6,32 @@ use crate::schema::{Kind, Node};
 
 /// Returns the error for the first value that cannot be unmarshaled. Returns `None` if all values are valid, or if the Go message cannot be
 /// reproduced.
-pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
-    let place = Place {
+pub(crate) fn first_error(root: &Node, object: &Value) -> Option<String> {
+    let location = Location {
         owner: root,
         field: None,
     };
-    place.fault(root, object)
+    location.first_error(root, object)
 }
 
 /// The location of a value: a field of the innermost enclosing struct.
-struct Place<'a> {
+struct Location<'a> {
     owner: &'a Node,
     /// The location of the struct, and the name of the field. `None`: the root.
-    field: Option<(&'a Place<'a>, &'a str)>,
+    field: Option<(&'a Location<'a>, &'a str)>,
 }
 
-impl Place<'_> {
+impl Location<'_> {
     /// Returns the names of the fields from the root, without keys of maps and positions in lists.
     fn path(&self) -> String {
         match self.field {
             None => String::new(),
-            Some((Place { field: None, .. }, name)) => name.to_owned(),
+            Some((Location { field: None, .. }, name)) => name.to_owned(),
             Some((parent, name)) => format!("{}.{name}", parent.path()),
         }
     }
 
-    fn fault(&self, node: &Node, value: &Value) -> Option<String> {
+    fn first_error(&self, node: &Node, value: &Value) -> Option<String> {
         let found = match (node.kind, value) {
             (Kind::Quantity, value) => {
                 let error = crate::quantity::Quantity::from_json(value).err()?;
@@ -42,7 +42,7 @@ impl Place<'_> {
                 return map.iter().find_map(|(name, value)| {
                     let inner = node.field(name)?;
                     if node.property(name).is_none() {
-                        return self.fault(inner, value);
+                        return self.first_error(inner, value);
                     }
                     let owner = if node.go_name.is_some() {
                         node
@@ -50,11 +50,13 @@ impl Place<'_> {
                         self.owner
                     };
                     let field = Some((self, name.as_str()));
-                    Place { owner, field }.fault(inner, value)
+                    Location { owner, field }.first_error(inner, value)
                 });
             }
             (Kind::Array, Value::Array(items)) => {
-                return items.iter().find_map(|item| self.fault(node.item(), item));
+                return items
+                    .iter()
+                    .find_map(|item| self.first_error(node.item(), item));
             }
             (Kind::String, Value::String(_)) | (Kind::Boolean, Value::Bool(_)) => return None,
             (Kind::Number, Value::Number(_)) => return None,
@@ -109,11 +111,11 @@ mod tests {
     fn check(kind: (&str, &str), object: Value, expect: Expect) {
         let (group, kind) = kind;
         let schema = crate::builtin(group, "v1", kind).unwrap();
-        expect.assert_eq(&fault(&schema.root, &object).unwrap_or_default());
+        expect.assert_eq(&first_error(&schema.root, &object).unwrap_or_default());
     }
 
     #[test]
-    fn faults_name_the_struct_and_the_type() {
+    fn errors_name_the_struct_and_the_type() {
         check(
             ("", "ConfigMap"),
             json!({"data": {"k": 1}}),

@@ -67,7 +67,7 @@ pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<Fi
 }
 
 /// Validates a value at `path`.
-pub(crate) fn part(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
+pub(crate) fn value_at(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
     let mut errors = Vec::new();
     node.validate(value, None, &mut path.to_owned(), &mut errors);
     if errors.is_empty() {
@@ -93,9 +93,16 @@ impl Node {
             return;
         }
         if !self.has_type(value) {
-            let (have, want) = (type_name(value), self.kind.name());
-            let detail = format!("{} in body must be of type {want}: {have:?}", named(path));
-            errors.push(FieldError::type_invalid(&*path, &Value::from(have), detail));
+            let (actual, expected) = (type_name(value), self.kind.name());
+            let detail = format!(
+                "{} in body must be of type {expected}: {actual:?}",
+                display_path(path)
+            );
+            errors.push(FieldError::type_invalid(
+                &*path,
+                &Value::from(actual),
+                detail,
+            ));
             return;
         }
         if let Some(checks) = &self.checks {
@@ -108,7 +115,7 @@ impl Node {
                     .and_then(Value::as_str)
                     .is_none_or(str::is_empty)
                 {
-                    let path = crate::field_error::joined(path, name);
+                    let path = crate::field_error::join_path(path, name);
                     errors.push(FieldError::required(path, ""));
                 }
             }
@@ -126,9 +133,9 @@ impl Node {
             }
             Value::Array(items) => {
                 if let Some(node) = &self.items {
-                    for (at, item) in items.iter().enumerate() {
+                    for (index, item) in items.iter().enumerate() {
                         let before = self.counterpart(item, old);
-                        let _ = write!(path, "[{at}]");
+                        let _ = write!(path, "[{index}]");
                         node.validate(item, before, path, errors);
                         path.truncate(length);
                     }
@@ -170,7 +177,7 @@ impl Node {
 
     fn check_unique(&self, items: &[Value], path: &str, errors: &mut Vec<FieldError>) {
         let mut seen = HashSet::new();
-        for (at, item) in items.iter().enumerate() {
+        for (index, item) in items.iter().enumerate() {
             let key = match &self.list {
                 ListType::Atomic => return,
                 ListType::Set => item.clone(),
@@ -181,13 +188,13 @@ impl Node {
                 ),
             };
             if !seen.insert(key.to_string()) {
-                errors.push(FieldError::duplicate(format!("{path}[{at}]"), &key));
+                errors.push(FieldError::duplicate(format!("{path}[{index}]"), &key));
             }
         }
     }
 
     /// Returns whether a value satisfies a nested schema.
-    fn holds(&self, value: &Value, path: &str) -> bool {
+    fn accepts(&self, value: &Value, path: &str) -> bool {
         let mut errors = Vec::new();
         self.validate(value, None, &mut path.to_owned(), &mut errors);
         errors.is_empty()
@@ -196,30 +203,30 @@ impl Node {
 
 impl Checks {
     fn validate(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = named(path);
+        let name = display_path(path);
         let mut invalid = |detail: String| errors.push(FieldError::invalid(path, value, detail));
         match value {
             Value::Number(number) => {
                 if let Some(min) = &self.minimum {
                     let order = compare(number, &min.limit);
                     if order.is_lt() || (min.exclusive && order.is_eq()) {
-                        let than = if min.exclusive {
+                        let relation = if min.exclusive {
                             "greater than"
                         } else {
                             "greater than or equal to"
                         };
-                        invalid(format!("{name} in body should be {than} {}", min.limit));
+                        invalid(format!("{name} in body should be {relation} {}", min.limit));
                     }
                 }
                 if let Some(max) = &self.maximum {
                     let order = compare(number, &max.limit);
                     if order.is_gt() || (max.exclusive && order.is_eq()) {
-                        let than = if max.exclusive {
+                        let relation = if max.exclusive {
                             "less than"
                         } else {
                             "less than or equal to"
                         };
-                        invalid(format!("{name} in body should be {than} {}", max.limit));
+                        invalid(format!("{name} in body should be {relation} {}", max.limit));
                     }
                 }
                 if let Some(factor) = self.multiple_of
@@ -271,7 +278,7 @@ impl Checks {
                 for field in &self.required {
                     if !map.contains_key(field.as_ref()) {
                         errors.push(FieldError::required(
-                            crate::field_error::joined(path, field),
+                            crate::field_error::join_path(path, field),
                             "",
                         ));
                     }
@@ -291,46 +298,51 @@ impl Checks {
         if let Some(allowed) = &self.allowed
             && !allowed.contains(value)
         {
-            let shown: Vec<String> = allowed
+            let supported: Vec<String> = allowed
                 .iter()
                 .map(|v| v.as_str().map_or_else(|| v.to_string(), str::to_owned))
                 .collect();
             errors.push(FieldError::not_supported(
                 path,
                 value,
-                shown.iter().map(String::as_str),
+                supported.iter().map(String::as_str),
             ));
         }
         self.junctors(value, path, errors);
     }
 
     fn junctors(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = named(path);
-        let mut fails = |detail: String| {
+        let name = display_path(path);
+        let mut report = |detail: String| {
             errors.push(FieldError::invalid(
                 "<nil>",
                 &Value::from(""),
                 format!("{name:?} {detail}"),
             ))
         };
-        if !self.any_of.is_empty() && !self.any_of.iter().any(|n| n.holds(value, path)) {
-            fails("must validate at least one schema (anyOf)".to_owned());
+        if !self.any_of.is_empty() && !self.any_of.iter().any(|n| n.accepts(value, path)) {
+            report("must validate at least one schema (anyOf)".to_owned());
         }
         if !self.one_of.is_empty() {
-            match self.one_of.iter().filter(|n| n.holds(value, path)).count() {
+            match self
+                .one_of
+                .iter()
+                .filter(|n| n.accepts(value, path))
+                .count()
+            {
                 1 => {}
-                0 => fails(
+                0 => report(
                     "must validate one and only one schema (oneOf). Found none valid".to_owned(),
                 ),
-                n => fails(format!(
+                n => report(format!(
                     "must validate one and only one schema (oneOf). Found {n} valid alternatives"
                 )),
             }
         }
-        if self.not.as_ref().is_some_and(|n| n.holds(value, path)) {
-            fails("must not validate the schema (not)".to_owned());
+        if self.not.as_ref().is_some_and(|n| n.accepts(value, path)) {
+            report("must not validate the schema (not)".to_owned());
         }
-        if !self.all_of.iter().all(|n| n.holds(value, path)) {
+        if !self.all_of.iter().all(|n| n.accepts(value, path)) {
             for nested in &self.all_of {
                 nested.validate(value, None, &mut path.to_owned(), errors);
             }
@@ -344,7 +356,7 @@ impl Checks {
 }
 
 /// Returns a path as it appears in a message. Kubernetes leaves it empty for the object itself.
-fn named(path: &str) -> &str {
+fn display_path(path: &str) -> &str {
     path
 }
 
@@ -368,7 +380,7 @@ fn is_integer(value: &Value) -> bool {
 
 /// Compares two numbers. The comparison is exact if both are integers.
 fn compare(a: &Number, b: &Number) -> Ordering {
-    match (whole(a), whole(b)) {
+    match (to_integer(a), to_integer(b)) {
         (Some(a), Some(b)) => a.cmp(&b),
         _ => a
             .as_f64()
@@ -377,7 +389,7 @@ fn compare(a: &Number, b: &Number) -> Ordering {
     }
 }
 
-fn whole(n: &Number) -> Option<i128> {
+fn to_integer(n: &Number) -> Option<i128> {
     n.as_i64()
         .map(i128::from)
         .or_else(|| n.as_u64().map(i128::from))

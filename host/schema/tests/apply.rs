@@ -10,7 +10,7 @@ use expect_test::{Expect, expect};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-fn at(second: i64) -> Timestamp {
+fn timestamp(second: i64) -> Timestamp {
     Timestamp::from_second(1_800_000_000 + second).unwrap()
 }
 
@@ -19,7 +19,7 @@ fn writer(manager: &str, second: i64) -> Writer<'_> {
         manager,
         api_version: "v1",
         subresource: "",
-        now: at(second),
+        now: timestamp(second),
     }
 }
 
@@ -49,7 +49,7 @@ fn config_map(data: Value) -> Value {
 }
 
 /// Checks the object without its managed fields, and the fields that each manager owns.
-fn check(object: &Value, want: &Expect) {
+fn check(object: &Value, expected: &Expect) {
     let mut bare = object.clone();
     let managed = bare["metadata"]
         .as_object_mut()
@@ -73,11 +73,11 @@ fn check(object: &Value, want: &Expect) {
             text += &format!("  {path}\n");
         }
     }
-    want.assert_eq(&text);
+    expected.assert_eq(&text);
 }
 
 #[test]
-fn an_apply_creates_owns_and_gives_up() {
+fn an_apply_creates_owns_and_releases_fields() {
     let cm = schema("", "v1", "ConfigMap");
     let live = run(
         &cm,
@@ -119,7 +119,7 @@ fn an_apply_creates_owns_and_gives_up() {
     .unwrap();
     assert_eq!(again, live, "nothing changed, so nothing is written");
 
-    let two = run(
+    let with_second_manager = run(
         &cm,
         Some(&live),
         config_map(json!({"b": "2", "c": "3"})),
@@ -128,9 +128,17 @@ fn an_apply_creates_owns_and_gives_up() {
         false,
     )
     .unwrap();
-    let one_less = run(&cm, Some(&two), config_map(json!({})), "one", 20, false).unwrap();
+    let released = run(
+        &cm,
+        Some(&with_second_manager),
+        config_map(json!({})),
+        "one",
+        20,
+        false,
+    )
+    .unwrap();
     check(
-        &one_less,
+        &released,
         &expect![[r#"
             {
               "apiVersion": "v1",
@@ -179,9 +187,12 @@ fn conflicts_name_the_manager_and_the_field() {
         - .spec.replicas
         - .spec.template.spec.containers[name="a"].image"#]]
     .assert_eq(&error.to_string());
-    let mut one = config.clone();
-    one["spec"].as_object_mut().unwrap().remove("template");
-    let error = run(&deploy, Some(&created), one, "me", 1, false).unwrap_err();
+    let mut replicas_only = config.clone();
+    replicas_only["spec"]
+        .as_object_mut()
+        .unwrap()
+        .remove("template");
+    let error = run(&deploy, Some(&created), replicas_only, "me", 1, false).unwrap_err();
     expect![[r#"Apply failed with 1 conflict: conflict with "kubectl-client-side-apply" using apps/v1: .spec.replicas"#]]
         .assert_eq(&error.to_string());
 
@@ -222,7 +233,7 @@ fn conflicts_name_the_manager_and_the_field() {
 }
 
 #[test]
-fn items_keep_their_place_and_the_fields_of_others() {
+fn items_keep_their_position_and_the_fields_of_other_managers() {
     let service = schema("", "v1", "Service");
     let make = |ports: Value| json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, "spec": {"ports": ports}});
     let live = run(
@@ -266,7 +277,7 @@ fn items_keep_their_place_and_the_fields_of_others() {
 }
 
 #[test]
-fn atomic_lists_and_maps_go_as_a_whole() {
+fn atomic_lists_and_maps_are_replaced_as_a_whole() {
     let deploy = schema("apps", "v1", "Deployment");
     let make = |labels: Value, args: Value| {
         json!({"apiVersion": "v1", "kind": "Deployment", "metadata": {"name": "s"},
@@ -315,7 +326,7 @@ fn atomic_lists_and_maps_go_as_a_whole() {
 }
 
 #[test]
-fn updates_take_what_they_change() {
+fn an_update_owns_the_fields_that_it_changes() {
     let cm = schema("", "v1", "ConfigMap");
     let live = run(
         &cm,
@@ -472,12 +483,12 @@ fn malformed_configurations_report_the_location() {
             "failed to create typed patch object: metadata.managedFields must be nil",
         ),
     ];
-    for (config, want) in table {
+    for (config, expected) in table {
         assert_eq!(
             run(&pod, None, config, "m", 0, false)
                 .unwrap_err()
                 .to_string(),
-            want
+            expected
         );
     }
 }

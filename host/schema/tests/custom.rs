@@ -4,22 +4,22 @@ use configurator_schema::{FieldError, Schema};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-fn shown(errors: &[FieldError]) -> String {
+fn format_errors(errors: &[FieldError]) -> String {
     errors.iter().map(|e| format!("{e}\n")).collect()
 }
 
 /// A schema whose `spec` is given.
-fn of_spec(spec: Value) -> Result<Schema, Vec<FieldError>> {
+fn schema_with_spec(spec: Value) -> Result<Schema, Vec<FieldError>> {
     Schema::from_crd(&json!({"type": "object", "properties": {"spec": spec}}))
 }
 
-fn refused(spec: Value, want: &Expect) {
-    want.assert_eq(&shown(&of_spec(spec).unwrap_err()));
+fn check_refused(spec: Value, expected: &Expect) {
+    expected.assert_eq(&format_errors(&schema_with_spec(spec).unwrap_err()));
 }
 
-fn check(spec: Value, object: Value, want: &Expect) {
-    want.assert_eq(&shown(
-        &of_spec(spec)
+fn check(spec: Value, object: Value, expected: &Expect) {
+    expected.assert_eq(&format_errors(
+        &schema_with_spec(spec)
             .unwrap()
             .validate(&json!({"spec": object}), None),
     ));
@@ -27,38 +27,38 @@ fn check(spec: Value, object: Value, want: &Expect) {
 
 #[test]
 fn schemas_must_be_structural() {
-    refused(
+    check_refused(
         json!({}),
         &expect![[r#"
         properties[spec].type: Required value: must not be empty for specified object fields
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "array"}),
         &expect![[r#"
         properties[spec].items: Required value: must be specified
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "wrong"}),
         &expect![[r#"
         properties[spec].type: Unsupported value: "wrong": supported values: "array", "boolean", "integer", "number", "object", "string"
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "object", "properties": {"a": {"type": "string"}}, "additionalProperties": {"type": "string"}}),
         &expect![[r#"
         properties[spec].additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "object", "anyOf": [{"type": "object", "properties": {"x": {"minimum": 1}}}]}),
         &expect![[r#"
         properties[spec].anyOf[0].type: Forbidden: must be empty to be structural
         properties[spec].properties[x]: Required value: because it is defined in properties[spec].anyOf[0].properties[x]
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "string", "pattern": "("}),
         &expect![[r#"
         properties[spec].pattern: Invalid value: "(": must be a valid regular expression, but isn't: regex parse error:
@@ -67,21 +67,21 @@ fn schemas_must_be_structural() {
         error: unclosed group
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "array", "items": {"type": "object", "properties": {"n": {"type": "string"}}}, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["n", "m"]}),
         &expect![[r#"
         properties[spec].items.properties[n].default: Required value: this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property
         properties[spec].x-kubernetes-list-map-keys: Invalid value: ["n","m"]: entries must all be names of item properties
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "object", "x-kubernetes-preserve-unknown-fields": false, "$ref": "#/x"}),
         &expect![[r#"
         properties[spec].$ref: Forbidden: $ref is not supported
         properties[spec].x-kubernetes-preserve-unknown-fields: Invalid value: false: must be true or undefined
     "#]],
     );
-    refused(
+    check_refused(
         json!({"type": "object", "properties": {"a": {"type": "integer", "default": "x"}, "b": {"type": "object", "properties": {}, "default": {"c": 1}}}}),
         &expect![[r#"
             properties[spec].properties[a].default: Invalid value: "string":  in body must be of type integer: "string"
@@ -95,11 +95,11 @@ fn schemas_must_be_structural() {
         additionalProperties: Forbidden: must not be used at the root
         type: Invalid value: "string": must be object at the root
     "#]]
-    .assert_eq(&shown(&root));
+    .assert_eq(&format_errors(&root));
     let meta = Schema::from_crd(&json!({"type": "object", "properties": {"metadata": {"type": "object", "properties": {"labels": {"type": "object"}}}}})).unwrap_err();
     expect![[r#"
         properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified
-    "#]].assert_eq(&shown(&meta));
+    "#]].assert_eq(&format_errors(&meta));
     let mut deep = json!({"type": "string"});
     for _ in 0..110 {
         deep = json!({"type": "object", "properties": {"x": deep}});
@@ -280,7 +280,7 @@ fn values_are_validated() {
 #[test]
 fn unchanged_values_are_not_validated_again() {
     let loose = json!({"spec": {"a": "x", "b": "y"}});
-    let strict = of_spec(json!({"type": "object", "properties": {"a": {"type": "string", "minLength": 5}, "b": {"type": "string"}}})).unwrap();
+    let strict = schema_with_spec(json!({"type": "object", "properties": {"a": {"type": "string", "minLength": 5}, "b": {"type": "string"}}})).unwrap();
     assert_eq!(strict.validate(&loose, None).len(), 1);
     let changed = json!({"spec": {"a": "x", "b": "z"}});
     assert_eq!(strict.validate(&changed, Some(&loose)), []);
@@ -289,8 +289,8 @@ fn unchanged_values_are_not_validated_again() {
 }
 
 #[test]
-fn defaults_and_pruning() {
-    let schema = of_spec(json!({"type": "object", "properties": {
+fn objects_are_pruned_and_defaulted() {
+    let schema = schema_with_spec(json!({"type": "object", "properties": {
         "n": {"type": "integer", "default": 3},
         "o": {"type": "object", "default": {}, "properties": {"x": {"type": "string", "default": "d"}}},
         "p": {"type": "object", "properties": {"x": {"type": "string", "default": "d"}}},
@@ -332,32 +332,32 @@ fn defaults_and_pruning() {
 }
 
 /// Evaluates one rule on `spec`.
-fn rule(properties: Value, rule: Value, object: Value, old: Option<Value>, want: &Expect) {
+fn rule(properties: Value, rule: Value, object: Value, old: Option<Value>, expected: &Expect) {
     let rule = if rule.is_string() {
         json!({"rule": rule})
     } else {
         rule
     };
-    let text = match of_spec(
+    let text = match schema_with_spec(
         json!({"type": "object", "properties": properties, "x-kubernetes-validations": [rule]}),
     ) {
         Ok(schema) => {
             let old = old.map(|o| json!({"spec": o}));
-            shown(&schema.validate(&json!({"spec": object}), old.as_ref()))
+            format_errors(&schema.validate(&json!({"spec": object}), old.as_ref()))
         }
-        Err(errors) => shown(&errors),
+        Err(errors) => format_errors(&errors),
     };
-    want.assert_eq(&text);
+    expected.assert_eq(&text);
 }
 
 #[test]
-fn rules() {
+fn rules_are_evaluated() {
     let range = || {
         json!({"min": {"type": "integer"}, "max": {"type": "integer"}, "a-b": {"type": "string"}, "list": {"type": "array", "items": {"type": "string"}},
         "labels": {"type": "object", "additionalProperties": {"type": "string"}}, "at": {"type": "string", "format": "date-time"}, "namespace": {"type": "string"}})
     };
     let spec = || json!({"min": 2, "max": 1, "a-b": "x", "list": ["a", "b"], "labels": {"k": "v"}, "at": "2026-01-01T00:00:00Z", "namespace": "n"});
-    let run = |source: Value, want: &Expect| rule(range(), source, spec(), None, want);
+    let run = |source: Value, expected: &Expect| rule(range(), source, spec(), None, expected);
     run(
         json!("self.min <= self.max"),
         &expect![[r#"
@@ -394,15 +394,15 @@ fn rules() {
 }
 
 #[test]
-fn rules_that_are_refused_or_fail() {
-    let one = || json!({"a": {"type": "string"}, "l": {"type": "array", "items": {"type": "object", "properties": {"n": {"type": "integer"}}}}});
-    let run = |source: Value, want: &Expect| {
+fn invalid_and_failing_rules_are_reported() {
+    let properties = || json!({"a": {"type": "string"}, "l": {"type": "array", "items": {"type": "object", "properties": {"n": {"type": "integer"}}}}});
+    let run = |source: Value, expected: &Expect| {
         rule(
-            one(),
+            properties(),
             source,
             json!({"a": "x", "l": [{"n": 1}]}),
             None,
-            want,
+            expected,
         )
     };
     run(
@@ -478,10 +478,10 @@ fn rules_that_are_refused_or_fail() {
 }
 
 #[test]
-fn transition_rules() {
-    let one = || json!({"a": {"type": "string"}});
-    let run = |source: Value, old: Option<Value>, want: &Expect| {
-        rule(one(), source, json!({"a": "new"}), old, want)
+fn transition_rules_compare_with_the_old_value() {
+    let properties = || json!({"a": {"type": "string"}});
+    let run = |source: Value, old: Option<Value>, expected: &Expect| {
+        rule(properties(), source, json!({"a": "new"}), old, expected)
     };
     run(json!("self.a == oldSelf.a"), None, &expect![[""]]);
     run(
@@ -504,7 +504,7 @@ fn transition_rules() {
         &expect![[""]],
     );
     let items = json!({"type": "object", "properties": {"n": {"type": "string"}}, "x-kubernetes-validations": [{"rule": "self == oldSelf"}]});
-    refused(
+    check_refused(
         json!({"type": "array", "items": items}),
         &expect![[r#"
         properties[spec].items.x-kubernetes-validations[0].rule: Invalid value: "self == oldSelf": oldSelf cannot be used on the uncorrelatable portion of the schema within properties[spec]
@@ -540,15 +540,17 @@ fn hostile_rules_cannot_hang() {
     );
     let long = vec!["1"; 2000].join("+");
     assert!(
-        of_spec(
+        schema_with_spec(
             json!({"type": "object", "x-kubernetes-validations": [{"rule": format!("{long} > 0")}]})
         )
         .is_err()
     );
     let deep = format!("{}true{}", "(".repeat(1500), ")".repeat(1500));
     assert!(
-        of_spec(json!({"type": "object", "x-kubernetes-validations": [{"rule": deep}]})).is_err()
+        schema_with_spec(json!({"type": "object", "x-kubernetes-validations": [{"rule": deep}]}))
+            .is_err()
     );
     let chain = vec!["!"; 3000].concat() + "true";
-    let _ = of_spec(json!({"type": "object", "x-kubernetes-validations": [{"rule": chain}]}));
+    let _ =
+        schema_with_spec(json!({"type": "object", "x-kubernetes-validations": [{"rule": chain}]}));
 }

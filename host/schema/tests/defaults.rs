@@ -4,16 +4,16 @@ use configurator_schema::builtin_defaults;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-fn check(group: &str, version: &str, kind: &str, mut object: Value, want: &Expect) {
+fn check(group: &str, version: &str, kind: &str, mut object: Value, expected: &Expect) {
     builtin_defaults(group, version, kind, &mut object);
-    want.assert_eq(&object.to_string());
+    expected.assert_eq(&object.to_string());
     let once = object.clone();
     builtin_defaults(group, version, kind, &mut object);
     assert_eq!(object, once, "setting defaults is idempotent");
 }
 
 #[test]
-fn pods() {
+fn pods_get_defaults() {
     check(
         "",
         "v1",
@@ -30,7 +30,7 @@ fn pods() {
 }
 
 #[test]
-fn workloads() {
+fn workloads_get_defaults() {
     let template = json!({"spec": {"containers": [{"name": "a", "image": "a:1"}]}});
     check(
         "apps",
@@ -80,7 +80,7 @@ fn workloads() {
 }
 
 #[test]
-fn small_kinds() {
+fn other_kinds_get_defaults() {
     check(
         "",
         "v1",

@@ -59,14 +59,14 @@ fn spec() -> impl Strategy<Value = Value> {
         prop::option::of(keyed),
         prop::option::of(0..3_i64),
     )
-        .prop_map(|(map, whole, set, list, keyed, n)| {
+        .prop_map(|(map, atomic, set, list, keyed, n)| {
             let mut spec = Map::new();
             let mut put =
                 |name: &str, value: Option<Value>| spec.extend(value.map(|v| (name.to_owned(), v)));
             put("map", map.map(|m| json!(m)));
             put(
                 "whole",
-                whole
+                atomic
                     .map(|m| {
                         m.into_iter()
                             .filter(|(k, _)| k != "c")
@@ -122,9 +122,9 @@ fn owned(object: &Value, manager: &str) -> FieldSet {
         .unwrap_or_default()
 }
 
-/// Returns whether `whole` contains all of `part`, treating lists as sets.
-fn contains(whole: &Value, part: &Value) -> bool {
-    match (whole, part) {
+/// Returns whether `superset` contains all of `subset`, treating lists as sets.
+fn contains(superset: &Value, subset: &Value) -> bool {
+    match (superset, subset) {
         (Value::Object(w), Value::Object(p)) => p
             .iter()
             .all(|(k, v)| w.get(k).is_some_and(|w| contains(w, v))),
@@ -297,11 +297,11 @@ fn a_real_application_is_valid_and_applies_once() {
         let kind = object["kind"].as_str().unwrap();
         let (group, version) = api_version.split_once('/').unwrap_or(("", &api_version));
         let schema = builtin(group, version, kind).unwrap();
-        let named = format!("{kind} {}", object["metadata"]["name"]);
+        let label = format!("{kind} {}", object["metadata"]["name"]);
         assert_eq!(
             schema.prune(&mut object.clone()),
             [] as [&str; 0],
-            "{named}"
+            "{label}"
         );
 
         let request = |live, config, second| ApplyRequest {
@@ -316,20 +316,20 @@ fn a_real_application_is_valid_and_applies_once() {
         };
         let mut live = apply(request(None, object.clone(), 0)).unwrap();
         builtin_defaults(group, version, kind, &mut live);
-        assert_eq!(schema.validate(&live, None), [], "{named}");
+        assert_eq!(schema.validate(&live, None), [], "{label}");
         assert_eq!(
             builtin_validate(group, version, kind, &live, None),
             [],
-            "{named}"
+            "{label}"
         );
         let again = apply(request(Some(&live), object.clone(), 60)).unwrap();
-        assert_eq!(again, live, "{named}: applying twice changes nothing");
+        assert_eq!(again, live, "{label}: applying twice changes nothing");
         let mut patched = live.clone();
         patch::strategic(&schema, &mut patched, &object).unwrap();
         builtin_defaults(group, version, kind, &mut patched);
         assert_eq!(
             patched, live,
-            "{named}: a patch with the stored values changes nothing"
+            "{label}: a patch with the stored values changes nothing"
         );
     }
     assert!(count > 30, "{count} objects");

@@ -4,11 +4,11 @@ use configurator_schema::{builtin_defaults, builtin_validate};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-fn check(group: &str, kind: &str, object: Value, want: &Expect) {
-    update(group, kind, object, None, want);
+fn check(group: &str, kind: &str, object: Value, expected: &Expect) {
+    check_update(group, kind, object, None, expected);
 }
 
-fn update(group: &str, kind: &str, mut object: Value, old: Option<Value>, want: &Expect) {
+fn check_update(group: &str, kind: &str, mut object: Value, old: Option<Value>, expected: &Expect) {
     let version = if (group, kind) == ("autoscaling", "HorizontalPodAutoscaler") {
         "v2"
     } else {
@@ -20,11 +20,11 @@ fn update(group: &str, kind: &str, mut object: Value, old: Option<Value>, want: 
         o
     });
     let errors = builtin_validate(group, version, kind, &object, old.as_ref());
-    want.assert_eq(&errors.iter().map(|e| format!("{e}\n")).collect::<String>());
+    expected.assert_eq(&errors.iter().map(|e| format!("{e}\n")).collect::<String>());
 }
 
 #[test]
-fn pods() {
+fn pods_are_validated() {
     check(
         "",
         "Pod",
@@ -74,14 +74,14 @@ fn pods() {
     "#]],
     );
     let pod = |image: &str, args: &str| json!({"spec": {"containers": [{"name": "a", "image": image, "args": [args]}]}});
-    update(
+    check_update(
         "",
         "Pod",
         pod("b", "x"),
         Some(pod("a", "x")),
         &expect![[""]],
     );
-    update(
+    check_update(
         "",
         "Pod",
         pod("a", "y"),
@@ -93,7 +93,7 @@ fn pods() {
 }
 
 #[test]
-fn workloads() {
+fn workloads_are_validated() {
     let make = |labels: Value, selector: Value| json!({"spec": {"selector": selector, "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "a", "image": "a"}]}}}});
     check(
         "apps",
@@ -127,7 +127,7 @@ fn workloads() {
         json!({"matchLabels": {"a": "b"}}),
     );
     check("apps", "Deployment", good.clone(), &expect![[""]]);
-    update(
+    check_update(
         "apps",
         "Deployment",
         make(
@@ -141,7 +141,7 @@ fn workloads() {
     );
     let mut renamed = good.clone();
     renamed["spec"]["serviceName"] = json!("other");
-    update(
+    check_update(
         "apps",
         "StatefulSet",
         renamed,
@@ -179,7 +179,7 @@ fn workloads() {
 }
 
 #[test]
-fn stores_and_services() {
+fn other_kinds_are_validated() {
     check(
         "",
         "ConfigMap",
@@ -194,7 +194,7 @@ fn stores_and_services() {
             binaryData[n]: Invalid value: illegal base64 data
         "#]],
     );
-    update(
+    check_update(
         "",
         "ConfigMap",
         json!({"data": {"a": "2"}}),
@@ -214,7 +214,7 @@ fn stores_and_services() {
         data[tls.key]: Required value
     "#]],
     );
-    update(
+    check_update(
         "",
         "Secret",
         json!({"type": "b"}),
@@ -244,7 +244,7 @@ fn stores_and_services() {
         spec.ports[2].targetPort: Invalid value: 70000: must be between 1 and 65535, inclusive
     "#]],
     );
-    update(
+    check_update(
         "",
         "Service",
         json!({"spec": {"clusterIP": "10.0.0.2", "ports": [{"port": 80}]}}),
@@ -284,7 +284,7 @@ fn stores_and_services() {
         rules[0].resources: Required value: resource rules must supply at least one resource
     "#]],
     );
-    update(
+    check_update(
         "rbac.authorization.k8s.io",
         "RoleBinding",
         json!({"roleRef": {"kind": "Role", "name": "a"}}),
@@ -297,7 +297,7 @@ fn stores_and_services() {
 }
 
 #[test]
-fn definitions() {
+fn definitions_are_validated() {
     check(
         "apiextensions.k8s.io",
         "CustomResourceDefinition",

@@ -9,7 +9,7 @@ fn now() -> Timestamp {
     "2026-01-02T00:00:00Z".parse().unwrap()
 }
 
-fn shown(table: &Table, object: &Value) -> String {
+fn format_row(table: &Table, object: &Value) -> String {
     let columns = table.columns();
     let cells = table.cells(object, now());
     assert_eq!(columns.as_array().unwrap().len(), cells.len());
@@ -30,14 +30,14 @@ fn shown(table: &Table, object: &Value) -> String {
     text
 }
 
-fn check(group: &str, kind: &str, mut object: Value, want: &Expect) {
+fn check(group: &str, kind: &str, mut object: Value, expected: &Expect) {
     builtin_defaults(group, "v1", kind, &mut object);
     object["metadata"] = json!({"name": "x", "creationTimestamp": "2026-01-01T23:54:48Z"});
-    want.assert_eq(&shown(&Table::builtin(group, "v1", kind), &object));
+    expected.assert_eq(&format_row(&Table::builtin(group, "v1", kind), &object));
 }
 
 #[test]
-fn pods() {
+fn pod_rows_summarize_container_states() {
     let spec = json!({"containers": [{"name": "a"}, {"name": "b"}], "initContainers": [{"name": "i"}], "nodeName": "n"});
     check(
         "",
@@ -109,7 +109,7 @@ fn pods() {
 }
 
 #[test]
-fn kinds() {
+fn common_kinds_have_the_columns_of_kubectl() {
     let template = json!({"spec": {"containers": [{"name": "a", "image": "a:1"}]}});
     check(
         "apps",
@@ -288,7 +288,7 @@ fn kinds() {
 #[track_caller]
 fn check_row(group: &str, kind: &str, mut object: Value, expected: &str) {
     object["metadata"] = json!({"name": "x", "creationTimestamp": "2026-01-01T00:00:00Z"});
-    let text = shown(&Table::builtin(group, "v1", kind), &object);
+    let text = format_row(&Table::builtin(group, "v1", kind), &object);
     assert_eq!(
         text.trim_end().replace('\n', " | "),
         format!("Name: x | {expected}")
@@ -296,7 +296,7 @@ fn check_row(group: &str, kind: &str, mut object: Value, expected: &str) {
 }
 
 #[test]
-fn certificate_signing_requests() {
+fn signing_request_rows_show_their_conditions() {
     let check = |object: Value, expected: &str| {
         check_row(
             "certificates.k8s.io",
@@ -327,7 +327,7 @@ fn certificate_signing_requests() {
 }
 
 #[test]
-fn storage_drivers() {
+fn storage_kinds_have_the_columns_of_kubectl() {
     let check = |kind: &str, object: Value, expected: &str| {
         check_row("storage.k8s.io", kind, object, expected)
     };
@@ -365,7 +365,7 @@ fn storage_drivers() {
 }
 
 #[test]
-fn addresses() {
+fn address_kinds_have_the_columns_of_kubectl() {
     let check = |kind: &str, spec: Value, expected: &str| {
         check_row("networking.k8s.io", kind, json!({"spec": spec}), expected)
     };
@@ -387,7 +387,7 @@ fn addresses() {
 }
 
 #[test]
-fn admission_policies() {
+fn admission_policy_rows_show_their_parameters() {
     let check = |kind: &str, spec: Value, expected: &str| {
         check_row(
             "admissionregistration.k8s.io",
@@ -421,7 +421,7 @@ fn admission_policies() {
 }
 
 #[test]
-fn custom_columns() {
+fn custom_kinds_use_their_printer_columns() {
     let table = Table::from_crd(Some(&json!([
         {"name": "Replicas", "type": "integer", "jsonPath": ".spec.replicas"},
         {"name": "Ready", "type": "string", "jsonPath": ".status.conditions[?(@.type==\"Ready\")].status"},
@@ -439,12 +439,12 @@ fn custom_columns() {
         All (wide): {"replicas":2}
         Wrong: null
     "#]]
-    .assert_eq(&shown(&table, &object));
+    .assert_eq(&format_row(&table, &object));
     expect![[r#"
         Name: x
         Age: 24h
     "#]]
-    .assert_eq(&shown(&Table::from_crd(None).unwrap(), &object));
+    .assert_eq(&format_row(&Table::from_crd(None).unwrap(), &object));
     let errors = Table::from_crd(Some(
         &json!([{"name": "", "type": "text", "jsonPath": ".a["}]),
     ))

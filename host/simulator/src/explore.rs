@@ -30,14 +30,14 @@ use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
 
 /// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
-const MANY_CALLS: usize = 20;
+const CALL_BUDGET_FACTOR: usize = 20;
 const SPARE_CALLS: usize = 200;
 /// The call budget of the run without injected faults.
-const FIRST_CALLS: usize = 10_000;
+const BASELINE_CALLS: usize = 10_000;
 /// The offset added to the clock when a call is repeated.
-const LATER: Duration = Duration::from_millis(40_271_803);
+const CLOCK_OFFSET: Duration = Duration::from_millis(40_271_803);
 /// The number of initial occurrences of a request at which faults are injected.
-const TIMES: u32 = 2;
+const INJECTED_OCCURRENCES: u32 = 2;
 /// The maximum number of times that a call is repeated.
 const REPEATS: usize = 4;
 
@@ -67,18 +67,18 @@ pub(super) fn explore(
     let mut explorer = Explorer {
         guest,
         scenario,
-        chance: exploration.seed,
+        rng: exploration.seed,
         max_calls: exploration.max_calls,
         modules: BTreeMap::new(),
         checked: BTreeSet::new(),
-        found: BTreeMap::new(),
+        findings: BTreeMap::new(),
         entropy: BTreeMap::new(),
-        explored: ExplorationReport::default(),
+        report: ExplorationReport::default(),
     };
     explorer.explore()?;
     let Explorer {
-        mut explored,
-        found,
+        report: mut explored,
+        findings: found,
         entropy,
         ..
     } = explorer;
@@ -90,30 +90,30 @@ pub(super) fn explore(
 struct Explorer<'a> {
     guest: &'a GuestRuntime,
     scenario: &'a Scenario,
-    chance: u64,
+    rng: u64,
     max_calls: usize,
     /// The modules by digest, held here so that they stay compiled between worlds.
     modules: BTreeMap<String, RunModule>,
     /// Fingerprints of the calls that were already repeated. A fingerprint ignores time, seed and run id.
     checked: BTreeSet<Digest>,
     /// The findings, by kind and description.
-    found: BTreeMap<(FindingKind, String), Finding>,
+    findings: BTreeMap<(FindingKind, String), Finding>,
     entropy: BTreeMap<String, Entropy>,
-    explored: ExplorationReport,
+    report: ExplorationReport,
 }
 
 /// The outcome of running a world with faults.
-enum World {
+enum WorldOutcome {
     /// The world ran to completion and made these requests.
     Played(Vec<SeenRequest>),
     /// The world could not be set up.
     Unplayable,
     /// The call budget was exhausted before the world finished.
-    Cut,
+    OutOfBudget,
 }
 
 /// The baseline without faults, against which worlds with faults are compared.
-struct Base {
+struct Baseline {
     max_calls: usize,
     is_machine: bool,
     /// True if the scenario deletes an object. A deletion that fails permanently is not retried.
@@ -123,20 +123,20 @@ struct Base {
 
 impl Explorer<'_> {
     fn explore(&mut self) -> Result<(), SimulatorError> {
-        let Some((played, calls)) = self.play(&[], FIRST_CALLS)? else {
+        let Some((played, calls)) = self.play(&[], BASELINE_CALLS)? else {
             return Ok(());
         };
         let requests = played.requests;
         let end = match played.end {
             Ok(end) => end,
             Err(unsettled) => {
-                self.find(FindingKind::Loops, unsettled.to_string(), &[]);
+                self.add_finding(FindingKind::Loops, unsettled.to_string(), &[]);
                 return Ok(());
             }
         };
-        self.judge_writes(&end, &requests, &[]);
-        let base = Base {
-            max_calls: calls * MANY_CALLS + SPARE_CALLS,
+        self.check_writes(&end, &requests, &[]);
+        let baseline = Baseline {
+            max_calls: calls * CALL_BUDGET_FACTOR + SPARE_CALLS,
             is_machine: played.is_machine,
             deletes: deletes(&self.scenario.steps),
             end,
@@ -146,55 +146,58 @@ impl Explorer<'_> {
         let mut waiting: VecDeque<InjectedFault> = self.faults_of(&requests, &mut known).into();
         let (mut singles, mut unplayable) = (Vec::new(), 0);
         while let Some(fault) = waiting.pop_front() {
-            match self.run_world(&base, std::slice::from_ref(&fault)) {
-                World::Played(requests) => {
+            match self.run_world(&baseline, std::slice::from_ref(&fault)) {
+                WorldOutcome::Played(requests) => {
                     // Requests that a handler makes in response to a fault can fail as well.
                     waiting.extend(self.faults_of(&requests, &mut known));
                     singles.push(fault);
                 }
-                World::Unplayable => unplayable += 1,
-                World::Cut => {
+                WorldOutcome::Unplayable => unplayable += 1,
+                WorldOutcome::OutOfBudget => {
                     waiting.push_front(fault);
                     break;
                 }
             }
         }
-        self.explored.singles = Coverage {
+        self.report.singles = Coverage {
             worlds: singles.len(),
-            of: singles.len() + unplayable + waiting.len(),
+            total: singles.len() + unplayable + waiting.len(),
         };
-        self.pairs(&base, &singles);
+        self.explore_pairs(&baseline, &singles);
         Ok(())
     }
 
-    fn pairs(&mut self, base: &Base, singles: &[InjectedFault]) {
-        let all = singles.len() * singles.len().saturating_sub(1) / 2;
+    fn explore_pairs(&mut self, baseline: &Baseline, singles: &[InjectedFault]) {
+        let total = singles.len() * singles.len().saturating_sub(1) / 2;
         let (mut chosen, mut worlds) = (BTreeSet::new(), 0);
-        while chosen.len() < all {
-            let (one, other) = (self.below(singles.len()), self.below(singles.len()));
-            let pair = (one.min(other), one.max(other));
-            if one == other || !chosen.insert(pair) {
+        while chosen.len() < total {
+            let (first, second) = (
+                self.random_below(singles.len()),
+                self.random_below(singles.len()),
+            );
+            let pair = (first.min(second), first.max(second));
+            if first == second || !chosen.insert(pair) {
                 continue;
             }
-            let (Some(one), Some(other)) = (singles.get(pair.0), singles.get(pair.1)) else {
+            let (Some(first), Some(second)) = (singles.get(pair.0), singles.get(pair.1)) else {
                 continue;
             };
-            match self.run_world(base, &[one.clone(), other.clone()]) {
-                World::Played(_) => worlds += 1,
-                World::Unplayable => {}
-                World::Cut => break,
+            match self.run_world(baseline, &[first.clone(), second.clone()]) {
+                WorldOutcome::Played(_) => worlds += 1,
+                WorldOutcome::Unplayable => {}
+                WorldOutcome::OutOfBudget => break,
             }
         }
-        self.explored.pairs = Coverage { worlds, of: all };
+        self.report.pairs = Coverage { worlds, total };
     }
 
     const fn calls_left(&self) -> usize {
-        self.max_calls.saturating_sub(self.explored.calls)
+        self.max_calls.saturating_sub(self.report.calls)
     }
 
-    fn below(&mut self, end: usize) -> usize {
-        self.chance = mix(self.chance);
-        usize::try_from(self.chance % end.max(1) as u64).unwrap_or_default()
+    fn random_below(&mut self, end: usize) -> usize {
+        self.rng = mix(self.rng);
+        usize::try_from(self.rng % end.max(1) as u64).unwrap_or_default()
     }
 
     /// Returns all new faults that can be injected into these requests. Faults for the first request of each name come first.
@@ -205,20 +208,20 @@ impl Explorer<'_> {
     ) -> Vec<InjectedFault> {
         let mut points = Vec::new();
         for request in requests {
-            let same = points
+            let rank = points
                 .iter()
                 .filter(|(_, other, _): &&(usize, &SeenRequest, u32)| {
                     other.request == request.request
                 })
                 .count();
-            for after in 0..request.times.min(TIMES) {
+            for after in 0..request.times.min(INJECTED_OCCURRENCES) {
                 let point = (request.request.clone(), request.object.clone(), after);
                 if known.insert(point) {
-                    points.push((same, request, after));
+                    points.push((rank, request, after));
                 }
             }
         }
-        points.sort_by_key(|(same, _, after)| (*same, *after));
+        points.sort_by_key(|(rank, _, after)| (*rank, *after));
         points
             .into_iter()
             .flat_map(|(_, request, after)| injection::faults(request, after))
@@ -226,66 +229,68 @@ impl Explorer<'_> {
     }
 
     /// Runs the scenario with these faults and checks the result.
-    fn run_world(&mut self, base: &Base, faults: &[InjectedFault]) -> World {
-        let played = match self.play(faults, base.max_calls) {
+    fn run_world(&mut self, baseline: &Baseline, faults: &[InjectedFault]) -> WorldOutcome {
+        let played = match self.play(faults, baseline.max_calls) {
             Ok(Some((played, _))) => played,
-            Ok(None) => return World::Cut,
+            Ok(None) => return WorldOutcome::OutOfBudget,
             Err(error) => {
-                self.explored.unplayable.insert(error.to_string());
-                return World::Unplayable;
+                self.report.unplayable.insert(error.to_string());
+                return WorldOutcome::Unplayable;
             }
         };
         match &played.end {
-            Err(unsettled) => self.find(FindingKind::Loops, unsettled.to_string(), faults),
+            Err(unsettled) => self.add_finding(FindingKind::Loops, unsettled.to_string(), faults),
             Ok(end) => {
-                if state(&end.outcome) == state(&base.end.outcome) {
-                    self.judge_writes(end, &played.requests, faults);
+                if state(&end.outcome) == state(&baseline.end.outcome) {
+                    self.check_writes(end, &played.requests, faults);
                 }
-                self.judge_end(base, end, faults);
+                self.check_final_state(baseline, end, faults);
             }
         }
-        World::Played(played.requests)
+        WorldOutcome::Played(played.requests)
     }
 
     /// Checks that nothing changes after all work is done.
-    fn judge_writes(&mut self, end: &End, requests: &[SeenRequest], faults: &[InjectedFault]) {
+    fn check_writes(&mut self, end: &End, requests: &[SeenRequest], faults: &[InjectedFault]) {
         if !end.outcome.failures.is_empty() {
             return;
         }
         for request in requests.iter().filter(|request| request.has_changed) {
-            let what = format!(
+            let description = format!(
                 "request {} changes something each time that the host starts, though nothing else has changed",
                 request.request
             );
-            self.find(FindingKind::WritesAgain, what, faults);
+            self.add_finding(FindingKind::WritesAgain, description, faults);
         }
     }
 
     /// Checks that a transient fault has no lasting effect.
-    fn judge_end(&mut self, base: &Base, end: &End, faults: &[InjectedFault]) {
-        let (Some(wanted), Some(found)) = (&base.end.again, &end.again) else {
+    fn check_final_state(&mut self, baseline: &Baseline, end: &End, faults: &[InjectedFault]) {
+        let (Some(expected), Some(actual)) = (&baseline.end.after_restart, &end.after_restart)
+        else {
             return;
         };
         // A machine may legitimately end in a different phase.
-        let has_failed_permanently = end.outcome.failures != base.end.outcome.failures;
-        if base.is_machine || (has_failed_permanently && base.deletes) {
+        let has_failed_permanently = end.outcome.failures != baseline.end.outcome.failures;
+        if baseline.is_machine || (has_failed_permanently && baseline.deletes) {
             return;
         }
-        if found.failures != wanted.failures {
-            let more = found.failures.keys();
-            let more = more.filter(|object| !wanted.failures.contains_key(*object));
+        if actual.failures != expected.failures {
+            let new_failures = actual.failures.keys();
+            let new_failures =
+                new_failures.filter(|object| !expected.failures.contains_key(*object));
             // The scenario's own faults may still be active.
-            for object in more.filter(|_| self.scenario.faults.is_empty()) {
-                let what = format!(
+            for object in new_failures.filter(|_| self.scenario.faults.is_empty()) {
+                let description = format!(
                     "{object} failed permanently, and still fails after a restart of the host"
                 );
-                self.find(FindingKind::NeverConverges, what, faults);
+                self.add_finding(FindingKind::NeverConverges, description, faults);
             }
             return;
         }
-        if let Some(place) = difference(&state(wanted), &state(found)) {
-            let what = format!("the final state differs at {place}");
-            self.find(FindingKind::NeverConverges, what, faults);
+        if let Some(path) = difference(&state(expected), &state(actual)) {
+            let description = format!("the final state differs at {path}");
+            self.add_finding(FindingKind::NeverConverges, description, faults);
         }
     }
 
@@ -296,25 +301,26 @@ impl Explorer<'_> {
         faults: &[InjectedFault],
         max_calls: usize,
     ) -> Result<Option<(Played, usize)>, SimulatorError> {
-        let left = self.calls_left();
-        if left == 0 {
+        let remaining = self.calls_left();
+        if remaining == 0 {
             return Ok(None);
         }
-        let recorder = Arc::new(Recorder::of_calls(max_calls.min(left)));
+        let recorder = Arc::new(Recorder::with_call_limit(max_calls.min(remaining)));
         let played = play_with_faults(self.guest, self.scenario, faults, &recorder, true);
         let calls = recorder.take_calls();
-        self.explored.calls += calls.len();
+        self.report.calls += calls.len();
         let played = played?;
         for call in &calls {
             self.modules
                 .insert(call.module.digest().to_owned(), call.module.clone());
-            self.judge_call(call, faults);
+            self.check_call(call, faults);
         }
-        let is_cut = left < max_calls && matches!(played.end, Err(Unsettled::Calls(_)));
-        Ok((!is_cut).then_some((played, calls.len())))
+        let is_out_of_budget =
+            remaining < max_calls && matches!(played.end, Err(Unsettled::CallLimit(_)));
+        Ok((!is_out_of_budget).then_some((played, calls.len())))
     }
 
-    fn judge_call(&mut self, call: &RecordedCall, faults: &[InjectedFault]) {
+    fn check_call(&mut self, call: &RecordedCall, faults: &[InjectedFault]) {
         let handler = &call.handler;
         if let Err(fault) = &call.result {
             let kind = match fault {
@@ -339,7 +345,7 @@ impl Explorer<'_> {
                     fault => fault.to_string(),
                 };
                 let first = text.lines().next().unwrap_or_default();
-                self.find(kind, format!("handler {handler}: {first}"), faults);
+                self.add_finding(kind, format!("handler {handler}: {first}"), faults);
                 return;
             }
         }
@@ -369,47 +375,47 @@ impl Explorer<'_> {
             )
         };
         let later = |input: &mut HandlerInput| {
-            input.context.now = input.context.now.after(LATER);
+            input.context.now = input.context.now.after(CLOCK_OFFSET);
         };
         // Derive the seed the same way as a host.
         let reseeded = |input: &mut HandlerInput| {
             input.context.seed = mix(input.context.seed) >> 11;
         };
-        let same = differs(&|_| {});
-        let other = differs(&|input| {
+        let repeated_difference = differs(&|_| {});
+        let varied_difference = differs(&|input| {
             later(input);
             reseeded(input);
         });
-        let entropy = match (&same, other) {
-            (None, Some(place)) => Some(Entropy {
+        let entropy = match (&repeated_difference, varied_difference) {
+            (None, Some(path)) => Some(Entropy {
                 handler: handler.clone(),
-                is_of_clock: differs(&later).is_some(),
-                is_of_seed: differs(&reseeded).is_some(),
-                place,
+                depends_on_clock: differs(&later).is_some(),
+                depends_on_seed: differs(&reseeded).is_some(),
+                path,
             }),
             _ => None,
         };
-        self.explored.calls += calls;
-        if let Some(place) = same {
-            let what =
-                format!("handler {handler} returns a different output for the same input: {place}");
-            self.find(FindingKind::Differs, what, faults);
+        self.report.calls += calls;
+        if let Some(path) = repeated_difference {
+            let description =
+                format!("handler {handler} returns a different output for the same input: {path}");
+            self.add_finding(FindingKind::Differs, description, faults);
         }
         if let Some(entropy) = entropy {
             let known = self
                 .entropy
                 .entry(handler.clone())
                 .or_insert_with(|| entropy.clone());
-            known.is_of_clock |= entropy.is_of_clock;
-            known.is_of_seed |= entropy.is_of_seed;
+            known.depends_on_clock |= entropy.depends_on_clock;
+            known.depends_on_seed |= entropy.depends_on_seed;
         }
     }
 
-    fn find(&mut self, kind: FindingKind, what: String, faults: &[InjectedFault]) {
-        let found = self.found.entry((kind, what.clone()));
-        let finding = found.or_insert_with(|| Finding {
+    fn add_finding(&mut self, kind: FindingKind, description: String, faults: &[InjectedFault]) {
+        let entry = self.findings.entry((kind, description.clone()));
+        let finding = entry.or_insert_with(|| Finding {
             kind,
-            what,
+            description,
             faults: faults.to_vec(),
             worlds: 0,
         });

@@ -6,42 +6,46 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
 use configurator_core::request::{Operation, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, misrouted};
 
-use crate::answers::Answers;
-use crate::scenario::ExtensionAnswer;
+use crate::responses::ScriptedResponses;
+use crate::scenario::ScriptedExtensionResponse;
 
 /// The extensions of a scenario.
 #[derive(Clone)]
 pub(super) struct ScriptedExtensions {
-    answers: Answers<ExtensionAnswer>,
+    responses: ScriptedResponses<ScriptedExtensionResponse>,
 }
 
 impl ScriptedExtensions {
-    pub(super) fn new(answers: &[ExtensionAnswer]) -> Self {
+    pub(super) fn new(responses: &[ScriptedExtensionResponse]) -> Self {
         Self {
-            answers: Answers::new(answers),
+            responses: ScriptedResponses::new(responses),
         }
     }
 }
 
 #[async_trait]
 impl Sink for ScriptedExtensions {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         let generic = |message: String| Fault::new(FaultKind::ResourceGeneric, message);
         let Operation::Extension(request) = operation.operation() else {
             return Err(misrouted(operation, SinkName::Extension));
         };
-        let fits = |answer: &ExtensionAnswer| {
-            answer.extension == request.extension
-                && glob::matches(&answer.verb, &request.verb)
-                && glob::matches(&answer.target, &request.target)
+        let matches = |response: &ScriptedExtensionResponse| {
+            response.extension == request.extension
+                && glob::matches(&response.verb, &request.verb)
+                && glob::matches(&response.target, &request.target)
         };
-        let answer = (self.answers.next(fits))
+        let response = (self.responses.next(matches))
             .ok_or_else(|| generic(format!("the scenario has no response for {operation}")))?;
-        let objects = answer.objects.iter().map(Document::of);
-        Ok(Answer {
+        let objects = response.objects.iter().map(Document::of);
+        Ok(SinkResponse {
             query_objects: objects
                 .collect::<Result<_, _>>()
                 .map_err(|error| generic(error.to_string()))?,

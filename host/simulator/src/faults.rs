@@ -10,7 +10,7 @@ use configurator_core::glob;
 use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
 };
-use configurator_core::result::{Answer, HttpResponse};
+use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::mutex::lock;
 use configurator_host::objects;
 use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
@@ -18,8 +18,8 @@ use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
-use crate::answers::Answers;
-use crate::scenario::{HttpAnswer, InjectedAnswer, InjectedFault};
+use crate::responses::ScriptedResponses;
+use crate::scenario::{InjectedFault, InjectedResponse, ScriptedHttpResponse};
 
 /// The annotation that a simulated concurrent writer changes.
 pub(super) const TOUCHED: &str = "simulator.configurator.dev/touched";
@@ -28,11 +28,11 @@ pub(super) const TOUCHED: &str = "simulator.configurator.dev/touched";
 pub(super) struct FaultScript {
     faults: Mutex<Vec<InjectedFault>>,
     /// The faults that an exploration adds. They are cleared when the repeat pass starts.
-    tried: Mutex<Vec<InjectedFault>>,
+    exploration_faults: Mutex<Vec<InjectedFault>>,
     /// The observed requests, in order of first occurrence.
     requests: Mutex<Vec<SeenRequest>>,
     /// True during the repeat pass, when all work is done and nothing should change.
-    is_repeated: AtomicBool,
+    is_repeat_pass: AtomicBool,
     client: Client,
 }
 
@@ -55,14 +55,14 @@ pub(super) struct SeenRequest {
 impl FaultScript {
     pub(super) fn new(
         faults: &[InjectedFault],
-        tried: &[InjectedFault],
+        exploration_faults: &[InjectedFault],
         client: Client,
     ) -> Arc<Self> {
         Arc::new(Self {
             faults: Mutex::new(faults.to_vec()),
-            tried: Mutex::new(tried.to_vec()),
+            exploration_faults: Mutex::new(exploration_faults.to_vec()),
             requests: Mutex::default(),
-            is_repeated: AtomicBool::new(false),
+            is_repeat_pass: AtomicBool::new(false),
             client,
         })
     }
@@ -73,19 +73,19 @@ impl FaultScript {
     }
 
     /// Starts the repeat pass. From now on, nothing should change and only the scenario's own faults apply.
-    pub(super) fn repeat(&self) {
-        lock(&self.tried).clear();
-        self.is_repeated.store(true, Ordering::Relaxed);
+    pub(super) fn start_repeat_pass(&self) {
+        lock(&self.exploration_faults).clear();
+        self.is_repeat_pass.store(true, Ordering::Relaxed);
     }
 
-    fn is_repeated(&self) -> bool {
-        self.is_repeated.load(Ordering::Relaxed)
+    fn is_repeat_pass(&self) -> bool {
+        self.is_repeat_pass.load(Ordering::Relaxed)
     }
 
-    fn see(&self, operation: &AuthorizedOperation, scope: &Scope, has_changed: bool) {
+    fn record_request(&self, operation: &AuthorizedOperation, scope: &Scope, has_changed: bool) {
         let (is_list, is_contended) = match operation.operation() {
-            Operation::Kubernetes(own) => {
-                let is_list = own.verb == KubernetesVerb::List;
+            Operation::Kubernetes(kubernetes) => {
+                let is_list = kubernetes.verb == KubernetesVerb::List;
                 (is_list, !is_list)
             }
             Operation::Config(_) | Operation::Secret(_) => (false, operation.is_mutating()),
@@ -95,7 +95,7 @@ impl FaultScript {
         let known = requests
             .iter()
             .position(|known| known.request == scope.request_name && known.object == scope.object);
-        let at = known.unwrap_or_else(|| {
+        let index = known.unwrap_or_else(|| {
             requests.push(SeenRequest {
                 request: scope.request_name.clone(),
                 object: scope.object.clone(),
@@ -107,10 +107,10 @@ impl FaultScript {
             });
             requests.len() - 1
         });
-        let is_repeated = self.is_repeated();
-        if let Some(known) = requests.get_mut(at) {
-            known.times += u32::from(!is_repeated);
-            known.has_changed |= is_repeated && has_changed;
+        let is_repeat_pass = self.is_repeat_pass();
+        if let Some(known) = requests.get_mut(index) {
+            known.times += u32::from(!is_repeat_pass);
+            known.has_changed |= is_repeat_pass && has_changed;
         }
     }
 
@@ -122,7 +122,7 @@ impl FaultScript {
             kind: request.kind.clone(),
             plural: request.plural.clone(),
         };
-        objects::of(self.client.clone(), &resource, &request.namespace)
+        objects::api_for(self.client.clone(), &resource, &request.namespace)
     }
 
     /// Returns the resource version of the object that a request may change.
@@ -159,28 +159,29 @@ impl FaultScript {
     }
 
     fn next(&self, scope: &Scope) -> Option<Injection> {
-        let (mut tried, mut faults) = (lock(&self.tried), lock(&self.faults));
-        let all = tried.iter_mut().chain(faults.iter_mut());
-        let fitting = all.filter(|fault| {
+        let (mut exploration_faults, mut faults) =
+            (lock(&self.exploration_faults), lock(&self.faults));
+        let all = exploration_faults.iter_mut().chain(faults.iter_mut());
+        let matching = all.filter(|fault| {
             glob::matches(&fault.request, &scope.request_name)
                 && glob::matches(&fault.object, &scope.object)
                 && (fault.attempts.is_empty() || fault.attempts.contains(&scope.attempt))
         });
         // Each fault counts the occurrences of the request independently.
-        let mut met = None;
-        for fault in fitting {
+        let mut triggered = None;
+        for fault in matching {
             if fault.after > 0 {
                 fault.after -= 1;
-            } else if met.is_none() && fault.times != Some(0) {
-                met = Some(fault);
+            } else if triggered.is_none() && fault.times != Some(0) {
+                triggered = Some(fault);
             }
         }
-        let fault = met?;
+        let fault = triggered?;
         if let Some(times) = &mut fault.times {
             *times -= 1;
         }
-        if let Some(answer) = fault.answer {
-            return Some(Injection::Answer(answer));
+        if let Some(response) = fault.answer {
+            return Some(Injection::Response(response));
         }
         let mut injected = Fault::new(fault.kind?, fault.message.clone());
         injected.status = fault.status;
@@ -191,7 +192,7 @@ impl FaultScript {
 
 enum Injection {
     Fault(Fault),
-    Answer(InjectedAnswer),
+    Response(InjectedResponse),
 }
 
 struct FaultySink {
@@ -205,18 +206,18 @@ impl FaultySink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         match operation.operation() {
-            Operation::Kubernetes(own) if own.verb == KubernetesVerb::Get => {
-                let answer = self.inner.execute(operation, scope).await;
-                self.script.touch(own).await;
-                answer
+            Operation::Kubernetes(request) if request.verb == KubernetesVerb::Get => {
+                let response = self.inner.execute(operation, scope).await;
+                self.script.touch(request).await;
+                response
             }
-            Operation::Kubernetes(own) => {
-                self.script.touch(own).await;
+            Operation::Kubernetes(request) => {
+                self.script.touch(request).await;
                 self.inner.execute(operation, scope).await
             }
-            Operation::Http(_) => Ok(Answer {
+            Operation::Http(_) => Ok(SinkResponse {
                 query_objects: Vec::new(),
                 http_response: Some(HttpResponse {
                     status: 409,
@@ -240,42 +241,42 @@ impl Sink for FaultySink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         if configurator_host::workloads::is_controller(&scope.configurator) {
             return self.inner.execute(operation, scope).await;
         }
-        let before = match self.script.is_repeated() {
+        let before = match self.script.is_repeat_pass() {
             true => self.script.version(operation).await,
             false => None,
         };
-        let answered = match self.script.next(scope) {
+        let result = match self.script.next(scope) {
             Some(Injection::Fault(fault)) => Err(fault),
-            Some(Injection::Answer(InjectedAnswer::Empty)) => {
-                let answer = self.inner.execute(operation, scope).await;
-                answer.map(|answer| Answer {
+            Some(Injection::Response(InjectedResponse::Empty)) => {
+                let reply = self.inner.execute(operation, scope).await;
+                reply.map(|reply| SinkResponse {
                     query_objects: Vec::new(),
-                    http_response: answer.http_response.map(|response| HttpResponse {
+                    http_response: reply.http_response.map(|response| HttpResponse {
                         body: Vec::new(),
                         ..response
                     }),
-                    changed: answer.changed,
+                    changed: reply.changed,
                 })
             }
-            Some(Injection::Answer(InjectedAnswer::Conflicting)) => {
+            Some(Injection::Response(InjectedResponse::Conflicting)) => {
                 self.execute_with_conflict(operation, scope).await
             }
             None => self.inner.execute(operation, scope).await,
         };
         let has_changed = match operation.operation() {
-            Operation::Kubernetes(_) if self.script.is_repeated() => {
+            Operation::Kubernetes(_) if self.script.is_repeat_pass() => {
                 before != self.script.version(operation).await
             }
             // These methods are idempotent, and it is unknown whether they change anything.
-            Operation::Http(own) if matches!(own.method.as_str(), "PUT" | "DELETE") => false,
-            _ => answered.as_ref().is_ok_and(|answer| answer.changed),
+            Operation::Http(http) if matches!(http.method.as_str(), "PUT" | "DELETE") => false,
+            _ => result.as_ref().is_ok_and(|reply| reply.changed),
         };
-        self.script.see(operation, scope, has_changed);
-        answered
+        self.script.record_request(operation, scope, has_changed);
+        result
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -286,48 +287,51 @@ impl Sink for FaultySink {
 /// HTTP endpoints that return the remaining scripted responses of the scenario.
 #[derive(Clone)]
 pub(super) struct ScriptedHttp {
-    answers: Answers<HttpAnswer>,
+    responses: ScriptedResponses<ScriptedHttpResponse>,
 }
 
 impl ScriptedHttp {
-    pub(super) fn new(answers: &[HttpAnswer]) -> Self {
+    pub(super) fn new(responses: &[ScriptedHttpResponse]) -> Self {
         Self {
-            answers: Answers::new(answers),
+            responses: ScriptedResponses::new(responses),
         }
     }
 }
 
 #[async_trait]
 impl Sink for ScriptedHttp {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Http(request) = operation.operation() else {
             return Err(Fault::new(
                 FaultKind::UnsupportedResourceOperation,
                 "not an HTTP request",
             ));
         };
-        let fits = |answer: &HttpAnswer| {
-            glob::matches(&answer.method, &request.method)
-                && glob::matches(&answer.url, &request.url)
+        let matches = |reply: &ScriptedHttpResponse| {
+            glob::matches(&reply.method, &request.method) && glob::matches(&reply.url, &request.url)
         };
-        let Some(answer) = self.answers.next(fits) else {
+        let Some(reply) = self.responses.next(matches) else {
             let message = format!(
                 "the scenario has no response for {} {}",
                 request.method, request.url
             );
             return Err(Fault::new(FaultKind::ResourceGeneric, message));
         };
-        let headers = answer
+        let headers = reply
             .headers
             .iter()
             .map(|(name, value)| (name.to_lowercase(), value.clone()))
             .collect();
         let response = HttpResponse {
-            status: answer.status,
+            status: reply.status,
             headers,
-            body: answer.body.clone().into_bytes(),
+            body: reply.body.clone().into_bytes(),
         };
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: Vec::new(),
             http_response: Some(response),
             changed: !is_safe(&request.method),

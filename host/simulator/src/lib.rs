@@ -16,7 +16,6 @@
 //! # }
 //! ```
 
-mod answers;
 pub mod explore;
 mod extensions;
 mod faults;
@@ -26,6 +25,7 @@ mod observer;
 pub mod outcome;
 pub mod play;
 mod record;
+mod responses;
 pub mod scenario;
 pub mod ties;
 mod view;

@@ -35,7 +35,7 @@ impl LoopDetector {
     }
 
     /// Returns whether a loop was found.
-    pub fn has_found(&self) -> bool {
+    pub fn has_found_loop(&self) -> bool {
         self.found_loop.initialized()
     }
 

@@ -26,7 +26,7 @@ impl PreparedModules {
         let folders = scenario
             .modules
             .iter()
-            .map(|folder| scenario.beside(folder));
+            .map(|folder| scenario.resolve_path(folder));
         let directory = ModuleDirectory::of(Vec::from_iter(
             folders.chain(file.parent().map(Path::to_path_buf)),
         ));
@@ -41,7 +41,7 @@ impl PreparedModules {
             }
             let fetched = directory.fetch(declared.spec, &policies).await;
             modules.insert(
-                declared.spec.place(),
+                declared.spec.display_name(),
                 fetched.map_err(|error| error.to_string()),
             );
         }
@@ -55,7 +55,7 @@ impl PreparedModules {
                 let fetched = fetched.map_err(|error| {
                     format!("workloads: {error}; name its folder with --modules")
                 })?;
-                modules.insert(spec.place(), Ok(fetched));
+                modules.insert(spec.display_name(), Ok(fetched));
             }
         }
         Ok(Self(Arc::new(modules)))
@@ -65,7 +65,7 @@ impl PreparedModules {
 #[async_trait]
 impl ModuleSource for PreparedModules {
     async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
-        let file = spec.place();
+        let file = spec.display_name();
         let missing = || {
             Err(format!(
                 "{file} is unavailable: a scenario has only the modules that its Configurator names at the start"

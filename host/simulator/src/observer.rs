@@ -32,25 +32,25 @@ fn is_under_test(run: &Run) -> bool {
 
 impl RunObserver for ScenarioObserver {
     fn may_call(&self, run: &Run) -> bool {
-        !self.loops.has_found() && (!is_under_test(run) || self.recorder.may_call(run))
+        !self.loops.has_found_loop() && (!is_under_test(run) || self.recorder.may_call(run))
     }
 
-    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         self.loops.count(run, call);
         if is_under_test(run) {
-            self.recorder.called(run, call, result);
+            self.recorder.after_call(run, call, result);
         }
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if is_under_test(run) {
-            self.recorder.ended(run, end);
+            self.recorder.on_run_end(run, end);
         }
     }
 
-    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         if !workloads::is_controller(configurator) || matches!(notice, Notice::Refused { .. }) {
-            self.recorder.noticed(configurator, notice);
+            self.recorder.on_notice(configurator, notice);
         }
     }
 }

@@ -68,18 +68,18 @@ impl Outcome {
     ///
     /// # Errors
     /// Fails if the golden file cannot be read.
-    pub fn mistakes(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
-        let mut mistakes = self.unmet(scenario);
+    pub fn problems(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
+        let mut problems = self.unmet(scenario);
         let file = scenario.golden_file();
         let path = file.display().to_string();
         match std::fs::read_to_string(&file) {
-            Ok(accepted) => mistakes.extend(difference(&path, &accepted, &self.golden()?)),
+            Ok(accepted) => problems.extend(difference(&path, &accepted, &self.golden()?)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                mistakes.push(format!("{path} does not exist; create it with --update"));
+                problems.push(format!("{path} does not exist; create it with --update"));
             }
             Err(source) => return Err(SimulatorError::File { path, source }),
         }
-        Ok(mistakes)
+        Ok(problems)
     }
 
     /// Writes the golden file. Returns whether it changed.
@@ -101,14 +101,14 @@ impl Outcome {
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
         let mut unmet = Vec::new();
-        let mut waits = None;
+        let mut waiting_message = None;
         for notice in &self.notices {
             match notice {
                 Notice::Refused { reason, message } => {
                     unmet.push(format!("the Configurator was refused: {reason}: {message}"));
                 }
-                Notice::Waiting { message } => waits = Some(message),
-                Notice::Started { .. } => waits = None,
+                Notice::Waiting { message } => waiting_message = Some(message),
+                Notice::Started { .. } => waiting_message = None,
                 Notice::Loading { .. }
                 | Notice::Swapped { .. }
                 | Notice::CanaryStarted { .. }
@@ -117,19 +117,22 @@ impl Outcome {
                 | Notice::Stopped => {}
             }
         }
-        if let Some(message) = waits {
+        if let Some(message) = waiting_message {
             unmet.push(format!("the Configurator does not run: {message}"));
         }
-        for (wanted, found) in expect.objects.iter().zip(&self.expected_objects) {
+        for (expected, found) in expect.objects.iter().zip(&self.expected_objects) {
             match found {
-                None => unmet.push(format!("the object does not exist: {}", brief(wanted))),
+                None => unmet.push(format!(
+                    "the object does not exist: {}",
+                    kind_and_name(expected)
+                )),
                 Some(found) => {
                     let mut paths = Vec::new();
-                    lacking(wanted, found, &mut String::new(), &mut paths);
+                    collect_mismatches(expected, found, &mut String::new(), &mut paths);
                     unmet.extend(
                         paths
                             .into_iter()
-                            .map(|path| format!("{}: {path}", brief(wanted))),
+                            .map(|path| format!("{}: {path}", kind_and_name(expected))),
                     );
                 }
             }
@@ -142,12 +145,14 @@ impl Outcome {
                 ));
             }
         }
-        for (key, wanted) in &expect.config {
-            match (wanted, self.config.get(key)) {
+        for (key, expected) in &expect.config {
+            match (expected, self.config.get(key)) {
                 (None, Some(found)) => unmet.push(format!("the config store has {key}: {found}")),
                 (Some(_), None) => unmet.push(format!("the config store has no {key}")),
-                (Some(wanted), Some(found)) if wanted != found => {
-                    unmet.push(format!("the config store has {key}: {found}, not {wanted}"));
+                (Some(expected), Some(found)) if expected != found => {
+                    unmet.push(format!(
+                        "the config store has {key}: {found}, not {expected}"
+                    ));
                 }
                 _ => {}
             }
@@ -188,9 +193,9 @@ fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
 }
 
 /// Returns the diff between the golden file and the actual outcome, if they differ.
-fn difference(path: &str, accepted: &str, happened: &str) -> Option<String> {
-    (accepted != happened).then(|| {
-        let diff = TextDiff::from_lines(accepted, happened);
+fn difference(path: &str, accepted: &str, actual: &str) -> Option<String> {
+    (accepted != actual).then(|| {
+        let diff = TextDiff::from_lines(accepted, actual);
         let text = diff
             .unified_diff()
             .context_radius(3)
@@ -200,7 +205,7 @@ fn difference(path: &str, accepted: &str, happened: &str) -> Option<String> {
     })
 }
 
-fn brief(object: &Value) -> String {
+fn kind_and_name(object: &Value) -> String {
     let text = |pointer: &str| {
         object
             .pointer(pointer)
@@ -215,30 +220,30 @@ fn brief(object: &Value) -> String {
     )
 }
 
-/// Collects the paths at which `found` does not match `wanted`. Lists must have the same length.
-fn lacking(wanted: &Value, found: &Value, path: &mut String, paths: &mut Vec<String>) {
-    match (wanted, found) {
-        (Value::Object(wanted), Value::Object(found)) => {
-            for (name, wanted) in wanted {
+/// Collects the paths at which `found` does not match `expected`. Lists must have the same length.
+fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths: &mut Vec<String>) {
+    match (expected, found) {
+        (Value::Object(expected), Value::Object(found)) => {
+            for (name, expected) in expected {
                 let length = path.len();
                 path.push('.');
                 path.push_str(name);
                 match found.get(name) {
-                    Some(found) => lacking(wanted, found, path, paths),
-                    None => paths.push(format!("{path} is absent, not {wanted}")),
+                    Some(found) => collect_mismatches(expected, found, path, paths),
+                    None => paths.push(format!("{path} is absent, not {expected}")),
                 }
                 path.truncate(length);
             }
         }
-        (Value::Array(wanted), Value::Array(found)) if wanted.len() == found.len() => {
-            for (index, (wanted, found)) in wanted.iter().zip(found).enumerate() {
+        (Value::Array(expected), Value::Array(found)) if expected.len() == found.len() => {
+            for (index, (expected, found)) in expected.iter().zip(found).enumerate() {
                 let length = path.len();
                 path.push_str(&format!("[{index}]"));
-                lacking(wanted, found, path, paths);
+                collect_mismatches(expected, found, path, paths);
                 path.truncate(length);
             }
         }
-        (wanted, found) if wanted == found => {}
-        (wanted, found) => paths.push(format!("{path} is {found}, not {wanted}")),
+        (expected, found) if expected == found => {}
+        (expected, found) => paths.push(format!("{path} is {found}, not {expected}")),
     }
 }

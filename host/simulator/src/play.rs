@@ -11,7 +11,7 @@ use configurator_core::backoff::mix;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
-use configurator_core::run::LONGEST_WAIT;
+use configurator_core::run::MAX_POLL_INTERVAL;
 use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::clock::{Clock as _, VirtualClock};
@@ -39,9 +39,9 @@ use crate::scenario::{ConfiguratorSource, InjectedFault, Scenario, Step};
 use crate::ties::break_ties;
 
 /// The virtual time allowed for a change to propagate to all components.
-const A_MOMENT: Duration = Duration::from_secs(2);
+const PROPAGATION_DELAY: Duration = Duration::from_secs(2);
 
-type Failed = Box<dyn std::error::Error + Send + Sync>;
+type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Runs the scenario to completion.
 pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
@@ -68,29 +68,29 @@ pub(super) struct Played {
 pub(super) struct End {
     pub(super) outcome: Outcome,
     /// The outcome after the host was restarted for a repeat pass, if it was.
-    pub(super) again: Option<Outcome>,
+    pub(super) after_restart: Option<Outcome>,
 }
 
 /// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Unsettled {
     #[error("it did not settle within {0:?} of virtual time")]
-    Late(Duration),
+    TimeLimit(Duration),
     #[error("it did not settle within {0} calls of handlers")]
-    Calls(usize),
+    CallLimit(usize),
     #[error("NoProgress: {0}; let the handler wait, or raise maxCallsPerInstant")]
     NoProgress(String),
 }
 
 /// Runs the scenario on its own runtime with a paused clock, which jumps to the next timer whenever all tasks are idle. The faults in
-/// `injected` take precedence over the scenario's own faults. With `is_repeated`, the host is restarted at the end, and only the
+/// `injected` take precedence over the scenario's own faults. With `with_repeat_pass`, the host is restarted at the end, and only the
 /// scenario's own faults apply to the new host.
 pub(super) fn play_with_faults(
     guest: &GuestRuntime,
     scenario: &Scenario,
     injected: &[InjectedFault],
     recorder: &Arc<Recorder>,
-    is_repeated: bool,
+    with_repeat_pass: bool,
 ) -> Result<Played, SimulatorError> {
     let setup = |message: String| SimulatorError::Setup {
         scenario: scenario.file.display().to_string(),
@@ -105,13 +105,13 @@ pub(super) fn play_with_faults(
         let world = World::new(guest, scenario, injected, recorder.clone()).await?;
         let limit: Duration = scenario.limit.into();
         let end = tokio::select! {
-            end = tokio::time::timeout(limit, world.play(is_repeated)) => {
-                end.map_or(Err(Unsettled::Late(limit)), Ok)
+            end = tokio::time::timeout(limit, world.play(with_repeat_pass)) => {
+                end.map_or(Err(Unsettled::TimeLimit(limit)), Ok)
             }
-            max = recorder.too_many_calls() => Err(Unsettled::Calls(max)),
+            max = recorder.too_many_calls() => Err(Unsettled::CallLimit(max)),
             found = world.observer.loops.found_loop() => Err(Unsettled::NoProgress(found)),
         };
-        Ok::<_, Failed>(Played {
+        Ok::<_, BoxError>(Played {
             is_machine: world.is_machine(),
             requests: world.faults.requests(),
             end: match end {
@@ -132,12 +132,12 @@ pub fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
 
 /// Derives the uids and generated names of an API from a seed.
 pub fn seeded(options: ApiServerOptions, seed: u64) -> ApiServerOptions {
-    let chance = Mutex::new(seed);
+    let rng = Mutex::new(seed);
     options.with_random(move |buffer| {
-        let mut chance = chance.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rng = rng.lock().unwrap_or_else(PoisonError::into_inner);
         for byte in buffer {
-            *chance = mix(*chance);
-            *byte = chance.to_be_bytes()[0];
+            *rng = mix(*rng);
+            *byte = rng.to_be_bytes()[0];
         }
     })
 }
@@ -168,8 +168,8 @@ struct Running {
 }
 
 impl<'a> World<'a> {
-    async fn play(&self, is_repeated: bool) -> Result<End, Failed> {
-        self.fill().await?;
+    async fn play(&self, with_repeat_pass: bool) -> Result<End, BoxError> {
+        self.create_initial_state().await?;
         let mut running = self.start()?;
         self.apply(&self.configurator).await?;
         self.settle(&mut running).await?;
@@ -181,19 +181,22 @@ impl<'a> World<'a> {
             self.settle(&mut running).await?;
         }
         let outcome = self.outcome().await?;
-        let mut again = None;
-        if is_repeated {
-            self.faults.repeat();
+        let mut after_restart = None;
+        if with_repeat_pass {
+            self.faults.start_repeat_pass();
             running = self.restart(running, &[]).await?;
             self.settle(&mut running).await?;
-            again = Some(self.outcome().await?);
+            after_restart = Some(self.outcome().await?);
         }
         running.stop.cancel();
         running.task.await?;
-        Ok(End { outcome, again })
+        Ok(End {
+            outcome,
+            after_restart,
+        })
     }
 
-    async fn restart(&self, running: Running, meanwhile: &[Step]) -> Result<Running, Failed> {
+    async fn restart(&self, running: Running, meanwhile: &[Step]) -> Result<Running, BoxError> {
         running.stop.cancel();
         running.task.await?;
         for step in meanwhile {
@@ -207,7 +210,7 @@ impl<'a> World<'a> {
         scenario: &'a Scenario,
         injected: &[InjectedFault],
         recorder: Arc<Recorder>,
-    ) -> Result<Self, Failed> {
+    ) -> Result<Self, BoxError> {
         let start: Timestamp = scenario
             .start
             .parse()
@@ -220,7 +223,7 @@ impl<'a> World<'a> {
         let (file, configurator) = match &scenario.configurator {
             ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
             ConfiguratorSource::File(file) => {
-                let file = scenario.beside(file);
+                let file = scenario.resolve_path(file);
                 let located =
                     |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
                 let text = std::fs::read_to_string(&file).map_err(|error| located(&error))?;
@@ -252,7 +255,7 @@ impl<'a> World<'a> {
         })
     }
 
-    fn start(&self) -> Result<Running, Failed> {
+    fn start(&self) -> Result<Running, BoxError> {
         // All simulated hosts share one runtime, but a new host must not see the memory of an earlier one.
         self.guest.drop_idle_instances();
         let faults = self.faults.clone();
@@ -260,8 +263,8 @@ impl<'a> World<'a> {
             workloads, seed, ..
         } = *self.scenario;
         let mut builder = Host::builder();
-        for answer in &self.scenario.extensions {
-            builder = builder.extension(&answer.extension, self.extensions.clone());
+        for response in &self.scenario.extensions {
+            builder = builder.extension(&response.extension, self.extensions.clone());
         }
         let host = builder
             .client(self.client.clone())
@@ -290,14 +293,14 @@ impl<'a> World<'a> {
 
     /// Waits until the latest change has propagated and no work is left. Objects that runs wait for have been read at least once since the
     /// change.
-    async fn settle(&self, running: &mut Running) -> Result<(), Failed> {
+    async fn settle(&self, running: &mut Running) -> Result<(), BoxError> {
         self.settle_once(running).await?;
         if self.scenario.workloads {
             self.settle_workloads(running).await?;
         }
         let has_stalled_poll = running.report.borrow().has_stalled_poll();
         if has_stalled_poll {
-            tokio::time::sleep(LONGEST_WAIT).await;
+            tokio::time::sleep(MAX_POLL_INTERVAL).await;
             self.settle_once(running).await?;
         }
         Ok(())
@@ -305,7 +308,7 @@ impl<'a> World<'a> {
 
     /// Waits until the API stops changing. Idle controllers are not a sufficient sign, because they are also idle between two steps of a
     /// rollout.
-    async fn settle_workloads(&self, running: &mut Running) -> Result<(), Failed> {
+    async fn settle_workloads(&self, running: &mut Running) -> Result<(), BoxError> {
         // Any list carries the revision of the whole API.
         let sets: Api<ObjectSet> = Api::all(self.client.clone());
         let mut revision = None;
@@ -320,8 +323,8 @@ impl<'a> World<'a> {
     }
 
     /// Waits until the only remaining work is polling unchanged objects.
-    async fn settle_once(&self, running: &mut Running) -> Result<(), Failed> {
-        tokio::time::sleep(A_MOMENT).await;
+    async fn settle_once(&self, running: &mut Running) -> Result<(), BoxError> {
+        tokio::time::sleep(PROPAGATION_DELAY).await;
         let name = self.key.to_string();
         running
             .report
@@ -329,7 +332,7 @@ impl<'a> World<'a> {
                 report.is_ready() && report.is_settled() && report.reconcilers.contains_key(&name)
             })
             .await?;
-        tokio::time::sleep(A_MOMENT).await;
+        tokio::time::sleep(PROPAGATION_DELAY).await;
         Ok(())
     }
 

@@ -26,7 +26,7 @@ pub(super) struct Recorder {
 
 /// The recorded calls, kept so that they can be repeated.
 struct Calls {
-    made: Mutex<Vec<RecordedCall>>,
+    recorded: Mutex<Vec<RecordedCall>>,
     max: usize,
     too_many: CancellationToken,
 }
@@ -52,16 +52,16 @@ pub(super) struct Seen {
 #[derive(Clone)]
 pub(super) struct SeenRun {
     id: String,
-    is_over: bool,
+    is_finished: bool,
     pub(super) view: Map<String, Value>,
 }
 
 impl Recorder {
     /// Creates a recorder that also keeps calls, and allows at most `max` of them.
-    pub(super) fn of_calls(max: usize) -> Self {
+    pub(super) fn with_call_limit(max: usize) -> Self {
         Self {
             calls: Some(Calls {
-                made: Mutex::default(),
+                recorded: Mutex::default(),
                 max,
                 too_many: CancellationToken::new(),
             }),
@@ -80,8 +80,11 @@ impl Recorder {
 
     /// Removes and returns the recorded calls.
     pub(super) fn take_calls(&self) -> Vec<RecordedCall> {
-        let made = self.calls.as_ref().map(|calls| &calls.made);
-        made.map(|made| std::mem::take(&mut *made.lock().unwrap_or_else(PoisonError::into_inner)))
+        let recorded = self.calls.as_ref().map(|calls| &calls.recorded);
+        recorded
+            .map(|recorded| {
+                std::mem::take(&mut *recorded.lock().unwrap_or_else(PoisonError::into_inner))
+            })
             .unwrap_or_default()
     }
 
@@ -92,18 +95,18 @@ impl Recorder {
             .clone()
     }
 
-    fn with_run(&self, run: &Run, note: impl FnOnce(&mut Map<String, Value>) -> bool) {
+    fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         // The entries of all leaves of a phase have the same id.
         let id = match run.token() {
             Some(token) => format!("{} {token}", run.id()),
             None => run.id().to_owned(),
         };
-        let at = seen
+        let index = seen
             .runs
             .iter()
-            .position(|known| known.id == id && !known.is_over);
-        let at = at.unwrap_or_else(|| {
+            .position(|known| known.id == id && !known.is_finished);
+        let index = index.unwrap_or_else(|| {
             let objects: Vec<Value> = run
                 .members()
                 .iter()
@@ -117,13 +120,13 @@ impl Recorder {
             view.insert("calls".into(), Value::Array(Vec::new()));
             seen.runs.push(SeenRun {
                 id,
-                is_over: false,
+                is_finished: false,
                 view,
             });
             seen.runs.len() - 1
         });
-        if let Some(known) = seen.runs.get_mut(at) {
-            known.is_over = note(&mut known.view);
+        if let Some(known) = seen.runs.get_mut(index) {
+            known.is_finished = update(&mut known.view);
         }
     }
 }
@@ -140,18 +143,24 @@ impl RunObserver for Recorder {
         let Some(calls) = &self.calls else {
             return true;
         };
-        let made = calls.made.lock().unwrap_or_else(PoisonError::into_inner);
-        let may = made.len() < calls.max;
-        if !may {
+        let recorded = calls
+            .recorded
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let is_allowed = recorded.len() < calls.max;
+        if !is_allowed {
             calls.too_many.cancel();
         }
-        may
+        is_allowed
     }
 
-    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         if let Some(calls) = &self.calls {
-            let mut made = calls.made.lock().unwrap_or_else(PoisonError::into_inner);
-            made.push(RecordedCall {
+            let mut recorded = calls
+                .recorded
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
+            recorded.push(RecordedCall {
                 handler: call.handler.clone(),
                 module: run.called_module().clone(),
                 input: call.input.clone(),
@@ -188,7 +197,7 @@ impl RunObserver for Recorder {
                         .collect();
                     view.insert("passes".into(), args.into());
                 }
-                view::pipeline_edits(output, &mut view);
+                view::add_pipeline_edits(output, &mut view);
                 view::add_output_fields(output, &mut view);
                 let statuses: Vec<Value> = output
                     .statuses
@@ -231,9 +240,9 @@ impl RunObserver for Recorder {
         });
     }
 
-    fn ended(&self, run: &Run, end: &RunEnd) {
-        let (text, is_over) = match end {
-            RunEnd::Finished(Finish::Succeeded | Finish::Rest { .. }) => {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
+        let (text, is_finished) = match end {
+            RunEnd::Finished(Finish::Succeeded | Finish::Idle { .. }) => {
                 ("succeeded".to_owned(), true)
             }
             RunEnd::Finished(Finish::Restart { failure, .. }) => {
@@ -277,11 +286,11 @@ impl RunObserver for Recorder {
                 }
                 ends.push(first.into());
             }
-            is_over
+            is_finished
         });
     }
 
-    fn noticed(&self, _: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
         self.seen
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

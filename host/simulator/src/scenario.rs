@@ -57,11 +57,11 @@ pub struct Scenario {
     pub secrets: BTreeMap<String, Value>,
     /// The responses of HTTP endpoints. A request gets the first matching response that has uses left.
     #[serde(default)]
-    pub http: Vec<HttpAnswer>,
+    pub http: Vec<ScriptedHttpResponse>,
     /// The responses of extensions. A request gets the first matching response that has uses left. The scenario's host has the extensions
     /// that are named here.
     #[serde(default)]
-    pub extensions: Vec<ExtensionAnswer>,
+    pub extensions: Vec<ScriptedExtensionResponse>,
     /// Requests that fail.
     #[serde(default)]
     pub faults: Vec<InjectedFault>,
@@ -92,7 +92,7 @@ impl Default for ConfiguratorSource {
 /// A scripted response of an HTTP endpoint.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct HttpAnswer {
+pub struct ScriptedHttpResponse {
     /// The method. `*` matches any number of characters.
     #[serde(default = "any")]
     pub method: String,
@@ -115,7 +115,7 @@ pub struct HttpAnswer {
 /// A scripted response of an extension.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct ExtensionAnswer {
+pub struct ScriptedExtensionResponse {
     /// The name of the extension.
     pub extension: String,
     /// The verb. `*` matches any number of characters.
@@ -161,7 +161,7 @@ pub struct InjectedFault {
     pub kind: Option<FaultKind>,
     /// The altered response. Set either this or `kind`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub answer: Option<InjectedAnswer>,
+    pub answer: Option<InjectedResponse>,
     /// The server's error message.
     #[serde(
         default = "default_message",
@@ -178,7 +178,7 @@ pub struct InjectedFault {
 
 /// A valid server response that a handler may not expect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum InjectedAnswer {
+pub enum InjectedResponse {
     /// An empty result for a `list`, or an empty body for HTTP.
     Empty,
     /// A concurrent writer interferes. After a `get` or before a write, it changes an otherwise unused annotation of the object, if the
@@ -309,7 +309,7 @@ impl Scenario {
 
     /// Resolves a path relative to the scenario's folder.
     #[must_use]
-    pub fn beside(&self, path: &Path) -> PathBuf {
+    pub fn resolve_path(&self, path: &Path) -> PathBuf {
         self.file
             .parent()
             .map(|folder| folder.join(path))
@@ -344,7 +344,7 @@ const MAX_DEPTH: usize = 6;
 
 fn collect(
     folder: &Path,
-    counts: bool,
+    has_scenarios: bool,
     depth: usize,
     files: &mut Vec<PathBuf>,
 ) -> Result<(), SimulatorError> {
@@ -366,7 +366,7 @@ fn collect(
             {
                 collect(&path, name == "scenarios", depth + 1, files)?;
             }
-        } else if counts && name.ends_with(".yaml") && !name.ends_with(".golden.yaml") {
+        } else if has_scenarios && name.ends_with(".yaml") && !name.ends_with(".golden.yaml") {
             files.push(path);
         }
     }
@@ -403,7 +403,10 @@ fn fault_name<S: serde::Serializer>(
     kind.map(FaultKind::name).serialize(serializer)
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires this signature")]
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde requires this signature"
+)]
 const fn is_zero(number: &u32) -> bool {
     *number == 0
 }

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::mix;
 use configurator_core::fault::Fault;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 
 /// The exclusive upper bound on how often a request yields to other runnable tasks. Virtual time does not advance meanwhile.
@@ -33,7 +33,7 @@ impl Sink for YieldingSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         for _ in 0..mix(self.state.fetch_add(1, Ordering::Relaxed)) % YIELDS {
             tokio::task::yield_now().await;
         }

@@ -17,12 +17,12 @@ pub(super) fn cause(cause: &Cause) -> Value {
         Cause::Again => "again".into(),
         Cause::Timer => "timer".into(),
         Cause::Signal(signal) => format!("signal {}", signal.name).into(),
-        Cause::Changed(key) => format!("changed {}", named(key)).into(),
+        Cause::Changed(key) => format!("changed {}", describe_key(key)).into(),
         Cause::Recovered => "recovered".into(),
     }
 }
 
-fn named(key: &ObjectKey) -> String {
+fn describe_key(key: &ObjectKey) -> String {
     format!("{} {}/{}", key.plural, key.namespace, key.name)
 }
 
@@ -36,7 +36,7 @@ pub(super) fn add_output_fields(output: &HandlerOutput, view: &mut Map<String, V
         Outcome::Stop => ("stop", true.into()),
         Outcome::Wait(wake) => {
             let after = wake.after.map(|after| format!("{after:?}"));
-            let objects: Vec<String> = wake.objects.iter().map(named).collect();
+            let objects: Vec<String> = wake.objects.iter().map(describe_key).collect();
             let wait = json!({"after": after, "signals": wake.signals, "objects": objects});
             ("wait", wait)
         }
@@ -64,10 +64,10 @@ pub(super) fn add_output_fields(output: &HandlerOutput, view: &mut Map<String, V
 }
 
 /// Adds the reads and removals of a pipeline's step.
-pub(super) fn pipeline_edits(output: &HandlerOutput, view: &mut Map<String, Value>) {
+pub(super) fn add_pipeline_edits(output: &HandlerOutput, view: &mut Map<String, Value>) {
     let reads: Vec<Value> = output.reads.iter().map(request).collect();
-    unless_default(view, "reads", &reads);
-    unless_default(view, "removeFromPlan", &output.remove_from_plan);
+    insert_unless_default(view, "reads", &reads);
+    insert_unless_default(view, "removeFromPlan", &output.remove_from_plan);
 }
 
 /// Renders the requests of an output: the strategy, unless it is the default, and then each request.
@@ -85,7 +85,7 @@ pub(super) fn requests(requests: &Requests) -> Vec<Value> {
 /// Renders a desired set: its entries and its non-default settings.
 pub(super) fn desired(set: &DesiredSet) -> Value {
     let mut view = Map::new();
-    unless_default(&mut view, "allowEmpty", &set.allow_empty);
+    insert_unless_default(&mut view, "allowEmpty", &set.allow_empty);
     match &set.termination_policy {
         None => {}
         Some(Termination::Policy(policy)) => {
@@ -96,9 +96,9 @@ pub(super) fn desired(set: &DesiredSet) -> Value {
         }
     }
     let orders = set.orders.clone().unwrap_or_default();
-    unless_default(&mut view, "provision", &orders.provision);
-    unless_default(&mut view, "update", &orders.update);
-    unless_default(&mut view, "terminate", &orders.terminate);
+    insert_unless_default(&mut view, "provision", &orders.provision);
+    insert_unless_default(&mut view, "update", &orders.update);
+    insert_unless_default(&mut view, "terminate", &orders.terminate);
     let entries: Vec<Value> = set.entries.iter().map(entry).collect();
     view.insert("entries".into(), entries.into());
     if !set.pre_terminate.is_empty() {
@@ -128,22 +128,22 @@ fn entry(entry: &DesiredEntry) -> Value {
             &secret.partition
         }
     };
-    unless_default(&mut view, "partition", partition);
-    unless_default(&mut view, "dependsOn", &entry.depends_on);
-    unless_default(&mut view, "readyWhen", &entry.ready_when);
-    unless_default(&mut view, "failedWhen", &entry.failed_when);
+    insert_unless_default(&mut view, "partition", partition);
+    insert_unless_default(&mut view, "dependsOn", &entry.depends_on);
+    insert_unless_default(&mut view, "readyWhen", &entry.ready_when);
+    insert_unless_default(&mut view, "failedWhen", &entry.failed_when);
     if let Some(timeout) = entry.timeout {
         view.insert("timeout".into(), format!("{timeout:?}").into());
     }
-    unless_default(&mut view, "onExisting", &entry.on_existing);
-    unless_default(&mut view, "onConflict", &entry.on_conflict);
-    unless_default(&mut view, "onImmutable", &entry.on_immutable);
-    unless_default(&mut view, "ignoredPaths", &entry.ignored_paths);
-    unless_default(&mut view, "onDelete", &entry.on_delete);
+    insert_unless_default(&mut view, "onExisting", &entry.on_existing);
+    insert_unless_default(&mut view, "onConflict", &entry.on_conflict);
+    insert_unless_default(&mut view, "onImmutable", &entry.on_immutable);
+    insert_unless_default(&mut view, "ignoredPaths", &entry.ignored_paths);
+    insert_unless_default(&mut view, "onDelete", &entry.on_delete);
     view.into()
 }
 
-fn unless_default<T: Serialize + Default + PartialEq>(
+fn insert_unless_default<T: Serialize + Default + PartialEq>(
     view: &mut Map<String, Value>,
     name: &str,
     value: &T,
@@ -164,7 +164,7 @@ fn request(request: &Request) -> Value {
         Operation::Config(config) => {
             let operations: Vec<Value> = config.operations.iter().map(operation).collect();
             match (config.is_transaction, operations.as_slice()) {
-                (false, [one]) => view.insert("config".into(), one.clone()),
+                (false, [single]) => view.insert("config".into(), single.clone()),
                 _ => view.insert("transaction".into(), operations.into()),
             };
         }
@@ -180,10 +180,13 @@ fn request(request: &Request) -> Value {
                 view.insert("version".into(), version.into());
             }
         }
-        Operation::Extension(own) => {
-            let line = format!("{} {} {}", own.extension, own.verb, own.target);
+        Operation::Extension(extension) => {
+            let line = format!(
+                "{} {} {}",
+                extension.extension, extension.verb, extension.target
+            );
             view.insert("extension".into(), line.into());
-            if let Some(body) = &own.body {
+            if let Some(body) = &extension.body {
                 view.insert("body".into(), body.to_value());
             }
         }
@@ -205,16 +208,16 @@ fn request(request: &Request) -> Value {
             }
         }
     }
-    options(request, &mut view);
+    add_options(request, &mut view);
     view.into()
 }
 
-fn options(request: &Request, view: &mut Map<String, Value>) {
+fn add_options(request: &Request, view: &mut Map<String, Value>) {
     if let Some(group) = &request.group_by {
         view.insert("groupBy".into(), group.as_str().into());
     }
-    if let Some(of) = &request.of {
-        view.insert("of".into(), of.to_string().into());
+    if let Some(object) = &request.of {
+        view.insert("of".into(), object.to_string().into());
     }
     if let Some(on_error) = request.on_error {
         view.insert("onError".into(), format!("{on_error:?}").into());
@@ -228,8 +231,8 @@ fn options(request: &Request, view: &mut Map<String, Value>) {
     if let Some(timeout) = request.timeout {
         view.insert("timeout".into(), format!("{timeout:?}").into());
     }
-    unless_default(view, "dependsOn", &request.depends_on);
-    unless_default(view, "readyWhen", &request.ready_when);
+    insert_unless_default(view, "dependsOn", &request.depends_on);
+    insert_unless_default(view, "readyWhen", &request.ready_when);
 }
 
 fn kubernetes(request: &KubernetesRequest, view: &mut Map<String, Value>) {
@@ -306,8 +309,11 @@ fn operation(operation: &ConfigOperation) -> Value {
             };
             format!("{verb} basic {}", basic.key)
         }
-        ConfigOperation::TwoLayers(two) => {
-            format!("{verb} two-layers {} {}", two.second_path, two.third_path)
+        ConfigOperation::TwoLayers(layers) => {
+            format!(
+                "{verb} two-layers {} {}",
+                layers.second_path, layers.third_path
+            )
         }
     };
     match operation.value() {

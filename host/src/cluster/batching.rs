@@ -30,7 +30,7 @@ const LARGE_BATCH: usize = 32 << 10;
 
 /// How a connection is read.
 #[derive(Debug, Clone)]
-pub(super) enum Reads {
+pub(super) enum ReadMode {
     /// As soon as data arrives.
     Immediate,
     /// Reads the first data after an idle period immediately. Data that follows within [`PAUSE`] is read as one batch.
@@ -39,7 +39,7 @@ pub(super) enum Reads {
     BatchedWhileBusy(Arc<AtomicUsize>),
 }
 
-impl Reads {
+impl ReadMode {
     /// Returns the pause after a small batch, if any.
     fn pause(&self) -> Option<Duration> {
         match self {
@@ -56,7 +56,7 @@ impl Reads {
 #[derive(Clone)]
 pub(super) struct Connector {
     pub(super) tcp: HttpConnector,
-    pub(super) reads: Reads,
+    pub(super) reads: ReadMode,
 }
 
 impl Service<Uri> for Connector {
@@ -80,14 +80,14 @@ impl Service<Uri> for Connector {
 /// A socket whose reads may be batched. Writes are never delayed.
 pub(super) struct Stream<S> {
     socket: S,
-    reads: Reads,
+    reads: ReadMode,
     /// The bytes read since the socket was last empty.
     batch: usize,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
 impl<S> Stream<S> {
-    const fn new(socket: S, reads: Reads) -> Self {
+    const fn new(socket: S, reads: ReadMode) -> Self {
         Self {
             socket,
             reads,
@@ -107,10 +107,10 @@ impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
             ready!(pause.as_mut().poll(context));
             self.pause = None;
         }
-        let room = buffer.remaining();
+        let capacity = buffer.remaining();
         ready!(Pin::new(&mut self.socket).poll_read(context, buffer))?;
         if let Some(pause) = self.reads.pause() {
-            self.batch = self.batch.saturating_add(room - buffer.remaining());
+            self.batch = self.batch.saturating_add(capacity - buffer.remaining());
             let is_empty = buffer.remaining() > 0;
             if is_empty && std::mem::take(&mut self.batch) < LARGE_BATCH {
                 self.socket.deregister()?;
@@ -172,7 +172,7 @@ mod tests {
     }
 
     /// Sends packets of this size after these waits in milliseconds, and lists the reads in virtual time.
-    async fn check(reads: Reads, size: usize, waits: &'static [u64], expected: Expect) {
+    async fn check(reads: ReadMode, size: usize, waits: &'static [u64], expected: Expect) {
         let (mut server, socket) = duplex(1 << 20);
         tokio::spawn(async move {
             for wait in waits {
@@ -192,16 +192,16 @@ mod tests {
     async fn only_small_packets_in_a_burst_are_delayed() {
         let waits = &[1, 2, 2, 100];
         let immediate = expect!["1 at 1ms, 1 at 3ms, 1 at 5ms, 1 at 105ms"];
-        check(Reads::Immediate, 1, waits, immediate).await;
+        check(ReadMode::Immediate, 1, waits, immediate).await;
         let batched = expect!["1 at 1ms, 2 at 21ms, 1 at 105ms"];
-        check(Reads::Batched, 1, waits, batched).await;
+        check(ReadMode::Batched, 1, waits, batched).await;
         let large = expect!["32768 at 1ms, 32768 at 3ms, 32768 at 5ms, 32768 at 105ms"];
-        check(Reads::Batched, LARGE_BATCH, waits, large).await;
+        check(ReadMode::Batched, LARGE_BATCH, waits, large).await;
     }
 
     #[tokio::test(start_paused = true)]
     async fn responses_are_delayed_only_on_a_busy_connection() {
-        let reads = |requests| Reads::BatchedWhileBusy(Arc::new(AtomicUsize::new(requests)));
+        let reads = |requests| ReadMode::BatchedWhileBusy(Arc::new(AtomicUsize::new(requests)));
         let waits = &[1, 2, 2];
         check(
             reads(BUSY - 1),

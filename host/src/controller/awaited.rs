@@ -56,25 +56,25 @@ struct Watch {
 
 /// An object that a machine waits for.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Sought {
+pub(crate) struct AwaitedObject {
     pub(crate) object: ObjectKey,
     /// The last version that the machine was notified of. Empty if the object did not exist.
     pub(crate) seen: Option<String>,
 }
 
 /// A woken machine and the object version that woke it.
-pub(crate) type Woken = (ObjectRef, Seen);
+pub(crate) type Wakeup = (ObjectRef, Seen);
 
 /// The objects that the machines of one Configurator wait for.
-pub(crate) struct Awaited {
+pub(crate) struct AwaitedWatches {
     client: Client,
     seed: u64,
     watches: HashMap<Kind, Watch>,
-    machines: HashMap<ObjectRef, Vec<Sought>>,
-    woken: Vec<Woken>,
+    machines: HashMap<ObjectRef, Vec<AwaitedObject>>,
+    woken: Vec<Wakeup>,
 }
 
-impl Awaited {
+impl AwaitedWatches {
     pub(crate) fn new(client: Client, seed: u64) -> Self {
         Self {
             client,
@@ -86,12 +86,12 @@ impl Awaited {
     }
 
     /// Replaces the set of objects that `machine` waits for.
-    pub(crate) fn wait(&mut self, machine: &ObjectRef, all: Vec<Sought>) {
-        for sought in &all {
-            let object = &sought.object;
+    pub(crate) fn set_awaited(&mut self, machine: &ObjectRef, objects: Vec<AwaitedObject>) {
+        for awaited in &objects {
+            let object = &awaited.object;
             let kind = kind_of(object);
             let watch = self.watches.entry(kind).or_insert_with_key(|kind| Watch {
-                events: watched(&self.client, kind, self.seed),
+                events: watch_metadata(&self.client, kind, self.seed),
                 versions: HashMap::new(),
                 listing: HashMap::new(),
                 is_listed: false,
@@ -101,14 +101,18 @@ impl Awaited {
             machines.insert(machine.clone());
             // The watch does not repeat earlier events, so check the version that it already reported.
             if let Some(version) = watch.version(&object.name)
-                && let Some(seen) = sought.notification(version)
+                && let Some(seen) = awaited.notification(version)
             {
                 self.woken.push((machine.clone(), seen));
             }
         }
-        let is_sought = |object: &ObjectKey| all.iter().any(|sought| sought.object == *object);
+        let is_still_awaited =
+            |object: &ObjectKey| objects.iter().any(|awaited| awaited.object == *object);
         let before = self.machines.remove(machine).unwrap_or_default();
-        for Sought { object, .. } in before.iter().filter(|before| !is_sought(&before.object)) {
+        for AwaitedObject { object, .. } in before
+            .iter()
+            .filter(|before| !is_still_awaited(&before.object))
+        {
             let kind = kind_of(object);
             let Some(watch) = self.watches.get_mut(&kind) else {
                 continue;
@@ -123,13 +127,13 @@ impl Awaited {
                 self.watches.remove(&kind);
             }
         }
-        if !all.is_empty() {
-            self.machines.insert(machine.clone(), all);
+        if !objects.is_empty() {
+            self.machines.insert(machine.clone(), objects);
         }
     }
 
     /// Returns the next machine to wake.
-    pub(crate) fn poll(&mut self, context: &mut Context<'_>) -> Poll<Woken> {
+    pub(crate) fn poll(&mut self, context: &mut Context<'_>) -> Poll<Wakeup> {
         loop {
             if let Some(woken) = self.woken.pop() {
                 return Poll::Ready(woken);
@@ -141,14 +145,14 @@ impl Awaited {
                     continue;
                 };
                 has_event = true;
-                for name in watch.on(kind, event) {
+                for name in watch.apply_event(kind, event) {
                     let version = watch.version(&name).unwrap_or_default();
                     let object = kind.object(&name);
                     for machine in watch.machines.get(&name).into_iter().flatten() {
-                        let all = self.machines.get(machine).into_iter().flatten();
+                        let objects = self.machines.get(machine).into_iter().flatten();
                         // Several leaves of the machine may wait for this object, each with its own last seen version.
-                        let mut its = all.filter(|sought| sought.object == object);
-                        let unseen = its.find_map(|sought| sought.notification(version));
+                        let mut matching = objects.filter(|awaited| awaited.object == object);
+                        let unseen = matching.find_map(|awaited| awaited.notification(version));
                         self.woken
                             .extend(unseen.map(|seen| (machine.clone(), seen)));
                     }
@@ -161,7 +165,7 @@ impl Awaited {
     }
 }
 
-impl Sought {
+impl AwaitedObject {
     /// Returns the notification for this version, or `None` if the machine has already seen it.
     fn notification(&self, version: &str) -> Option<Seen> {
         (self.seen.as_deref() != Some(version)).then(|| Seen {
@@ -179,7 +183,7 @@ impl Watch {
     }
 
     /// Applies a watch event. Returns the names of the awaited objects that it affects.
-    fn on(&mut self, kind: &Kind, event: watcher::Result<Event<Metadata>>) -> Vec<String> {
+    fn apply_event(&mut self, kind: &Kind, event: watcher::Result<Event<Metadata>>) -> Vec<String> {
         let (name, version) = match event {
             Ok(Event::Init) => {
                 self.listing.clear();
@@ -198,7 +202,7 @@ impl Watch {
             Ok(Event::Apply(object)) => (object.name_any(), object.resource_version()),
             Ok(Event::Delete(object)) => (object.name_any(), None),
             Err(error) => {
-                let error = objects::explained(&error);
+                let error = objects::describe_error(&error);
                 tracing::warn!(
                     plural = kind.plural,
                     group = kind.group,
@@ -227,7 +231,7 @@ fn kind_of(key: &ObjectKey) -> Kind {
     }
 }
 
-fn watched(
+fn watch_metadata(
     client: &Client,
     kind: &Kind,
     seed: u64,

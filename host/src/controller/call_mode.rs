@@ -23,14 +23,14 @@ pub enum CallMode {
 }
 
 /// Declares how long a call takes.
-type DurationOf = dyn Fn(&Call) -> Duration + Send + Sync;
+type DurationFn = dyn Fn(&Call) -> Duration + Send + Sync;
 
 /// Calls that take a declared time on the host's clock. They queue for turns like calls through
 /// [`GuestRuntime::call`](configurator_guest::runtime::GuestRuntime::call).
 #[derive(Clone)]
 pub struct ChargedCalls {
     queue: Arc<CallQueue>,
-    duration: Arc<DurationOf>,
+    duration: Arc<DurationFn>,
 }
 
 impl fmt::Debug for ChargedCalls {
@@ -56,22 +56,22 @@ impl ChargedCalls {
     }
 
     /// Waits for turns as a real call does, and sleeps for the duration of the call.
-    pub(crate) async fn pass(&self, call: &Call, limits: &CallLimits, clock: &SharedClock) {
+    pub(crate) async fn charge(&self, call: &Call, limits: &CallLimits, clock: &SharedClock) {
         let duration = (self.duration)(call);
         let mut queued = self.queue.enqueue(limits, 0);
         loop {
             queued.take_turn().await;
-            let mut left = duration;
+            let mut remaining = duration;
             if !queued.is_long() {
                 let short = duration.min(self.queue.tick());
                 clock.sleep(short).await;
-                left = left.saturating_sub(short);
-                if left.is_zero() {
+                remaining = remaining.saturating_sub(short);
+                if remaining.is_zero() {
                     break;
                 }
             }
             if let Some(_turn) = queued.exchange_turn() {
-                clock.sleep(left).await;
+                clock.sleep(remaining).await;
                 break;
             }
         }

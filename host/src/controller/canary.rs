@@ -21,7 +21,7 @@ pub struct Canary {
     /// The conditions for promotion and rollback.
     pub policy: CanaryPolicy,
     /// The start time.
-    pub since: Timestamp,
+    pub started_at: Timestamp,
 }
 
 /// How a canary ended.
@@ -38,8 +38,8 @@ pub enum CanaryEnd {
 pub fn policy(resource: &Configurator) -> Option<CanaryPolicy> {
     let module = &resource.spec.module;
     let canary = module.rollout.canary.as_ref()?;
-    let back = resource.annotations().get(ROLLBACK_ANNOTATION);
-    if back.is_some() && back == module.digest.as_ref() {
+    let rollback_digest = resource.annotations().get(ROLLBACK_ANNOTATION);
+    if rollback_digest.is_some() && rollback_digest == module.digest.as_ref() {
         return None;
     }
     Some(CanaryPolicy {
@@ -59,7 +59,8 @@ impl Canary {
         objects: Option<&(String, CanaryObjects)>,
     ) -> HostCanaryStatus {
         let digest = self.candidate.digest().to_string();
-        let objects = objects.and_then(|(of, objects)| (*of == digest).then_some(*objects));
+        let objects = objects
+            .and_then(|(counted_digest, objects)| (*counted_digest == digest).then_some(*objects));
         HostCanaryStatus {
             runs: counts.runs,
             faults: counts.faults,
@@ -75,17 +76,17 @@ impl Canary {
         CanaryStatus {
             digest: self.candidate.digest().to_string(),
             percent: self.policy.fraction.percent(),
-            since: self.since.to_string(),
+            since: self.started_at.to_string(),
             runs: progress.counts.runs,
             faults: progress.counts.faults,
-            awaits: self.awaits(progress, now),
+            awaits: self.describe_wait(progress, now),
         }
     }
 
     /// Describes what the promotion waits for.
-    fn awaits(&self, progress: CanaryProgress, now: Timestamp) -> String {
-        let ends = self.since.after(self.policy.duration);
-        let until = (now < ends).then(|| format!("until {ends}"));
+    fn describe_wait(&self, progress: CanaryProgress, now: Timestamp) -> String {
+        let ends_at = self.started_at.after(self.policy.duration);
+        let until = (now < ends_at).then(|| format!("until {ends_at}"));
         let runs = (!self.policy.has_enough_runs(progress)).then(|| {
             let runs = self.policy.min_runs.saturating_sub(progress.counts.runs);
             match progress.objects {
@@ -116,17 +117,19 @@ impl Canary {
 
 /// Sums the progress of a canary over all hosts. The object count is unknown until every host that holds shards reports on the canary.
 #[must_use]
-pub fn progress(own: &HostCanaryStatus, others: &[HostStatus]) -> CanaryProgress {
-    let of_it = |other: &HostStatus| {
+pub fn progress(local: &HostCanaryStatus, others: &[HostStatus]) -> CanaryProgress {
+    let progress_of = |other: &HostStatus| {
         let canary = other.canary.as_ref();
-        let canary = canary.filter(|canary| canary.digest == own.digest);
-        canary.map(at_host).unwrap_or_default()
+        let canary = canary.filter(|canary| canary.digest == local.digest);
+        canary.map(host_progress).unwrap_or_default()
     };
     let others = others.iter().filter(|other| other.shards > 0);
-    others.map(of_it).fold(at_host(own), CanaryProgress::with)
+    others
+        .map(progress_of)
+        .fold(host_progress(local), CanaryProgress::merge)
 }
 
-fn at_host(canary: &HostCanaryStatus) -> CanaryProgress {
+fn host_progress(canary: &HostCanaryStatus) -> CanaryProgress {
     CanaryProgress {
         counts: RunCounts {
             runs: canary.runs,
@@ -147,8 +150,11 @@ pub fn ended_by(digest: &str, others: &[HostStatus]) -> Option<CanaryEnd> {
     if let Some(rolled_back) = rolled_back.next() {
         return Some(CanaryEnd::RollBack(rolled_back.clone()));
     }
-    let has_it = |other: &HostStatus| other.module_digest.as_deref() == Some(digest);
-    others.iter().any(has_it).then_some(CanaryEnd::Promote)
+    let has_promoted = |other: &HostStatus| other.module_digest.as_deref() == Some(digest);
+    others
+        .iter()
+        .any(has_promoted)
+        .then_some(CanaryEnd::Promote)
 }
 
 #[cfg(test)]
@@ -175,24 +181,27 @@ mod tests {
 
     #[test]
     fn the_progress_of_hosts_adds_up() {
-        let own = canary("new", 3);
-        let of = |others: &[HostStatus]| {
-            let CanaryProgress { counts, objects } = progress(&own, others);
+        let local = canary("new", 3);
+        let total_with = |others: &[HostStatus]| {
+            let CanaryProgress { counts, objects } = progress(&local, others);
             (counts.runs, counts.faults, objects)
         };
         let objects = |total, awaited| Some(CanaryObjects { total, awaited });
-        assert_eq!(of(&[]), (3, 1, objects(5, 2)));
+        assert_eq!(total_with(&[]), (3, 1, objects(5, 2)));
         let other = host(Some(canary("new", 4)));
-        assert_eq!(of(std::slice::from_ref(&other)), (7, 2, objects(10, 4)));
+        assert_eq!(
+            total_with(std::slice::from_ref(&other)),
+            (7, 2, objects(10, 4))
+        );
         // A host that does not report, or reports on another module, makes the number unknown.
-        assert_eq!(of(&[other.clone(), host(None)]), (7, 2, None));
-        assert_eq!(of(&[host(Some(canary("old", 4)))]), (3, 1, None));
+        assert_eq!(total_with(&[other.clone(), host(None)]), (7, 2, None));
+        assert_eq!(total_with(&[host(Some(canary("old", 4)))]), (3, 1, None));
         // A host without shards has no objects.
         let idle = HostStatus {
             shards: 0,
             ..host(None)
         };
-        assert_eq!(of(&[other, idle]), (7, 2, objects(10, 4)));
+        assert_eq!(total_with(&[other, idle]), (7, 2, objects(10, 4)));
     }
 
     #[test]
@@ -210,7 +219,7 @@ mod tests {
             rolled_back: Some(bad.clone()),
             ..host(None)
         };
-        let trying = HostStatus {
+        let undecided = HostStatus {
             module_digest: Some("old".to_owned()),
             ..host(Some(canary("new", 1)))
         };
@@ -218,8 +227,8 @@ mod tests {
             let others: Vec<HostStatus> = others.iter().copied().cloned().collect();
             ended_by("new", &others)
         };
-        assert_eq!(ended(&[&trying]), None);
-        assert_eq!(ended(&[&trying, &promoted]), Some(CanaryEnd::Promote));
+        assert_eq!(ended(&[&undecided]), None);
+        assert_eq!(ended(&[&undecided, &promoted]), Some(CanaryEnd::Promote));
         let both = ended(&[&promoted, &rolled_back]);
         assert_eq!(both, Some(CanaryEnd::RollBack(bad)));
         assert_eq!(ended_by("another", &[rolled_back]), None);

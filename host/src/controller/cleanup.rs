@@ -52,7 +52,7 @@ pub(super) struct Cleanups {
 
 impl Cleanups {
     /// Spawns the task.
-    pub(super) fn begin(
+    pub(super) fn start(
         context: Arc<RunContext>,
         declarative: DeclarativeRequests,
         tasks: &Tasks,
@@ -69,7 +69,7 @@ impl Cleanups {
     }
 
     /// Waits for all queued and running cleanups.
-    pub(super) async fn end(self) {
+    pub(super) async fn finish(self) {
         drop(self.queue);
         // An error means that the task was dropped. The next start finds the remaining records.
         let _ = self.task.await;
@@ -82,26 +82,26 @@ async fn clean_up(
     declarative: DeclarativeRequests,
     mut cleanups: mpsc::Receiver<Box<Cleanup>>,
 ) {
-    let mut under_way = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     loop {
         tokio::select! {
             biased;
-            Some(()) = under_way.next(), if !under_way.is_empty() => {}
-            cleanup = cleanups.recv(), if under_way.len() < MAX_CLEANUPS => match cleanup {
+            Some(()) = in_flight.next(), if !in_flight.is_empty() => {}
+            cleanup = cleanups.recv(), if in_flight.len() < MAX_CLEANUPS => match cleanup {
                 Some(cleanup) => {
                     if let Records::All(_) = cleanup.records {
                         declarative.cancel(&cleanup.uid);
                     }
-                    under_way.push(carry_out(&context, *cleanup).boxed());
+                    in_flight.push(execute(&context, *cleanup).boxed());
                 }
                 None => break,
             },
         }
     }
-    while under_way.next().await.is_some() {}
+    while in_flight.next().await.is_some() {}
 }
 
-async fn carry_out(context: &RunContext, cleanup: Cleanup) {
+async fn execute(context: &RunContext, cleanup: Cleanup) {
     let Cleanup {
         key,
         uid,
@@ -155,7 +155,9 @@ async fn remove_stored(
     uid: &str,
     permit: Option<&Permit>,
 ) -> Result<(), Fault> {
-    if context.machine.is_none() && !context.effects.is_used() || exists(context, key, uid).await? {
+    if context.machine.is_none() && !context.effects.is_enabled()
+        || exists(context, key, uid).await?
+    {
         return Ok(());
     }
     let fences = Permit::fences_of(permit);
@@ -166,7 +168,7 @@ async fn remove_stored(
 }
 
 async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool, Fault> {
-    let api = objects::of(context.client.clone(), &context.resource, &key.namespace);
+    let api = objects::api_for(context.client.clone(), &context.resource, &key.namespace);
     let object = api.get_metadata_opt(&key.name).await;
     let object = object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
     Ok(object.is_some_and(|object| object.metadata.uid.as_deref() == Some(uid)))

@@ -29,17 +29,17 @@ use crate::resource::command::{
 use crate::resource::machine::RecoverFromSpec;
 
 /// The maximum number of concurrent Command tasks of one worker.
-const ERRANDS_AT_ONCE: usize = 8;
+const MAX_CONCURRENT_TASKS: usize = 8;
 /// The number of queued tasks at which the worker stops accepting Commands.
-const MAX_ERRANDS: usize = 1024;
+const MAX_QUEUED_TASKS: usize = 1024;
 /// The delay before the host retries checking whether an object exists.
-const ASK_AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// The namespace that holds the Commands and Events of cluster-scoped objects.
 pub(crate) const CLUSTER_NAMESPACE: &str = "default";
 
 /// Returns the namespace that holds the Commands and the ConfigMap of an object in `namespace`.
-pub fn namespace_beside(namespace: &str) -> &str {
+pub fn companion_namespace(namespace: &str) -> &str {
     match namespace {
         "" => CLUSTER_NAMESPACE,
         namespace => namespace,
@@ -50,7 +50,7 @@ pub fn namespace_beside(namespace: &str) -> &str {
 pub(crate) type CommandEvent = (String, watcher::Result<Event<Command>>);
 
 /// Lists and then watches the Commands in these namespaces, or in all namespaces if the list is empty.
-pub(crate) fn watched(
+pub(crate) fn watch_commands(
     client: &Client,
     namespaces: &[String],
     seed: u64,
@@ -86,7 +86,7 @@ pub(crate) struct CommandRef {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct PendingCommand {
     /// The Command itself.
-    pub(crate) own: CommandRef,
+    pub(crate) reference: CommandRef,
     /// The target object.
     pub(crate) target: ObjectRef,
     /// The uid of the target object.
@@ -137,9 +137,9 @@ pub(crate) fn target_uid(command: &Command) -> Option<&str> {
 }
 
 /// Parses a Command for this object. Returns `None` if it contains no executable action.
-pub(crate) fn read(
+pub(crate) fn parse(
     command: &Command,
-    own: CommandRef,
+    reference: CommandRef,
     target: ObjectRef,
     target_uid: &str,
 ) -> Option<PendingCommand> {
@@ -171,14 +171,14 @@ pub(crate) fn read(
     let status = command.status.as_ref();
     Some(PendingCommand {
         order: Order {
-            uid: own.uid.clone(),
+            uid: reference.uid.clone(),
             requester: Requester {
                 name: spec.requested_by.clone(),
-                is_verified: own.is_verified,
+                is_verified: reference.is_verified,
             },
             verb,
         },
-        own,
+        reference,
         target,
         target_uid: target_uid.to_owned(),
         is_reported_pending: status.is_some_and(|status| status.phase.is_some()),
@@ -187,7 +187,7 @@ pub(crate) fn read(
 
 /// The outcome of a Command.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Answer<'a> {
+pub(crate) enum CommandOutcome<'a> {
     /// The Command was executed.
     Done,
     /// The Command was refused for this reason.
@@ -197,16 +197,16 @@ pub(crate) enum Answer<'a> {
 }
 
 /// Writes the outcome of a Command to its status. If the write fails, the host repeats it when it next sees the Command.
-pub(crate) async fn answer(
+pub(crate) async fn report_outcome(
     client: &Client,
     command: &CommandRef,
-    outcome: Answer<'_>,
+    outcome: CommandOutcome<'_>,
     now: Timestamp,
 ) {
     let (phase, message) = match outcome {
-        Answer::Done => (CommandPhase::Done, ""),
-        Answer::Refused(why) => (CommandPhase::Refused, why),
-        Answer::Pending(why) => (CommandPhase::Pending, why),
+        CommandOutcome::Done => (CommandPhase::Done, ""),
+        CommandOutcome::Refused(reason) => (CommandPhase::Refused, reason),
+        CommandOutcome::Pending(reason) => (CommandPhase::Pending, reason),
     };
     let status = CommandStatus {
         phase: Some(phase),
@@ -242,13 +242,13 @@ async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value
 #[derive(Debug)]
 pub(crate) enum CommandTask {
     /// Checks whether the target exists. Holds the Command's uid, then the target's key and uid.
-    Ask(String, ObjectRef, String),
+    CheckTarget(String, ObjectRef, String),
     /// Marks a Command as refused for this reason.
     Refuse(CommandRef, String),
     /// Marks a Command as pending for this reason.
-    Wait(CommandRef, String),
+    MarkPending(CommandRef, String),
     /// Looks up the uid of this object and writes it to the Command's status, if the Command still has this version.
-    LookUp(CommandRef, String, ObjectRef),
+    ResolveTarget(CommandRef, String, ObjectRef),
     /// Deletes a finished Command, identified by name and uid, whose TTL has expired.
     Delete(ObjectRef, String),
 }
@@ -259,7 +259,7 @@ pub(crate) struct CommandTasks {
     machine: Option<Arc<MachineContext>>,
     clock: SharedClock,
     waiting: VecDeque<CommandTask>,
-    under_way: FuturesUnordered<BoxFuture<'static, Option<(String, bool)>>>,
+    in_flight: FuturesUnordered<BoxFuture<'static, Option<(String, bool)>>>,
 }
 
 impl CommandTasks {
@@ -273,29 +273,29 @@ impl CommandTasks {
             machine,
             clock,
             waiting: VecDeque::new(),
-            under_way: FuturesUnordered::new(),
+            in_flight: FuturesUnordered::new(),
         }
     }
 
-    pub(crate) fn push(&mut self, errand: CommandTask) {
-        self.waiting.push_back(errand);
-        self.begin();
+    pub(crate) fn push(&mut self, task: CommandTask) {
+        self.waiting.push_back(task);
+        self.start_queued();
     }
 
     /// Returns whether the queue is so long that the worker should stop accepting Commands.
     pub(crate) fn is_full(&self) -> bool {
-        self.waiting.len() >= MAX_ERRANDS
+        self.waiting.len() >= MAX_QUEUED_TASKS
     }
 
     /// Returns the result of the next existence check: the Command's uid, and whether its target exists. Stays pending while the queue is
     /// empty.
     pub(crate) async fn next(&mut self) -> (String, bool) {
         loop {
-            match self.under_way.next().await {
-                Some(answered) => {
-                    self.begin();
-                    if let Some(answered) = answered {
-                        return answered;
+            match self.in_flight.next().await {
+                Some(result) => {
+                    self.start_queued();
+                    if let Some(result) = result {
+                        return result;
                     }
                 }
                 None => std::future::pending().await,
@@ -303,61 +303,79 @@ impl CommandTasks {
         }
     }
 
-    fn begin(&mut self) {
-        while self.under_way.len() < ERRANDS_AT_ONCE {
-            let Some(errand) = self.waiting.pop_front() else {
+    fn start_queued(&mut self) {
+        while self.in_flight.len() < MAX_CONCURRENT_TASKS {
+            let Some(task) = self.waiting.pop_front() else {
                 return;
             };
             let run = run(
-                errand,
+                task,
                 self.client.clone(),
                 self.machine.clone(),
                 self.clock.clone(),
             );
-            self.under_way.push(run.boxed());
+            self.in_flight.push(run.boxed());
         }
     }
 }
 
 async fn run(
-    errand: CommandTask,
+    task: CommandTask,
     client: Client,
     machine: Option<Arc<MachineContext>>,
     clock: SharedClock,
 ) -> Option<(String, bool)> {
-    match errand {
-        CommandTask::Ask(command, target, uid) => {
+    match task {
+        CommandTask::CheckTarget(command, target, uid) => {
             let machine = machine?;
             loop {
                 match machine.store.object(&target, &uid).await {
                     Ok(found) => return Some((command, found.is_some())),
                     Err(fault) => {
                         tracing::debug!(%fault, "cannot check whether the object of a Command exists; the host retries");
-                        clock.sleep(ASK_AGAIN).await;
+                        clock.sleep(RETRY_DELAY).await;
                     }
                 }
             }
         }
-        CommandTask::Refuse(command, why) => {
-            answer(&client, &command, Answer::Refused(&why), clock.now()).await;
+        CommandTask::Refuse(command, reason) => {
+            report_outcome(
+                &client,
+                &command,
+                CommandOutcome::Refused(&reason),
+                clock.now(),
+            )
+            .await;
         }
-        CommandTask::Wait(command, why) => {
-            answer(&client, &command, Answer::Pending(&why), clock.now()).await;
+        CommandTask::MarkPending(command, reason) => {
+            report_outcome(
+                &client,
+                &command,
+                CommandOutcome::Pending(&reason),
+                clock.now(),
+            )
+            .await;
         }
-        CommandTask::LookUp(command, version, target) => {
+        CommandTask::ResolveTarget(command, version, target) => {
             let machine = machine?;
             let uid = loop {
                 match machine.store.uid(&target).await {
                     Ok(uid) => break uid,
                     Err(fault) => {
                         tracing::debug!(%fault, "the host retries reading the object of a Command");
-                        clock.sleep(ASK_AGAIN).await;
+                        clock.sleep(RETRY_DELAY).await;
                     }
                 }
             };
             let Some(uid) = uid else {
-                let why = format!("there is no {} {target}", machine.store.kind());
-                answer(&client, &command, Answer::Refused(&why), clock.now()).await;
+                let reason = format!("there is no {} {target}", machine.store.kind());
+                report_outcome(
+                    &client,
+                    &command,
+                    CommandOutcome::Refused(&reason),
+                    clock.now(),
+                )
+                .await;
                 return None;
             };
             // If two hosts or two events race, the first one wins, because a status write changes the resource version.
@@ -367,17 +385,17 @@ async fn run(
             });
             patch_status(&client, &command.key, &body).await;
         }
-        CommandTask::Delete(own, uid) => {
-            let api: Api<Command> = Api::namespaced(client, &own.namespace);
+        CommandTask::Delete(key, uid) => {
+            let api: Api<Command> = Api::namespaced(client, &key.namespace);
             let params = DeleteParams::default().preconditions(Preconditions {
                 uid: Some(uid),
                 resource_version: None,
             });
-            match api.delete(&own.name, &params).await {
+            match api.delete(&key.name, &params).await {
                 Ok(_) => {}
                 Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {}
                 Err(error) => {
-                    tracing::warn!(command = %own, %error, "a finished Command could not be deleted; the host retries after the next listing");
+                    tracing::warn!(command = %key, %error, "a finished Command could not be deleted; the host retries after the next listing");
                 }
             }
         }

@@ -6,12 +6,12 @@ mod publishing;
 
 use std::sync::Arc;
 
-use configurator_core::configurator::DeletionBy;
+use configurator_core::configurator::DeletionDetection;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::result::RequestResult;
-use configurator_core::retry::Tries;
+use configurator_core::retry::Attempts;
 use configurator_core::run::{
     Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
 };
@@ -20,16 +20,16 @@ use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
 
 pub use self::context::RunContext;
-use super::awaited::Sought;
+use super::awaited::AwaitedObject;
 use super::call_mode::CallMode;
 use super::handler_status::HandlerStatus;
 use super::machine_run::{Checkpoint, MachineMemory, SetClaim};
-use super::places::PlaceUser;
-use crate::answers::{PausedAnswers, RunAnswers};
-use crate::executor::{GraphPlan, ReadyConditions, Sending};
+use super::slots::SlotUser;
+use crate::executor::{GraphPlan, ReadyConditions, SendContext};
 use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::recording::RecordingInProgress;
 use crate::redaction::Redactor;
+use crate::response_budget::{PausedResponses, RunResponses};
 use crate::sets::SetRun;
 use crate::shards::Permit;
 
@@ -39,7 +39,7 @@ pub(crate) enum PausedWork {
     /// A run of the chain.
     Run(Box<Run>),
     /// A turn of a machine, with the object's failed attempts. The remaining state is in its [`MachineMemory`].
-    Turn(Tries),
+    Turn(Attempts),
 }
 
 /// The result of a run, or of a turn of a machine.
@@ -49,7 +49,7 @@ pub(crate) struct RunReport {
     /// For a turn: the state to pass to the next turn, if it is still cached then.
     pub(crate) memory: Option<Box<MachineMemory>>,
     /// For a turn: the objects that the machine waits for.
-    pub(crate) awaited: Vec<Sought>,
+    pub(crate) awaited: Vec<AwaitedObject>,
 }
 
 /// The channel on which an entry asks, with its token, for permission to send at-most-once requests. The requests are sent when the reply
@@ -76,7 +76,7 @@ pub(crate) async fn drive(
     step: Step,
     permit: Option<Arc<Permit>>,
     machine: Option<LeafContext>,
-    place: PlaceUser,
+    slot: SlotUser,
 ) -> RunOutcome<Run> {
     let span = tracing::info_span!(
         "run",
@@ -93,11 +93,12 @@ pub(crate) async fn drive(
     let mut redactor = Redactor::default();
     redactor.learn(run.secrets());
     let recorder = context.recorder.as_ref();
-    let taking = recorder.map(|recorder| recorder.begin(&run, run.secrets(), context.clock.now()));
-    let driver = Drive {
-        answers: context.answers.resume(kept_by(&mut run)),
+    let recording =
+        recorder.map(|recorder| recorder.start(&run, run.secrets(), context.clock.now()));
+    let driver = Driver {
+        responses: context.responses.resume(take_reservation(&mut run)),
         context,
-        taking,
+        recording,
         run,
         redactor: Arc::new(redactor),
         effects: RunEffects::default(),
@@ -106,21 +107,23 @@ pub(crate) async fn drive(
         holds_readiness: false,
         permit,
         machine,
-        place,
+        slot,
     };
-    driver.go(step).instrument(span).await
+    driver.run_steps(step).instrument(span).await
 }
 
 /// Takes back the memory reservation for the responses that the run kept while paused.
-fn kept_by(run: &mut Run) -> PausedAnswers {
-    let kept = run.detach().and_then(|kept| kept.downcast().ok());
-    kept.and_then(Arc::into_inner).unwrap_or_default()
+fn take_reservation(run: &mut Run) -> PausedResponses {
+    let reservation = run
+        .detach()
+        .and_then(|reservation| reservation.downcast().ok());
+    reservation.and_then(Arc::into_inner).unwrap_or_default()
 }
 
-struct Drive {
+struct Driver {
     context: Arc<RunContext>,
-    answers: RunAnswers,
-    taking: Option<RecordingInProgress<Arc<Module>>>,
+    responses: RunResponses,
+    recording: Option<RecordingInProgress<Arc<Module>>>,
     run: Run,
     redactor: Arc<Redactor>,
     effects: RunEffects,
@@ -129,17 +132,17 @@ struct Drive {
     holds_readiness: bool,
     permit: Option<Arc<Permit>>,
     machine: Option<LeafContext>,
-    place: PlaceUser,
+    slot: SlotUser,
 }
 
-impl Drive {
-    async fn go(mut self, mut step: Step) -> RunOutcome<Run> {
+impl Driver {
+    async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
         loop {
             step = match step {
                 Step::Call(call) => self.call(&call).await,
                 Step::Execute(plan) => self.execute(&plan).await,
                 Step::Reconcile(request) => self.reconcile(&request).await,
-                Step::Dismantle => self.dismantle().await,
+                Step::DeleteMembers => self.dismantle().await,
                 Step::Pause(pause) => {
                     // Publish the handler's status now, so that it is visible while the run waits for other objects.
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
@@ -148,9 +151,9 @@ impl Drive {
                         let finish = self.fail_status(failure);
                         return self.end(RunEnd::Finished(finish)).await;
                     }
-                    let size = self.run.size_of_answers();
-                    if let Some(kept) = self.answers.rest(size) {
-                        self.run.attach(Arc::new(kept));
+                    let size = self.run.size_of_responses();
+                    if let Some(reservation) = self.responses.pause(size) {
+                        self.run.attach(Arc::new(reservation));
                         self.publish_events();
                         return self.end(RunEnd::Paused(pause)).await;
                     }
@@ -160,10 +163,10 @@ impl Drive {
                         size,
                         "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting answer_memory"
                     );
-                    Step::Finish(self.run.end_in_place_of(pause))
+                    Step::Finish(self.run.finish_instead_of(pause))
                 }
                 Step::Finish(finish) => {
-                    let finish = self.settle(finish).await;
+                    let finish = self.publish_results(finish).await;
                     return self.end(RunEnd::Finished(finish)).await;
                 }
             }
@@ -176,8 +179,8 @@ impl Drive {
             Ok(ready_when) => ready_when,
             Err(fault) => return self.run.refuse_output(fault),
         };
-        let prepared = match self.remember(plan).await {
-            Ok(()) => self.key(plan).await,
+        let prepared = match self.track_for_deletion(plan).await {
+            Ok(()) => self.assign_keys(plan).await,
             Err(fault) => Err(fault),
         };
         let keyed = match prepared {
@@ -188,19 +191,19 @@ impl Drive {
             }
         };
         if self.run.is_once(plan)
-            && let Err(failure) = self.announce().await
+            && let Err(failure) = self.request_send_permission().await
         {
             return self.run.fail_leaf(failure);
         }
         let plan = keyed.plan.as_ref().unwrap_or(plan);
         let permit = self.permit.as_deref();
-        let sending = Sending {
+        let sending = SendContext {
             run: &self.run,
             keys: &keyed.keys,
-            answers: &self.answers,
+            responses: &self.responses,
             redactor: &self.redactor,
             permit,
-            suspects: self.place.is_suspect().then_some(&context.suspects),
+            suspects: self.slot.is_suspect().then_some(&context.suspects),
             yields: matches!(context.call_mode, CallMode::Parallel),
         };
         let executing = async {
@@ -216,7 +219,7 @@ impl Drive {
                 }
             }
         };
-        let mut executed = self.place.send(executing, self.answers.slow()).await;
+        let mut executed = self.slot.send(executing, self.responses.slow()).await;
         let fences = Permit::fences_of(permit);
         context
             .effects
@@ -243,7 +246,7 @@ impl Drive {
         self.has_written |= executed.has_written;
         let phase = self.run.phase().to_owned();
         if let Some(unready) = executed.unready {
-            return self.wait(plan, *unready, &executed.sent, &executed.results);
+            return self.pause_until_ready(plan, *unready, &executed.sent, &executed.results);
         }
         self.holds_readiness |= plan
             .steps
@@ -252,15 +255,15 @@ impl Drive {
             .any(|(step, result)| step.request.bootstrap_dep && result.error.is_some());
         context
             .observer
-            .executed(&self.run, &phase, plan, &executed.results);
-        if let Some(taking) = &mut self.taking {
-            taking.results(&executed.results);
+            .after_requests(&self.run, &phase, plan, &executed.results);
+        if let Some(recording) = &mut self.recording {
+            recording.results(&executed.results);
         }
         self.run.on_results(executed.results, context.clock.now())
     }
 
     /// Pauses the run because some requests wait for objects. Reports the `sent` requests to the observer.
-    fn wait(
+    fn pause_until_ready(
         &mut self,
         plan: &Plan,
         mut unready: UnreadyPlan,
@@ -290,7 +293,7 @@ impl Drive {
             };
             let phase = self.run.phase().to_owned();
             let observer = &self.context.observer;
-            observer.executed(&self.run, &phase, &sent_plan, results);
+            observer.after_requests(&self.run, &phase, &sent_plan, results);
         }
         self.run.on_unready(unready)
     }
@@ -301,7 +304,7 @@ impl Drive {
             .machine
             .as_ref()
             .and_then(|machine| machine.set.as_ref());
-        let (placed, wanted) = match claim.map_or(Ok(()), SetClaim::take) {
+        let (placed, desired) = match claim.map_or(Ok(()), SetClaim::acquire) {
             Ok(()) => {
                 let check = async { self.set_run()?.check_if_new(request).await };
                 futures::future::join(self.place_finalizer(), check).await
@@ -316,10 +319,10 @@ impl Drive {
             (Err(fault), _) => SetOutcome::Failed(Failure::of_request("desired", fault)),
             (Ok(is_new), Some(set_run)) => {
                 SetRun { is_new, ..set_run }
-                    .reconcile(request, wanted)
+                    .reconcile(request, desired)
                     .await
             }
-            (Ok(_), None) => SetOutcome::Failed(no_sets()),
+            (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
         };
         self.run.on_set(outcome, self.context.clock.now())
     }
@@ -328,7 +331,7 @@ impl Drive {
     async fn dismantle(&mut self) -> Step {
         let outcome = match self.set_run() {
             Some(set_run) => set_run.dismantle().await,
-            None => SetOutcome::Failed(no_sets()),
+            None => SetOutcome::Failed(no_sets_failure()),
         };
         self.run.on_set(outcome, self.context.clock.now())
     }
@@ -336,30 +339,33 @@ impl Drive {
     fn set_run(&self) -> Option<SetRun<'_>> {
         let permit = self.permit.as_deref();
         let context = &self.context;
-        context.set_run(&self.run, &self.answers, permit, &self.redactor)
+        context.set_run(&self.run, &self.responses, permit, &self.redactor)
     }
 
     /// Assigns keys to HTTP requests before they are sent, so that each takes effect once.
-    async fn key(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
+    async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
         let Self {
             context,
             run,
-            effects: known,
+            effects: run_effects,
             permit,
             ..
         } = self;
         let fences = Permit::fences_of(permit.as_deref());
         let rollout = &context.rollout;
-        context.effects.key(plan, run, rollout, known, fences).await
+        context
+            .effects
+            .key(plan, run, rollout, run_effects, fences)
+            .await
     }
 
     /// Ensures, before the first side effect, that the host will notice a deletion of these objects.
-    async fn remember(&self, plan: &Plan) -> Result<(), Fault> {
+    async fn track_for_deletion(&self, plan: &Plan) -> Result<(), Fault> {
         if self.run.chain() == Chain::Deletion || !plan.steps.iter().any(PlannedStep::is_effect) {
             return Ok(());
         }
-        match self.run.configurator().deletion.by {
-            DeletionBy::Ledger => {
+        match self.run.configurator().deletion.detection {
+            DeletionDetection::Ledger => {
                 let Some(ledger) = &self.context.ledger else {
                     return Ok(());
                 };
@@ -372,7 +378,7 @@ impl Drive {
                 let fences = Permit::fences_of(self.permit.as_deref());
                 ledger.record(&objects, fences).await
             }
-            DeletionBy::Finalizer => self.place_finalizer().await.map(drop),
+            DeletionDetection::Finalizer => self.place_finalizer().await.map(drop),
         }
     }
 
@@ -383,7 +389,7 @@ impl Drive {
         };
         let mut is_new = false;
         for member in self.run.members() {
-            self.ready().await;
+            self.wait_for_permit().await;
             is_new |= finalizer
                 .place(&member.key, &member.uid, &member.object)
                 .await?;
@@ -392,24 +398,24 @@ impl Drive {
     }
 
     /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
-    async fn announce(&mut self) -> Result<(), Failure> {
-        let (go, may_go) = oneshot::channel();
+    async fn request_send_permission(&mut self) -> Result<(), Failure> {
+        let (grant, permission) = oneshot::channel();
         if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {
             // If the receiver is gone, the wait for the reply below fails too.
-            let _ = machine.gate.send((token, go)).await;
-            if may_go.await.is_err() {
+            let _ = machine.gate.send((token, grant)).await;
+            if permission.await.is_err() {
                 let message =
                     "not sent, because the host could not record the attempt in the state";
                 let fault = Fault::new(FaultKind::NotSent, message);
                 return Err(host_failure(fault, Reaction::Restart));
             }
         }
-        self.run.note_sending();
+        self.run.mark_sending();
         Ok(())
     }
 
     /// Waits until the shard permit allows writes.
-    async fn ready(&self) {
+    async fn wait_for_permit(&self) {
         if let Some(permit) = &self.permit {
             permit.ready(None).await;
         }
@@ -424,16 +430,16 @@ impl Drive {
         let outcome = end.name();
         let key = &self.run.configurator().key;
         self.context.metrics.run(key, outcome);
-        self.context.observer.ended(&self.run, &end);
+        self.context.observer.on_run_end(&self.run, &end);
         tracing::Span::current().record("outcome", outcome);
         let members = self.run.members();
         let object = members
             .first()
             .map(|member| tracing::field::display(&member.key));
         tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, "a run ended");
-        if let Some(taking) = self.taking.take() {
+        if let Some(recording) = self.recording.take() {
             let (guest, mode) = (&self.context.guest, &self.context.call_mode);
-            taking.finish(outcome, guest.clone(), mode.clone()).await;
+            recording.finish(outcome, guest.clone(), mode.clone()).await;
         }
         RunOutcome {
             end,
@@ -448,7 +454,7 @@ impl Drive {
     }
 }
 
-fn no_sets() -> Failure {
+fn no_sets_failure() -> Failure {
     let fault = Fault::new(FaultKind::ResourceGeneric, "the Configurator has no sets");
     host_failure(fault, Reaction::Fail)
 }

@@ -15,7 +15,7 @@ use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 
 /// The maximum number of attempts for a change that conflicts with another writer.
-const ATTEMPTS: usize = 10;
+const MAX_ATTEMPTS: usize = 10;
 
 /// Places and releases the finalizer of one Configurator.
 pub struct Finalizer {
@@ -25,23 +25,23 @@ pub struct Finalizer {
     namespace: String,
     name: String,
     manager: String,
-    known: Mutex<Known>,
+    state: Mutex<FinalizerState>,
 }
 
 /// The state of the finalizer on objects, by uid.
 #[derive(Default)]
-struct Known {
+struct FinalizerState {
     /// Objects that have the finalizer, or are about to get it.
     placed: HashSet<String>,
     /// Objects whose finalizer is to be released. Watch events of these objects may be stale.
-    ended: HashSet<String>,
+    releasing: HashSet<String>,
     /// The highest resource version at which an object was released. A watch event for any object at this version or earlier may be stale.
     released: Option<u64>,
 }
 
 /// The outcome of a change.
 #[derive(Default)]
-struct Changed {
+struct ChangeOutcome {
     /// The resource version at which the object has the desired finalizers. `None` if the object does not exist or the server's versions are
     /// not numeric.
     version: Option<u64>,
@@ -51,7 +51,7 @@ struct Changed {
 
 /// The last observed metadata of an object.
 #[derive(Deserialize)]
-struct Seen {
+struct ObservedObject {
     metadata: ObjectMeta,
 }
 
@@ -79,34 +79,34 @@ impl Finalizer {
             namespace: configurator.namespace.clone(),
             name: finalizer_name(configurator),
             manager: configurator_core::field_manager::of_requests(configurator),
-            known: Mutex::default(),
+            state: Mutex::default(),
         }
     }
 
     /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores observations
     /// that are not newer than the last release. [`place`](Self::place) then queries the API.
     pub fn note_placed(&self, uid: &str, version: Option<u64>) {
-        let mut known = self.known();
-        let may_be_stale = known
+        let mut state = self.state();
+        let may_be_stale = state
             .released
             .is_some_and(|released| version.is_none_or(|version| version <= released));
-        if !may_be_stale && !known.ended.contains(uid) {
-            known.placed.insert(uid.to_owned());
+        if !may_be_stale && !state.releasing.contains(uid) {
+            state.placed.insert(uid.to_owned());
         }
     }
 
     /// Marks the finalizer for [release](Self::release). [`place`](Self::place) cancels this.
-    pub fn end(&self, uid: &str) {
-        let mut known = self.known();
-        known.placed.remove(uid);
-        known.ended.insert(uid.to_owned());
+    pub fn mark_for_release(&self, uid: &str) {
+        let mut state = self.state();
+        state.placed.remove(uid);
+        state.releasing.insert(uid.to_owned());
     }
 
     /// Forgets the matching objects, because another host now manages their finalizers.
-    pub fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
-        let mut known = self.known();
-        known.placed.retain(|uid| !is_released(uid));
-        known.ended.retain(|uid| !is_released(uid));
+    pub fn forget_objects(&self, is_released: impl Fn(&str) -> bool) {
+        let mut state = self.state();
+        state.placed.retain(|uid| !is_released(uid));
+        state.releasing.retain(|uid| !is_released(uid));
     }
 
     /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
@@ -122,45 +122,50 @@ impl Finalizer {
     ) -> Result<bool, Fault> {
         // This comes first, so that a release in progress sees it.
         {
-            let mut known = self.known();
-            known.ended.remove(uid);
-            if !known.placed.insert(uid.to_owned()) {
+            let mut state = self.state();
+            state.releasing.remove(uid);
+            if !state.placed.insert(uid.to_owned()) {
                 return Ok(false);
             }
         }
         let added = self.add(key, uid, object.read().ok()).await;
         if added.is_err() {
-            self.known().placed.remove(uid);
+            self.state().placed.remove(uid);
         }
         added
     }
 
     /// Adds the finalizer, and returns whether this call changed the object.
-    async fn add(&self, key: &ObjectRef, uid: &str, seen: Option<Seen>) -> Result<bool, Fault> {
-        let changed = self.change(key, uid, seen, |metadata| {
+    async fn add(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        observed: Option<ObservedObject>,
+    ) -> Result<bool, Fault> {
+        let changed = self.change(key, uid, observed, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
-            let has = finalizers.contains(&self.name);
+            let is_present = finalizers.contains(&self.name);
             finalizers.push(self.name.clone());
-            (!has && metadata.deletion_timestamp.is_none()).then_some(finalizers)
+            (!is_present && metadata.deletion_timestamp.is_none()).then_some(finalizers)
         });
         Ok(changed.await?.is_changed)
     }
 
-    /// Removes the finalizer, so that the object can be deleted. Keeps it if it was placed again after [`end`](Self::end), or during the
+    /// Removes the finalizer, so that the object can be deleted. Keeps it if it was placed again after [`mark_for_release`](Self::mark_for_release), or during the
     /// release.
     ///
     /// # Errors
     /// Fails if the API is unreachable or rejects the request.
     pub async fn release(&self, key: &ObjectRef, uid: &str) -> Result<(), Fault> {
-        if self.known().placed.contains(uid) {
+        if self.state().placed.contains(uid) {
             return Ok(());
         }
         let version = self.remove(key, uid).await?;
         let is_placed = {
-            let mut known = self.known();
-            known.released = known.released.max(version);
-            known.ended.remove(uid);
-            known.placed.contains(uid)
+            let mut state = self.state();
+            state.released = state.released.max(version);
+            state.releasing.remove(uid);
+            state.placed.contains(uid)
         };
         match is_placed {
             // `place` may have read the object before the removal.
@@ -185,8 +190,8 @@ impl Finalizer {
     /// # Errors
     /// Fails if the API is unreachable or rejects a request.
     pub async fn release_all(&self) -> Result<(), Fault> {
-        for (key, uid) in self.held().await? {
-            self.end(&uid);
+        for (key, uid) in self.list_holders().await? {
+            self.mark_for_release(&uid);
             self.release(&key, &uid).await?;
         }
         Ok(())
@@ -197,12 +202,12 @@ impl Finalizer {
     ///
     /// # Errors
     /// Fails if the API is unreachable or rejects the request.
-    pub async fn held(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
-        let all = objects::of(self.client.clone(), &self.resource, &self.namespace);
+    pub async fn list_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
         let mut params = ListParams::default().limit(500);
         let mut holders = Vec::new();
         loop {
-            let page = all
+            let page = api
                 .list_metadata(&params)
                 .await
                 .map_err(|error| fault_of("list for the finalizer", false, &error))?;
@@ -219,27 +224,28 @@ impl Finalizer {
         }
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, FinalizerState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces the finalizers with the list that `wanted` returns, or keeps them if it returns `None`. `seen` saves a read if it needs the
+    /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` saves a read if it needs the
     /// change and is still current.
     async fn change(
         &self,
         key: &ObjectRef,
         uid: &str,
-        mut seen: Option<Seen>,
-        wanted: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
-    ) -> Result<Changed, Fault> {
-        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
-        let mut last = None;
-        for _ in 0..ATTEMPTS {
-            let seen = seen.take().map(|seen| seen.metadata);
-            let seen =
-                seen.filter(|seen| seen.resource_version.is_some() && wanted(seen).is_some());
-            let metadata = match seen {
-                Some(seen) => Some(seen),
+        mut observed: Option<ObservedObject>,
+        desired: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
+    ) -> Result<ChangeOutcome, Fault> {
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
+        let mut last_conflict = None;
+        for _ in 0..MAX_ATTEMPTS {
+            let observed = observed.take().map(|observed| observed.metadata);
+            let observed = observed.filter(|observed| {
+                observed.resource_version.is_some() && desired(observed).is_some()
+            });
+            let metadata = match observed {
+                Some(observed) => Some(observed),
                 None => {
                     let found = api.get_metadata_opt(&key.name).await;
                     let found =
@@ -248,10 +254,10 @@ impl Finalizer {
                 }
             };
             let Some(metadata) = metadata.filter(|found| found.uid.as_deref() == Some(uid)) else {
-                return Ok(Changed::default());
+                return Ok(ChangeOutcome::default());
             };
-            let Some(finalizers) = wanted(&metadata) else {
-                return Ok(Changed {
+            let Some(finalizers) = desired(&metadata) else {
+                return Ok(ChangeOutcome {
                     version: version_of(&metadata),
                     is_changed: false,
                 });
@@ -268,16 +274,16 @@ impl Finalizer {
             let patch = Patch::Merge(&patch);
             match api.patch_metadata(&key.name, &params, &patch).await {
                 Ok(changed) => {
-                    return Ok(Changed {
+                    return Ok(ChangeOutcome {
                         version: version_of(&changed.metadata),
                         is_changed: true,
                     });
                 }
                 Err(kube::Error::Api(status)) if status.code == 404 => {
-                    return Ok(Changed::default());
+                    return Ok(ChangeOutcome::default());
                 }
                 Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {
-                    last = Some(status.message.clone())
+                    last_conflict = Some(status.message.clone())
                 }
                 Err(error) => return Err(fault_of("patch for the finalizer", true, &error)),
             }
@@ -286,7 +292,7 @@ impl Finalizer {
             FaultKind::ResourceConflict,
             format!(
                 "the finalizer of {key} could not be changed: {}",
-                last.unwrap_or_default()
+                last_conflict.unwrap_or_default()
             ),
         ))
     }

@@ -54,10 +54,10 @@ impl Inbox {
     }
 
     /// Removes and returns the first matching event, and drops all events before it.
-    pub(crate) fn take_from(&self, is_meant: impl Fn(&Wake) -> bool) -> Option<Wake> {
+    pub(crate) fn take_from(&self, matches: impl Fn(&Wake) -> bool) -> Option<Wake> {
         let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
-        let at = wakes.iter().position(is_meant)?;
-        wakes.drain(..=at).next_back()
+        let index = wakes.iter().position(matches)?;
+        wakes.drain(..=index).next_back()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -66,7 +66,7 @@ impl Inbox {
     }
 
     /// Waits until an event may be available.
-    pub(crate) async fn filled(&self) {
+    pub(crate) async fn wait(&self) {
         self.notify.notified().await;
     }
 }

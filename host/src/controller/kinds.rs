@@ -47,7 +47,7 @@ where
 {
     let cluster = watch_one::<C>(client, seed).map(|event| {
         let event = event.map(|event| {
-            converted(event, |guard: DeserializeGuard<C>| {
+            map_event(event, |guard: DeserializeGuard<C>| {
                 DeserializeGuard(guard.0.map(Into::into))
             })
         });
@@ -68,7 +68,7 @@ where
     watch_kind(api, watcher::Config::default()).backoff(WatchBackoff::new(seed))
 }
 
-fn converted<A, B>(event: Event<A>, convert: impl Fn(A) -> B) -> Event<B> {
+fn map_event<A, B>(event: Event<A>, convert: impl Fn(A) -> B) -> Event<B> {
     match event {
         Event::Apply(object) => Event::Apply(convert(object)),
         Event::Delete(object) => Event::Delete(convert(object)),

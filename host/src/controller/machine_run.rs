@@ -37,17 +37,17 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::checkpoint::Checkpoint;
 pub(crate) use self::entries::missing_handler;
-use self::failures::{end_by, untrusted};
+use self::failures::{end_by_fault, untrusted_failure};
 pub(crate) use self::memory::MachineMemory;
-use self::memory::{Parked, Rest};
+use self::memory::{ParkReason, ParkedEntry};
 pub(crate) use self::set_claims::SetClaim;
 use self::upkeep::UPKEEP;
-use super::awaited::Sought;
+use super::awaited::AwaitedObject;
 use super::driver::{PausedWork, RunContext, RunReport, SendingGate};
 use super::inbox::{Inbox, Wake};
 use super::pinned_modules::PinnedModules;
-use super::places::Place;
-use super::state_store::{Found, StateHandle, StateStore};
+use super::slots::Slot;
+use super::state_store::{LoadedState, StateHandle, StateStore};
 use crate::objects;
 use crate::shards::Permit;
 use crate::watched::is_marked_cancelled;
@@ -63,13 +63,13 @@ type Results = Vec<(String, ResultEntry)>;
 /// The state that all machines of one Configurator share.
 pub(crate) struct MachineContext {
     pub(crate) store: StateStore,
-    earlier: PinnedModules,
+    pinned_modules: PinnedModules,
     /// The compiled conditions, by source text.
     conditions: BTreeMap<String, Result<Condition, ConditionError>>,
 }
 
 impl MachineContext {
-    pub(crate) fn new(store: StateStore, earlier: PinnedModules) -> Self {
+    pub(crate) fn new(store: StateStore, pinned_modules: PinnedModules) -> Self {
         let mut conditions = BTreeMap::new();
         for phase in &store.machine().phases {
             let PhaseKind::Stable(checks) = &phase.kind else {
@@ -83,7 +83,7 @@ impl MachineContext {
         }
         Self {
             store,
-            earlier,
+            pinned_modules,
             conditions,
         }
     }
@@ -106,7 +106,7 @@ enum TurnEnd {
     /// The turn ended with this result.
     Ended(RunEnd),
     /// Another writer has changed the stored state, so the copy in memory is invalid.
-    Foreign,
+    Conflict,
 }
 
 impl From<Finish> for TurnEnd {
@@ -118,14 +118,14 @@ impl From<Finish> for TurnEnd {
 /// The inputs of a turn.
 pub(crate) struct TurnParts {
     pub(crate) context: Arc<RunContext>,
-    pub(crate) own: Arc<MachineContext>,
+    pub(crate) machine_context: Arc<MachineContext>,
     pub(crate) start: RunStart,
     pub(crate) inbox: Arc<Inbox>,
     /// The in-memory state from the previous turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
     pub(crate) permit: Option<Arc<Permit>>,
     /// Shared by the runs of its entries.
-    pub(crate) place: Arc<Place>,
+    pub(crate) slot: Arc<Slot>,
     /// Canceled when no new work may start. Work in progress is finished and stored.
     pub(crate) stop: CancellationToken,
 }
@@ -133,13 +133,13 @@ pub(crate) struct TurnParts {
 /// A turn of one object's machine.
 struct MachineRun {
     context: Arc<RunContext>,
-    own: Arc<MachineContext>,
+    machine_context: Arc<MachineContext>,
     machine: Arc<Machine>,
     start: RunStart,
     member: Member,
     inbox: Arc<Inbox>,
     permit: Option<Arc<Permit>>,
-    place: Arc<Place>,
+    slot: Arc<Slot>,
     stop: CancellationToken,
     memory: Box<MachineMemory>,
     events: VecDeque<Event>,
@@ -150,21 +150,21 @@ struct MachineRun {
     /// True if nothing has happened to the object since it was read.
     is_fresh: bool,
     /// The object as handlers see it, cached until the object changes.
-    shown: Option<Document>,
+    handler_view: Option<Document>,
     /// True if the object is being deleted.
     is_being_deleted: bool,
     /// True if the phase's upkeep has started since the last event on the object.
-    is_kept_up: bool,
+    has_started_upkeep: bool,
     record_due: Timestamp,
     checkpoint: Checkpoint,
     /// Objects that changed while entries were in progress. Those entries may still start to wait for them.
     changed: Vec<Seen>,
-    written: Written,
+    writes: TurnWrites,
 }
 
 /// The writes that the runs of a turn have made.
 #[derive(Default)]
-struct Written {
+struct TurnWrites {
     /// True if anything changed on any server.
     has_written: bool,
     /// Versions of the host's own writes to members.
@@ -176,69 +176,76 @@ struct Written {
 /// The future may be dropped at any await. State that must not be lost is stored before any action that depends on it.
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
-    let own = parts.own.clone();
-    let (end, memory, written) = match MachineRun::begin(parts).await {
-        Ok(run) => run.go().await,
-        Err((end, memory)) => (end, memory, Written::default()),
+    let machine_context = parts.machine_context.clone();
+    let (end, memory, writes) = match MachineRun::start(parts).await {
+        Ok(run) => run.run().await,
+        Err((end, memory)) => (end, memory, TurnWrites::default()),
     };
     let awaited = memory.as_ref().map(|memory| {
-        let objects = awaited(&own.store.machine(), &memory.state);
-        let sought = objects.into_iter().map(|(object, seen)| Sought {
+        let objects = awaited(&machine_context.store.machine(), &memory.state);
+        let awaited_objects = objects.into_iter().map(|(object, seen)| AwaitedObject {
             object: object.clone(),
             seen: seen.map(str::to_owned),
         });
-        sought.collect()
+        awaited_objects.collect()
     });
     let end = match end {
         TurnEnd::Ended(end) => end,
-        TurnEnd::Foreign => {
+        TurnEnd::Conflict => {
             let message = "another writer changed the state of the object; the host reads it again";
-            end_by(&start, Fault::new(FaultKind::ResourceConflict, message))
+            end_by_fault(&start, Fault::new(FaultKind::ResourceConflict, message))
         }
     };
-    let tries = match &end {
-        RunEnd::Paused(Pause::Park { tries, .. } | Pause::Resend { tries, .. }) => *tries,
+    let attempts = match &end {
+        RunEnd::Paused(
+            Pause::Park {
+                attempts: tries, ..
+            }
+            | Pause::Resend {
+                attempts: tries, ..
+            },
+        ) => *tries,
         RunEnd::Paused(Pause::Members { .. } | Pause::Unready { .. }) | RunEnd::Finished(_) => {
-            start.tries
+            start.attempts
         }
     };
     RunReport {
         outcome: RunOutcome {
-            own_writes: written.own_writes,
-            has_written: written.has_written,
-            ..RunOutcome::new(end, PausedWork::Turn(tries), start.members)
+            own_writes: writes.own_writes,
+            has_written: writes.has_written,
+            ..RunOutcome::new(end, PausedWork::Turn(attempts), start.members)
         },
         memory: memory.filter(|memory| memory.is_worth_keeping()),
         awaited: awaited.unwrap_or_default(),
     }
 }
 
-/// Awaits `doing` while the entries in progress keep running.
+/// Awaits `future` while the entries in progress keep running.
 async fn await_while_polling_leaves<T>(
     leaves: &mut FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     ended: &mut VecDeque<LeafEnd>,
-    doing: impl Future<Output = T>,
+    future: impl Future<Output = T>,
 ) -> T {
-    tokio::pin!(doing);
+    tokio::pin!(future);
     loop {
         tokio::select! {
             biased;
-            done = &mut doing => return done,
+            output = &mut future => return output,
             Some(end) = leaves.next() => ended.extend(end),
         }
     }
 }
 
 impl MachineRun {
-    async fn begin(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
+    async fn start(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
             context,
-            own,
+            machine_context: own,
             start,
             inbox,
             memory,
             permit,
-            place,
+            slot: place,
             stop,
         } = parts;
         let Some(member) = start.members.first().cloned() else {
@@ -246,44 +253,44 @@ impl MachineRun {
         };
         let found = match own.store.load(&member.key, &member.uid).await {
             Ok(found) => found,
-            Err(fault) => return Err((TurnEnd::Ended(end_by(&start, fault)), memory)),
+            Err(fault) => return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory)),
         };
         let mut events = VecDeque::new();
-        let mut recover = |held: Box<StateHandle>, state: Box<State>| {
+        let mut recover = |handle: Box<StateHandle>, state: Box<State>| {
             events.push_back(Event::Recovered);
-            MachineMemory::new(*held, *state)
+            MachineMemory::new(*handle, *state)
         };
         let mut memory = match found {
-            Found::Gone => return Err((Finish::Succeeded.into(), None)),
-            Found::State(held, state) => match memory {
-                Some(mut memory) if memory.held.is_valid_for(&held) => {
-                    memory.held = *held;
+            LoadedState::Gone => return Err((Finish::Succeeded.into(), None)),
+            LoadedState::State(handle, state) => match memory {
+                Some(mut memory) if memory.handle.is_valid_for(&handle) => {
+                    memory.handle = *handle;
                     memory
                 }
-                _ => recover(held, state),
+                _ => recover(handle, state),
             },
-            Found::Untrusted(held, why) => {
+            LoadedState::Untrusted(handle, reason) => {
                 let is_restart = |wake: &Wake| matches!(wake, Wake::Command(_, command) if command.verb == Verb::Restart);
                 let order = inbox.take_from(is_restart);
                 let Some(Wake::Command(resource, command)) = order else {
-                    return Err((untrusted(&start, &why).into(), None));
+                    return Err((untrusted_failure(&start, &reason).into(), None));
                 };
-                let mut memory = MachineMemory::new(*held, State::default());
+                let mut memory = MachineMemory::new(*handle, State::default());
                 memory.commands.insert(command.uid.clone(), resource);
                 events.push_back(Event::Command(command));
                 memory
             }
         };
         let is_being_deleted =
-            !objects::text(&memory.held.object, "/metadata/deletionTimestamp").is_empty();
+            !objects::text(&memory.handle.object, "/metadata/deletionTimestamp").is_empty();
         if is_being_deleted {
             events.push_back(Event::Deleted);
         } else {
-            let is_cancelled = is_marked_cancelled(memory.held.object.get("metadata"));
+            let is_cancelled = is_marked_cancelled(memory.handle.object.get("metadata"));
             events.push_back(Event::Observed {
                 // An object that is seen for the first time does not count as changed.
                 is_changed: member.event == WatchEvent::Modified,
-                is_cancelled,
+                is_canceled: is_cancelled,
             });
         }
         if !is_being_deleted && member.event == WatchEvent::Modified {
@@ -300,12 +307,12 @@ impl MachineRun {
             record_due: context.clock.now().after(RECORD_AFTER),
             context,
             machine: own.store.machine(),
-            own,
+            machine_context: own,
             start,
             member,
             inbox,
             permit,
-            place,
+            slot: place,
             stop,
             memory,
             events,
@@ -314,14 +321,14 @@ impl MachineRun {
             gate,
             sending,
             is_fresh: true,
-            shown: None,
+            handler_view: None,
             is_being_deleted,
-            is_kept_up: false,
+            has_started_upkeep: false,
             changed: Vec::new(),
-            written: Written::default(),
+            writes: TurnWrites::default(),
         };
         if is_being_deleted {
-            run.end_upkeep();
+            run.abort_upkeep();
         }
         run.renew_stale();
         run.resume_parked();
@@ -331,15 +338,15 @@ impl MachineRun {
     /// Resumes the entries that are due, and the entries that wait for members, because a member may have changed.
     fn resume_parked(&mut self) {
         let now = self.context.clock.now();
-        let should_resume = |parked: &mut Parked| {
-            matches!(parked.why, Rest::Members) || parked.due.is_some_and(|due| due <= now)
+        let should_resume = |parked: &mut ParkedEntry| {
+            matches!(parked.reason, ParkReason::Members) || parked.due.is_some_and(|due| due <= now)
         };
         let parked = self.memory.parked.extract_if(.., should_resume);
-        for Parked { run: mut entry, .. } in parked.collect::<Vec<_>>() {
+        for ParkedEntry { run: mut entry, .. } in parked.collect::<Vec<_>>() {
             let step = entry.resume();
             match entry.token() {
                 Some(UPKEEP) => {
-                    self.is_kept_up = true;
+                    self.has_started_upkeep = true;
                     self.drive(entry, step, LeafEnd::Upkeep);
                 }
                 _ => self.drive(entry, step, LeafEnd::Entry),
@@ -347,7 +354,7 @@ impl MachineRun {
         }
     }
 
-    async fn go(mut self) -> (TurnEnd, Option<Box<MachineMemory>>, Written) {
+    async fn run(mut self) -> (TurnEnd, Option<Box<MachineMemory>>, TurnWrites) {
         let end = loop {
             match self.step().await {
                 Ok(()) => {}
@@ -366,14 +373,14 @@ impl MachineRun {
         }
         // The next turn reads the object itself.
         self.memory.status.take_applied();
-        let is_kept = !matches!(end, TurnEnd::Foreign);
-        (end, is_kept.then_some(self.memory), self.written)
+        let keeps_memory = !matches!(end, TurnEnd::Conflict);
+        (end, keeps_memory.then_some(self.memory), self.writes)
     }
 
     /// Executes the next step of the turn.
     async fn step(&mut self) -> Result<(), TurnEnd> {
         if let Some(action) = self.memory.pending.pop_front() {
-            return self.carry_out(action).await;
+            return self.execute(action).await;
         }
         let now = self.context.clock.now();
         if let Some(event) = self.next_event(now)? {
@@ -389,16 +396,16 @@ impl MachineRun {
         }
         let is_deferred = self.checkpoint.deadline().is_some();
         if is_deferred && (self.leaves.is_empty() || self.checkpoint.is_due(now)) {
-            return self.carry_out(Action::Persist).await;
+            return self.execute(Action::Persist).await;
         }
         if self.leaves.is_empty() {
-            return self.rest(now).await;
+            return self.on_idle(now).await;
         }
         self.wait(now).await
     }
 
     /// Handles an idle machine: runs any remaining housekeeping, or else ends the turn.
-    async fn rest(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
+    async fn on_idle(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         if !self.memory.pending.is_empty() {
             return Ok(());
         }
@@ -409,8 +416,8 @@ impl MachineRun {
                 return Ok(());
             }
         }
-        self.try_to_record().await;
-        if self.keep_up()? {
+        self.try_record_revision().await;
+        if self.start_upkeep()? {
             return Ok(());
         }
         let due = deadline(&self.machine, &self.memory.state);
@@ -419,14 +426,14 @@ impl MachineRun {
         let next = next.min().map(|next| next.since(now));
         let awaits_members = parked
             .iter()
-            .any(|parked| matches!(parked.why, Rest::Members));
+            .any(|parked| matches!(parked.reason, ParkReason::Members));
         if let Some(first) = parked.iter().min_by_key(|parked| parked.due) {
-            let pause = match &first.why {
-                Rest::Refused(failure) if !awaits_members => {
+            let pause = match &first.reason {
+                ParkReason::Refused(failure) if !awaits_members => {
                     let after = first.due.unwrap_or(now).since(now);
                     return Err(self.end_by_refusal(&first.run, failure, after));
                 }
-                Rest::Unready(reason) if !awaits_members => Pause::Unready {
+                ParkReason::Unready(reason) if !awaits_members => Pause::Unready {
                     after: next.unwrap_or_default(),
                     reason: reason.clone(),
                 },
@@ -438,6 +445,6 @@ impl MachineRun {
             return Err(Finish::Succeeded.into());
         }
         let after = due.map(|due| due.since(now));
-        Err(Finish::Rest { after }.into())
+        Err(Finish::Idle { after }.into())
     }
 }

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn messages_come_in_order_and_a_wait_that_is_dropped_loses_none() {
+    async fn messages_arrive_in_order_and_survive_a_dropped_wait() {
         let mailbox = Mailbox::default();
         assert!(mailbox.next().now_or_never().is_none());
         mailbox.post(1);

@@ -17,7 +17,7 @@ use crate::host::Shared;
 use crate::objects;
 
 /// The longest wait for the first listing.
-const PATIENCE: Duration = Duration::from_secs(5);
+const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The identity and labels of a namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl Namespaces {
     /// Evaluates a selector, now and at each change. Returns `None` if the namespaces are not listed within 5 s.
     pub(crate) async fn selected(&self, selector: Selector) -> Option<SelectedNamespaces> {
         let mut all = self.subscribe();
-        let listed = tokio::time::timeout(PATIENCE, all.wait_for(Option::is_some)).await;
+        let listed = tokio::time::timeout(LIST_TIMEOUT, all.wait_for(Option::is_some)).await;
         listed.ok()?.ok()?;
         let mut selected = SelectedNamespaces {
             selector,
@@ -98,9 +98,9 @@ impl SelectedNamespaces {
             .iter()
             .filter(|(_, namespace)| self.selector.matches(&namespace.labels));
         let names: BTreeSet<String> = selected.map(|(name, _)| name.clone()).collect();
-        let is_other = names != self.names;
+        let is_changed = names != self.names;
         self.names = names;
-        is_other
+        is_changed
     }
 }
 
@@ -117,27 +117,27 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         match event {
             Ok(Event::Init) => listed.clear(),
             Ok(Event::InitApply(namespace)) => {
-                let (name, namespace) = read(namespace);
+                let (name, namespace) = into_entry(namespace);
                 listed.insert(name, namespace);
             }
             Ok(Event::InitDone) => {
                 has_failed = false;
                 let listed = Arc::new(std::mem::take(&mut listed));
                 known.send_if_modified(|known| {
-                    let is_other = known.as_ref() != Some(&listed);
+                    let is_changed = known.as_ref() != Some(&listed);
                     *known = Some(listed);
-                    is_other
+                    is_changed
                 });
             }
             Ok(Event::Apply(namespace)) => {
-                let (name, namespace) = read(namespace);
+                let (name, namespace) = into_entry(namespace);
                 known.send_if_modified(|known| {
                     let known = Arc::make_mut(known.get_or_insert_default());
                     known.insert(name, namespace.clone()) != Some(namespace)
                 });
             }
             Ok(Event::Delete(namespace)) => {
-                let (name, _) = read(namespace);
+                let (name, _) = into_entry(namespace);
                 known.send_if_modified(|known| {
                     let known = Arc::make_mut(known.get_or_insert_default());
                     known.remove(&name).is_some()
@@ -145,7 +145,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             }
             Err(error) => {
                 if !std::mem::replace(&mut has_failed, true) {
-                    let error = objects::explained(&error);
+                    let error = objects::describe_error(&error);
                     tracing::warn!(error, "the Namespaces cannot be watched; the host retries");
                 }
             }
@@ -153,7 +153,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     }
 }
 
-fn read(namespace: PartialObjectMeta<Namespace>) -> (String, KnownNamespace) {
+fn into_entry(namespace: PartialObjectMeta<Namespace>) -> (String, KnownNamespace) {
     let metadata = namespace.metadata;
     let known = KnownNamespace {
         uid: metadata.uid.unwrap_or_default(),

@@ -18,13 +18,13 @@ pub(crate) fn event_of(
         subject: Subject::watched(configurator, &member.key, &member.uid),
         is_warning,
         reason: reason.to_owned(),
-        action: about(notice).to_owned(),
+        action: topic_of(notice).to_owned(),
         message,
     })
 }
 
 /// Returns the phase, flow, step or Command that the notice is about.
-fn about(notice: &Notice) -> &str {
+fn topic_of(notice: &Notice) -> &str {
     match notice {
         Notice::PhaseEntered { to: phase, .. }
         | Notice::UnknownPhase { phase }
@@ -60,14 +60,14 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             (true, "FlowFailed", message)
         }
         Notice::FlowResumed { flow, from } => {
-            let at = match from {
+            let resume_point = match from {
                 RecoverFrom::FailedStep => "the step that failed",
                 RecoverFrom::FirstStep => "its first step",
             };
             (
                 false,
                 "FlowResumed",
-                format!("the flow {flow} resumes at {at}"),
+                format!("the flow {flow} resumes at {resume_point}"),
             )
         }
         Notice::FlowRefused { flow, unfinished } => {
@@ -110,7 +110,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             (true, "OutcomeUnknown", message)
         }
         Notice::CommandDone { .. } => return None,
-        Notice::CommandRefused { why, .. } => (
+        Notice::CommandRefused { reason: why, .. } => (
             true,
             "CommandRefused",
             format!("a Command was refused: {why}"),

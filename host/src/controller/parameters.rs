@@ -57,7 +57,7 @@ impl Source {
     }
 
     /// Reads the resource version and the data.
-    async fn read(&self, client: &Client) -> Result<Option<Found>, kube::Error> {
+    async fn read(&self, client: &Client) -> Result<Option<SourceData>, kube::Error> {
         let ObjectRef { namespace, name } = &self.key;
         if self.is_secret {
             let api: Api<Secret> = Api::namespaced(client.clone(), namespace);
@@ -100,21 +100,21 @@ impl Source {
         let api: Api<PartialObjectMeta<K>> = Api::namespaced(client.clone(), namespace);
         let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
         let events = watch_kind(api, config).backoff(WatchBackoff::new(seed));
-        let mut is_there = false;
+        let mut exists = false;
         let versions = events.filter_map(move |event| {
             let version = match event {
                 Ok(Event::Init) => {
-                    is_there = false;
+                    exists = false;
                     None
                 }
                 Ok(Event::InitApply(object) | Event::Apply(object)) => {
-                    is_there = true;
+                    exists = true;
                     Some(object.metadata.resource_version)
                 }
-                Ok(Event::InitDone) if is_there => None,
+                Ok(Event::InitDone) if exists => None,
                 Ok(Event::InitDone | Event::Delete(_)) => Some(None),
                 Err(error) => {
-                    let error = objects::explained(&error);
+                    let error = objects::describe_error(&error);
                     tracing::debug!(source = %self.key, error, "parameters cannot be watched; the host retries");
                     None
                 }
@@ -126,7 +126,7 @@ impl Source {
 }
 
 /// The resource version of an object, and its values. A value is `None` if it is not UTF-8.
-type Found = (Option<String>, BTreeMap<String, Option<String>>);
+type SourceData = (Option<String>, BTreeMap<String, Option<String>>);
 
 /// Parameters from ConfigMaps and Secrets, with the resource versions of their sources.
 #[derive(Default)]
@@ -154,41 +154,44 @@ impl SourcedParameters {
             let path = format!("spec.parametersFrom[{index}]");
             ceiling
                 .check(|rules| rules.check_reference(source.plural(), &source.key))
-                .map_err(|fault| missing(format!("{path}: {}", fault.message)))?;
-            let named = format!("{path}: the {} {}", source.kind(), source.key);
+                .map_err(|fault| missing_refusal(format!("{path}: {}", fault.message)))?;
+            let description = format!("{path}: the {} {}", source.kind(), source.key);
             let found = source.read(client).await.map_err(|error| {
-                let error = objects::explained(&error);
-                missing(format!("{named} cannot be read; the host retries: {error}"))
+                let error = objects::describe_error(&error);
+                missing_refusal(format!(
+                    "{description} cannot be read; the host retries: {error}"
+                ))
             })?;
             let version = found.as_ref().and_then(|(version, _)| version.clone());
             sourced.versions.insert(source.clone(), version);
             match found {
-                Some((_, data)) => sourced.take(&source, reference, data, &named)?,
+                Some((_, data)) => sourced.add_source(&source, reference, data, &description)?,
                 None if reference.optional => {}
-                None => return Err(missing(format!("{named} does not exist"))),
+                None => return Err(missing_refusal(format!("{description} does not exist"))),
             }
         }
         Ok(sourced)
     }
 
-    fn take(
+    fn add_source(
         &mut self,
         source: &Source,
         reference: &ParametersReference,
         mut data: BTreeMap<String, Option<String>>,
-        named: &str,
+        description: &str,
     ) -> Result<(), Refusal> {
         if let Some(key) = &reference.key {
             let name = reference.parameter.as_ref().unwrap_or(key);
             data = match data.remove(key) {
                 Some(value) => BTreeMap::from([(name.clone(), value)]),
                 None if reference.optional => BTreeMap::new(),
-                None => return Err(missing(format!("{named} has no key {key:?}"))),
+                None => return Err(missing_refusal(format!("{description} has no key {key:?}"))),
             };
         }
         for (name, value) in data {
-            let value = value
-                .ok_or_else(|| missing(format!("{named}: the value of {name:?} is not UTF-8")))?;
+            let value = value.ok_or_else(|| {
+                missing_refusal(format!("{description}: the value of {name:?} is not UTF-8"))
+            })?;
             if source.is_secret {
                 self.secrets
                     .insert(format!("{}/{name}", source.key), value.clone().into());
@@ -199,9 +202,9 @@ impl SourcedParameters {
     }
 
     /// Merges the parameters with `spec.parameters`, which override them.
-    pub(crate) fn merged_under(&self, own: &BTreeMap<String, Value>) -> Value {
+    pub(crate) fn merged_under(&self, overrides: &BTreeMap<String, Value>) -> Value {
         let mut all = self.parameters.clone();
-        all.extend(own.clone());
+        all.extend(overrides.clone());
         all.into()
     }
 
@@ -210,8 +213,8 @@ impl SourcedParameters {
         if self.secrets.is_empty() {
             return Vec::new();
         }
-        let answer = Document::of(&json!({"value": self.secrets}));
-        answer.into_iter().collect()
+        let response = Document::of(&json!({"value": self.secrets}));
+        response.into_iter().collect()
     }
 
     /// Watches the sources.
@@ -224,8 +227,8 @@ impl SourcedParameters {
     }
 }
 
-fn missing(message: String) -> Refusal {
-    Refusal::for_now("ParametersMissing", message)
+fn missing_refusal(message: String) -> Refusal {
+    Refusal::temporary("ParametersMissing", message)
 }
 
 /// Watches the sources of the parameters of a Configurator.
@@ -239,8 +242,8 @@ impl ParameterSources {
     /// Waits until a source differs from the version that was read.
     pub(crate) async fn changed(&mut self) {
         while let Some((source, version)) = self.streams.next().await {
-            let read = self.versions.insert(source, version.clone());
-            if read != Some(version) {
+            let previous = self.versions.insert(source, version.clone());
+            if previous != Some(version) {
                 return;
             }
         }

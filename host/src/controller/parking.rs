@@ -7,14 +7,14 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, Reaction};
-use configurator_core::parking::{Parking, Refusal, Server, Unavailable, is_of_object};
+use configurator_core::parking::{Parking, Refusal, Server, Unavailable, refusal_is_per_object};
 use configurator_core::request::{Operation, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::sync::{Notify, watch};
 
-use crate::clock::{SharedClock, until};
+use crate::clock::{SharedClock, sleep_until};
 use crate::metrics::Metrics;
 use crate::sinks::{Scope, Sink, Sinks};
 use crate::tasks::Tasks;
@@ -58,7 +58,7 @@ impl Availability {
     #[must_use]
     pub fn observe(self: &Arc<Self>, sinks: Sinks) -> Sinks {
         let observed = |inner| -> Arc<dyn Sink> {
-            Arc::new(Observed {
+            Arc::new(ObservedSink {
                 inner,
                 availability: self.clone(),
             })
@@ -79,16 +79,16 @@ impl Availability {
         self.changed.notify_one();
     }
 
-    fn note(
+    fn record_response(
         &self,
         authorized: &AuthorizedOperation,
         scope: &Scope,
-        answer: Result<&Answer, &Fault>,
+        response: Result<&SinkResponse, &Fault>,
     ) {
         let now = self.clock.now();
         let operation = authorized.operation();
         let server = Server::of(operation);
-        let refused = match answer {
+        let refused = match response {
             Err(fault) if fault.kind.reaction() == Reaction::Park => fault,
             // A server that rejects a request permanently is available.
             Err(Fault {
@@ -105,7 +105,7 @@ impl Availability {
         };
         if let Operation::Kubernetes(request) = operation
             && refused.status.is_some()
-            && is_of_object(request)
+            && refusal_is_per_object(request)
         {
             return;
         }
@@ -134,7 +134,7 @@ impl Availability {
             }
             None => tracing::info!(%server, "the server is available again; its runs resume"),
         }
-        let is_parked = unavailable.keys().any(|one| one.sink == server.sink);
+        let is_parked = unavailable.keys().any(|other| other.sink == server.sink);
         self.metrics.parked(server.sink, is_parked);
         self.unavailable.send_replace(unavailable);
     }
@@ -145,21 +145,22 @@ impl Availability {
 }
 
 /// A sink whose responses update the availability of its servers.
-struct Observed {
+struct ObservedSink {
     inner: Arc<dyn Sink>,
     availability: Arc<Availability>,
 }
 
 #[async_trait]
-impl Sink for Observed {
+impl Sink for ObservedSink {
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
-        let answer = self.inner.execute(operation, scope).await;
-        self.availability.note(operation, scope, answer.as_ref());
-        answer
+    ) -> Result<SinkResponse, Fault> {
+        let response = self.inner.execute(operation, scope).await;
+        self.availability
+            .record_response(operation, scope, response.as_ref());
+        response
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -194,18 +195,18 @@ impl Prober {
             tokio::select! {
                 biased;
                 () = tasks.drain_token().cancelled() => return,
-                Some((answer, server)) = probes.next(), if !probes.is_empty() => {
-                    if let Err(fault) = &answer {
+                Some((response, server)) = probes.next(), if !probes.is_empty() => {
+                    if let Err(fault) = &response {
                         tracing::debug!(%server, %fault, "the probe failed");
                     }
-                    let answer = answer.map_err(|fault| fault.retry_after);
+                    let response = response.map_err(|fault| fault.retry_after);
                     let mut parking = availability.parking();
-                    if parking.probed(&server, answer, clock.now()) {
+                    if parking.record_probe(&server, response, clock.now()) {
                         availability.publish(&server, &parking);
                     }
                 }
                 () = availability.changed.notified() => {}
-                () = until(clock.clone(), next) => {}
+                () = sleep_until(clock.clone(), next) => {}
             }
         }
     }

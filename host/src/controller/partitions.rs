@@ -16,7 +16,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
 use super::namespaces::NamespaceSet;
-use crate::clock::until;
+use crate::clock::sleep_until;
 use crate::host::Shared;
 use crate::kubernetes_faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
@@ -24,14 +24,14 @@ use crate::sinks::configstore::segments_below;
 
 /// The delay between a removal and the next scan for partitions, because a request sent before the removal can take effect after it. The
 /// delay doubles with each failure.
-const AGAIN: Duration = Duration::from_secs(15);
+const RESCAN_DELAY: Duration = Duration::from_secs(15);
 /// The maximum number of doublings, which caps the delay at about an hour.
 const MAX_DOUBLINGS: u32 = 8;
 /// The prefix of the markers in the config store. `orphans/<name>/<uid>` holds the time at which a host first found the orphan.
 const ORPHANS: &str = "orphans/";
 
 /// A namespace by its name and uid.
-type Named = (String, String);
+type NamespaceId = (String, String);
 
 /// Removes partitions as namespaces are deleted. Where hosts share objects, the host that holds the shard of a namespace's uid removes them.
 pub(crate) async fn run(shared: Arc<Shared>) {
@@ -47,7 +47,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         orphans: BTreeSet::new(),
         expiry: None,
     };
-    let mut again: Option<Timestamp> = None;
+    let mut rescan_at: Option<Timestamp> = None;
     let mut failures = 0_u32;
     loop {
         let removed = tokio::select! {
@@ -61,23 +61,23 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             }
             // Another host was responsible for the new shards before.
             () = changed(changes.as_mut()), if before.is_some() => cleaner.scan().await,
-            () = until(clock.clone(), again), if again.is_some() => {
-                again = None;
+            () = sleep_until(clock.clone(), rescan_at), if rescan_at.is_some() => {
+                rescan_at = None;
                 cleaner.scan().await
             }
-            () = until(clock.clone(), cleaner.expiry), if cleaner.expiry.is_some() => cleaner.scan().await,
+            () = sleep_until(clock.clone(), cleaner.expiry), if cleaner.expiry.is_some() => cleaner.scan().await,
         };
         match removed {
             Ok(has_removed) => {
                 failures = 0;
                 if has_removed {
-                    again = Some(clock.now().after(AGAIN));
+                    rescan_at = Some(clock.now().after(RESCAN_DELAY));
                 }
             }
             Err(fault) => {
-                let wait = AGAIN * 2_u32.pow(failures.min(MAX_DOUBLINGS));
+                let wait = RESCAN_DELAY * 2_u32.pow(failures.min(MAX_DOUBLINGS));
                 tracing::warn!(%fault, ?wait, "the partitions of deleted namespaces could not be removed; the host retries");
-                again = Some(clock.now().after(wait));
+                rescan_at = Some(clock.now().after(wait));
                 failures = failures.saturating_add(1);
             }
         }
@@ -88,10 +88,10 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 struct Cleaner<'a> {
     shared: &'a Shared,
     /// The namespaces whose deletion this host saw, with the time of the deletion or of the last removal. Their partitions get no grace
-    /// period. An entry stays until a scan finds no partition, at least [`AGAIN`] after that time.
-    deleted: BTreeMap<Named, Timestamp>,
+    /// period. An entry stays until a scan finds no partition, at least [`RESCAN_DELAY`] after that time.
+    deleted: BTreeMap<NamespaceId, Timestamp>,
     /// The partitions that the last scan found without their namespaces.
-    orphans: BTreeSet<Named>,
+    orphans: BTreeSet<NamespaceId>,
     /// The earliest end of a grace period.
     expiry: Option<Timestamp>,
 }
@@ -105,22 +105,22 @@ impl Cleaner<'_> {
     ) -> Result<bool, Fault> {
         let shared = self.shared;
         let now = shared.clock.now();
-        let exists = |(name, uid): &Named| after.get(name).is_some_and(|known| known.uid == *uid);
+        let exists =
+            |(name, uid): &NamespaceId| after.get(name).is_some_and(|known| known.uid == *uid);
         let ids = before
             .iter()
             .map(|(name, known)| (name.clone(), known.uid.clone()));
-        let gone: Vec<Named> = ids.filter(|named| !exists(named)).collect();
+        let gone: Vec<NamespaceId> = ids.filter(|id| !exists(id)).collect();
         // Deletions in other shards are kept in case this host takes over. A standby host rarely scans, so they must also expire.
-        self.deleted.retain(|(_, uid), at| {
-            now < at.after(shared.partition_grace)
+        self.deleted.retain(|(_, uid), deleted_at| {
+            now < deleted_at.after(shared.partition_grace)
                 || Shards::permit(shared.shards.as_ref(), uid).is_ok()
         });
         // Record all deletions first, so that a scan retries them after a failure.
-        self.deleted
-            .extend(gone.iter().map(|named| (named.clone(), now)));
+        self.deleted.extend(gone.iter().map(|id| (id.clone(), now)));
         let mut has_removed = false;
-        for named in &gone {
-            has_removed |= remove(shared, named).await?;
+        for id in &gone {
+            has_removed |= remove(shared, id).await?;
         }
         if self.orphans.iter().any(exists) {
             has_removed |= self.scan().await?;
@@ -135,17 +135,18 @@ impl Cleaner<'_> {
         self.expiry = None;
         self.orphans = find_orphans(shared).await?;
         let mut markers = read_markers(shared).await?;
-        self.deleted
-            .retain(|named, at| self.orphans.contains(named) || now < at.after(AGAIN));
+        self.deleted.retain(|id, deleted_at| {
+            self.orphans.contains(id) || now < deleted_at.after(RESCAN_DELAY)
+        });
         let mut has_removed = false;
-        for named in &self.orphans {
-            let found = markers.remove(named).flatten();
-            if let Some(at) = self.deleted.get_mut(named) {
-                *at = now;
+        for id in &self.orphans {
+            let found = markers.remove(id).flatten();
+            if let Some(deleted_at) = self.deleted.get_mut(id) {
+                *deleted_at = now;
             } else {
                 let due = found.unwrap_or(now).after(shared.partition_grace);
                 if found.is_none() {
-                    mark(shared, named, now, due).await?;
+                    mark(shared, id, now, due).await?;
                 }
                 if now < due {
                     self.expiry = Some(self.expiry.map_or(due, |expiry| expiry.min(due)));
@@ -153,13 +154,13 @@ impl Cleaner<'_> {
                 }
             }
             // The marker goes last, so that a failure does not restart the grace period.
-            if remove(shared, named).await? {
+            if remove(shared, id).await? {
                 has_removed = true;
-                write(shared, named, Write::Delete(marker_key(named))).await?;
+                write(shared, id, Write::Delete(marker_key(id))).await?;
             }
         }
-        for named in markers.keys() {
-            write(shared, named, Write::Delete(marker_key(named))).await?;
+        for id in markers.keys() {
+            write(shared, id, Write::Delete(marker_key(id))).await?;
         }
         Ok(has_removed)
     }
@@ -171,12 +172,12 @@ fn is_same_cluster(before: &NamespaceSet, after: &NamespaceSet) -> bool {
     before == after
 }
 
-fn marker_key((name, uid): &Named) -> String {
+fn marker_key((name, uid): &NamespaceId) -> String {
     format!("{ORPHANS}{name}/{uid}")
 }
 
 /// Returns the time in each marker, or `None` for a marker that is unreadable.
-async fn read_markers(shared: &Shared) -> Result<BTreeMap<Named, Option<Timestamp>>, Fault> {
+async fn read_markers(shared: &Shared) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
     let stored = shared.config_store.scan(ORPHANS).await?;
     let markers = stored.iter().filter_map(|(key, value)| {
         let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
@@ -186,10 +187,15 @@ async fn read_markers(shared: &Shared) -> Result<BTreeMap<Named, Option<Timestam
 }
 
 /// Starts the grace period of an orphan and logs a warning, unless another host is responsible for it.
-async fn mark(shared: &Shared, named: &Named, now: Timestamp, due: Timestamp) -> Result<(), Fault> {
-    let marker = Write::Put(marker_key(named), now.to_string());
-    if write(shared, named, marker).await? {
-        let (namespace, uid) = named;
+async fn mark(
+    shared: &Shared,
+    id: &NamespaceId,
+    now: Timestamp,
+    due: Timestamp,
+) -> Result<(), Fault> {
+    let marker = Write::Put(marker_key(id), now.to_string());
+    if write(shared, id, marker).await? {
+        let (namespace, uid) = id;
         tracing::warn!(
             %namespace,
             %uid,
@@ -200,7 +206,7 @@ async fn mark(shared: &Shared, named: &Named, now: Timestamp, due: Timestamp) ->
 }
 
 /// Writes to the config store unless another host is responsible for the namespace. Returns whether this host was responsible.
-async fn write(shared: &Shared, (_, uid): &Named, write: Write) -> Result<bool, Fault> {
+async fn write(shared: &Shared, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(false);
     };
@@ -210,7 +216,7 @@ async fn write(shared: &Shared, (_, uid): &Named, write: Write) -> Result<bool, 
 }
 
 /// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
-async fn remove(shared: &Shared, (name, uid): &Named) -> Result<bool, Fault> {
+async fn remove(shared: &Shared, (name, uid): &NamespaceId) -> Result<bool, Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(false);
     };
@@ -223,7 +229,7 @@ async fn remove(shared: &Shared, (name, uid): &Named) -> Result<bool, Fault> {
 }
 
 /// Returns the partitions of both stores whose namespaces do not exist.
-async fn find_orphans(shared: &Shared) -> Result<BTreeSet<Named>, Fault> {
+async fn find_orphans(shared: &Shared) -> Result<BTreeSet<NamespaceId>, Fault> {
     let mut found = BTreeSet::new();
     let config = shared.config_store.as_ref();
     for name in segments_below(config, NAMESPACES).await? {

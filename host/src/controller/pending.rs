@@ -33,11 +33,11 @@ impl Default for CommandLimits {
 
 /// The result of queuing a Command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kept {
+pub(crate) enum EnqueueOutcome {
     /// The Command was queued.
     New,
     /// The Command was already queued.
-    Known,
+    Duplicate,
     /// Too many Commands are pending.
     Full,
 }
@@ -80,24 +80,24 @@ impl PendingCommands {
     }
 
     /// Queues a Command to wait for its object.
-    pub(crate) fn keep(&mut self, command: PendingCommand, now: Timestamp) -> Kept {
-        let uid = command.own.uid.clone();
+    pub(crate) fn enqueue(&mut self, command: PendingCommand, now: Timestamp) -> EnqueueOutcome {
+        let uid = command.reference.uid.clone();
         if let Some((known, _)) = self.commands.get_mut(&uid) {
             known.is_reported_pending |= command.is_reported_pending;
-            return Kept::Known;
+            return EnqueueOutcome::Duplicate;
         }
         if self.commands.len() >= self.limits.max_pending {
-            return Kept::Full;
+            return EnqueueOutcome::Full;
         }
         let expires = (!self.limits.ttl.is_zero()).then(|| now.after(self.limits.ttl));
         if let Some(at) = expires {
             self.expiries
-                .insert((at, uid.clone()), command.own.key.clone());
+                .insert((at, uid.clone()), command.reference.key.clone());
         }
         let target = self.by_target.entry(command.target.clone());
         target.or_default().push(uid.clone());
         self.commands.insert(uid, (command, expires));
-        Kept::New
+        EnqueueOutcome::New
     }
 
     /// Returns the pending Command with this uid.
@@ -132,25 +132,25 @@ impl PendingCommands {
     }
 
     /// Starts tracking a listing of the Commands in a namespace, or in all namespaces if it is empty.
-    pub(crate) fn list(&mut self, namespace: &str) {
+    pub(crate) fn start_listing(&mut self, namespace: &str) {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }
 
     /// Records that the listing in progress contains this Command.
-    pub(crate) fn see(&mut self, namespace: &str, uid: &str) {
+    pub(crate) fn record_listed(&mut self, namespace: &str, uid: &str) {
         if let Some(seen) = self.listing.get_mut(namespace) {
             seen.insert(uid.to_owned());
         }
     }
 
     /// Completes the listing of a namespace, and drops the pending Commands that it did not contain.
-    pub(crate) fn listed(&mut self, namespace: &str) {
+    pub(crate) fn finish_listing(&mut self, namespace: &str) {
         let Some(seen) = self.listing.remove(namespace) else {
             return;
         };
         for uid in self.uids() {
             let is_in_scope = self.commands.get(&uid).is_some_and(|(command, _)| {
-                namespace.is_empty() || command.own.key.namespace == namespace
+                namespace.is_empty() || command.reference.key.namespace == namespace
             });
             if is_in_scope && !seen.contains(&uid) {
                 self.remove(&uid);
@@ -159,29 +159,29 @@ impl PendingCommands {
     }
 
     /// Keeps only the Commands whose target uid matches the predicate.
-    pub(crate) fn retain(&mut self, is_one: impl Fn(&str) -> bool) {
+    pub(crate) fn retain(&mut self, matches: impl Fn(&str) -> bool) {
         for uid in self.uids() {
             let command = self.commands.get(&uid);
-            if !command.is_some_and(|(command, _)| is_one(&command.target_uid)) {
+            if !command.is_some_and(|(command, _)| matches(&command.target_uid)) {
                 self.remove(&uid);
             }
         }
     }
 
     /// Records that a Command finished at this time. It is deleted after its own TTL or the host's TTL, whichever is shorter.
-    pub(crate) fn finished(
+    pub(crate) fn record_finished(
         &mut self,
-        own: ObjectRef,
+        key: ObjectRef,
         uid: String,
         at: Timestamp,
         ttl: Option<Duration>,
     ) {
         self.remove(&uid);
-        let most = (!self.limits.ttl.is_zero()).then_some(self.limits.ttl);
-        let Some(ttl) = ttl.into_iter().chain(most).min() else {
+        let max_ttl = (!self.limits.ttl.is_zero()).then_some(self.limits.ttl);
+        let Some(ttl) = ttl.into_iter().chain(max_ttl).min() else {
             return;
         };
-        self.expiries.insert((at.after(ttl), uid), own);
+        self.expiries.insert((at.after(ttl), uid), key);
         if self.expiries.len() > MAX_FINISHED.saturating_add(self.limits.max_pending) {
             self.expiries.pop_last();
             self.has_more = true;
@@ -200,17 +200,17 @@ impl PendingCommands {
             if entry.key().0 > now {
                 break;
             }
-            let ((_, uid), own) = entry.remove_entry();
+            let ((_, uid), key) = entry.remove_entry();
             expired.push(match self.remove(&uid) {
                 Some(command) => Expired::Pending(command),
-                None => Expired::Finished(own, uid),
+                None => Expired::Finished(key, uid),
             });
         }
         expired
     }
 
     /// Returns whether the Commands must be listed again because some finished Commands are untracked.
-    pub(crate) fn wants_listing(&mut self) -> bool {
+    pub(crate) fn take_relist_request(&mut self) -> bool {
         self.expiries.is_empty() && std::mem::take(&mut self.has_more)
     }
 }
@@ -231,7 +231,7 @@ mod tests {
 
     fn command(uid: &str, target: &str) -> PendingCommand {
         PendingCommand {
-            own: CommandRef {
+            reference: CommandRef {
                 key: key(uid),
                 uid: uid.into(),
                 is_verified: true,
@@ -262,32 +262,41 @@ mod tests {
     }
 
     #[test]
-    fn commands_are_kept_once_and_up_to_the_limit() {
+    fn commands_are_queued_once_and_up_to_the_limit() {
         let mut pending = PendingCommands::new(limits(2, 60));
-        let kept: Vec<Kept> = ["a", "a", "b", "c", "a"]
-            .map(|uid| pending.keep(command(uid, "one"), at(0)))
+        let outcomes: Vec<EnqueueOutcome> = ["a", "a", "b", "c", "a"]
+            .map(|uid| pending.enqueue(command(uid, "one"), at(0)))
             .into();
         assert_eq!(
-            kept,
-            [Kept::New, Kept::Known, Kept::New, Kept::Full, Kept::Known]
+            outcomes,
+            [
+                EnqueueOutcome::New,
+                EnqueueOutcome::Duplicate,
+                EnqueueOutcome::New,
+                EnqueueOutcome::Full,
+                EnqueueOutcome::Duplicate
+            ]
         );
         let uids: Vec<String> = pending.take(&key("one")).iter().map(uid_of).collect();
         assert_eq!(uids, ["a", "b"]);
         assert_eq!(pending.take(&key("one")), []);
-        assert_eq!(pending.keep(command("c", "one"), at(0)), Kept::New);
+        assert_eq!(
+            pending.enqueue(command("c", "one"), at(0)),
+            EnqueueOutcome::New
+        );
     }
 
     fn uid_of(command: &PendingCommand) -> String {
-        command.own.uid.clone()
+        command.reference.uid.clone()
     }
 
     #[test]
     fn a_command_expires_whether_it_waits_or_has_finished() {
         let mut pending = PendingCommands::new(limits(10, 60));
-        pending.keep(command("waits", "one"), at(0));
-        pending.keep(command("delivered", "two"), at(1));
+        pending.enqueue(command("waits", "one"), at(0));
+        pending.enqueue(command("delivered", "two"), at(1));
         assert_eq!(pending.take(&key("two")).len(), 1);
-        pending.finished(key("done"), "done".into(), at(-30), None);
+        pending.record_finished(key("done"), "done".into(), at(-30), None);
         assert_eq!(pending.next_deadline(), Some(at(30)));
         assert_eq!(pending.expire(at(29)), []);
         let done = Expired::Finished(key("done"), "done".into());
@@ -299,23 +308,23 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_a_listing_does_not_show_is_gone() {
+    fn a_command_missing_from_a_listing_is_dropped() {
         let mut pending = PendingCommands::new(limits(10, 60));
-        pending.keep(command("gone", "one"), at(0));
-        pending.keep(command("there", "one"), at(0));
-        pending.list("shop");
-        pending.see("shop", "there");
-        pending.listed("other");
-        pending.listed("shop");
+        pending.enqueue(command("gone", "one"), at(0));
+        pending.enqueue(command("there", "one"), at(0));
+        pending.start_listing("shop");
+        pending.record_listed("shop", "there");
+        pending.finish_listing("other");
+        pending.finish_listing("shop");
         assert_eq!(pending.uids(), ["there"]);
     }
 
     #[test]
-    fn without_a_time_to_live_a_command_expires_only_if_it_has_one_itself() {
+    fn without_a_host_ttl_only_commands_with_their_own_ttl_expire() {
         let mut pending = PendingCommands::new(limits(10, 0));
-        pending.keep(command("waits", "one"), at(0));
-        pending.finished(key("done"), "done".into(), at(0), None);
-        pending.finished(
+        pending.enqueue(command("waits", "one"), at(0));
+        pending.record_finished(key("done"), "done".into(), at(0), None);
+        pending.record_finished(
             key("soon"),
             "soon".into(),
             at(0),
@@ -327,15 +336,15 @@ mod tests {
     }
 
     #[test]
-    fn more_finished_commands_than_are_remembered_are_listed_again() {
+    fn too_many_finished_commands_trigger_another_listing() {
         let mut pending = PendingCommands::new(limits(0, 60));
         for number in 0..=MAX_FINISHED {
             let uid = number.to_string();
-            pending.finished(key(&uid), uid, at(0), None);
+            pending.record_finished(key(&uid), uid, at(0), None);
         }
-        assert!(!pending.wants_listing());
+        assert!(!pending.take_relist_request());
         assert_eq!(pending.expire(at(60)).len(), MAX_FINISHED);
-        assert!(pending.wants_listing());
-        assert!(!pending.wants_listing());
+        assert!(pending.take_relist_request());
+        assert!(!pending.take_relist_request());
     }
 }

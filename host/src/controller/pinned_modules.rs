@@ -17,7 +17,7 @@ use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
 
 /// The maximum number of cached modules.
-const MAX_HELD: usize = 8;
+const MAX_CACHED: usize = 8;
 
 /// The earlier modules of one Configurator, as far as they are still available.
 pub(crate) struct PinnedModules {
@@ -32,7 +32,7 @@ pub(crate) struct PinnedModules {
     namespace: String,
     recorder: Option<Arc<Recorder>>,
     /// The cached modules, most recently used last.
-    held: Mutex<Vec<RunModule>>,
+    cached: Mutex<Vec<RunModule>>,
     /// Serializes loads, because many objects may need the same module.
     loading: tokio::sync::Mutex<()>,
 }
@@ -61,24 +61,27 @@ impl PinnedModules {
             policies,
             namespace,
             recorder,
-            held: Mutex::default(),
+            cached: Mutex::default(),
             loading: tokio::sync::Mutex::default(),
         }
     }
 
     /// Adds a module to the cache, or marks it as most recently used.
-    pub(crate) fn keep(&self, module: &RunModule) {
-        let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
-        held.retain(|other| other.digest() != module.digest());
-        if held.len() >= MAX_HELD {
-            held.remove(0);
+    pub(crate) fn cache(&self, module: &RunModule) {
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        cached.retain(|other| other.digest() != module.digest());
+        if cached.len() >= MAX_CACHED {
+            cached.remove(0);
         }
-        held.push(module.clone());
+        cached.push(module.clone());
     }
 
-    fn held(&self, digest: &str) -> Option<RunModule> {
-        let held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
-        held.iter().find(|held| held.digest() == digest).cloned()
+    fn cached(&self, digest: &str) -> Option<RunModule> {
+        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        cached
+            .iter()
+            .find(|cached| cached.digest() == digest)
+            .cloned()
     }
 
     /// Returns the module with this digest.
@@ -86,16 +89,16 @@ impl PinnedModules {
     /// # Errors
     /// Fails if neither the source nor a stored copy has the module, or if it cannot be loaded. The message gives the reason.
     pub(crate) async fn get(&self, digest: &str) -> Result<RunModule, String> {
-        if let Some(module) = self.held(digest) {
-            self.keep(&module);
+        if let Some(module) = self.cached(digest) {
+            self.cache(&module);
             return Ok(module);
         }
-        let _turn = self.loading.lock().await;
-        if let Some(module) = self.held(digest) {
+        let _guard = self.loading.lock().await;
+        if let Some(module) = self.cached(digest) {
             return Ok(module);
         }
         let module = RunModule::new(digest, self.load(digest).await?);
-        self.keep(&module);
+        self.cache(&module);
         Ok(module)
     }
 
@@ -115,12 +118,16 @@ impl PinnedModules {
             ));
         }
         if let Some(recorder) = &self.recorder {
-            recorder.keep_module(bytes.clone()).await;
+            recorder.store_module(bytes.clone()).await;
         }
         let loaded = match &self.call_mode {
-            CallMode::Parallel => self.guest.load_for(self.owner, bytes, &spec.place()).await,
+            CallMode::Parallel => {
+                self.guest
+                    .load_for(self.owner, bytes, &spec.display_name())
+                    .await
+            }
             CallMode::Inline | CallMode::Charged(_) => {
-                self.guest.load_blocking(bytes, &spec.place())
+                self.guest.load_blocking(bytes, &spec.display_name())
             }
         };
         loaded.map_err(|error| error.to_string())

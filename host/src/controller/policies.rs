@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 use futures::StreamExt as _;
 use kube::ResourceExt as _;
@@ -32,7 +32,7 @@ use crate::resource::policy::ConfiguratorPolicy;
 use crate::sinks::{Scope, Sink, Sinks};
 
 /// The longest wait for the policies when a Configurator is loaded.
-const PATIENCE: Duration = Duration::from_secs(5);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The effect if no ConfiguratorPolicy selects a namespace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,9 +80,9 @@ impl NamespacePolicy {
         }
     }
 
-    fn denied(ceiling: Arc<Ceiling>, why: String) -> Self {
+    fn denied(ceiling: Arc<Ceiling>, reason: String) -> Self {
         Self {
-            denied: Some(why),
+            denied: Some(reason),
             ..Self::of_host(ceiling)
         }
     }
@@ -125,7 +125,11 @@ impl NamespacePolicy {
     }
 
     /// Returns the object quota that remains after older Configurators, or `None` if the namespace has no object quota.
-    pub(crate) fn objects_left(&self, usage: &QuotaUsage, resource: &Configurator) -> Option<u64> {
+    pub(crate) fn remaining_objects(
+        &self,
+        usage: &QuotaUsage,
+        resource: &Configurator,
+    ) -> Option<u64> {
         let quota = self.quotas.objects?;
         let older = usage.objects_of_older(&resource.key(), &resource.metadata);
         Some(quota.saturating_sub(older))
@@ -134,7 +138,7 @@ impl NamespacePolicy {
     /// Checks that the policy allows this operation.
     fn check(&self, operation: &AuthorizedOperation) -> Result<(), Fault> {
         match &self.denied {
-            Some(why) => Err(Fault::new(FaultKind::ResourcePermission, why.clone())),
+            Some(reason) => Err(Fault::new(FaultKind::ResourcePermission, reason.clone())),
             None => operation.check(&self.ceiling),
         }
     }
@@ -144,16 +148,16 @@ impl NamespacePolicy {
 #[derive(Debug, Clone)]
 enum ParsedPolicy {
     /// Selects these namespaces. If the policy has an error, it denies everything in them.
-    Known(Selector, Result<Arc<Policy>, String>),
+    Selecting(Selector, Result<Arc<Policy>, String>),
     /// The selector has an error, so the policy denies everything in all namespaces.
-    Unknown(String),
+    InvalidSelector(String),
 }
 
 /// The combined policies of all namespaces.
 #[derive(Debug, Default)]
-struct Known {
+struct PolicySnapshot {
     /// The reason why the policies are unknown, if they are.
-    unknown: Option<String>,
+    unknown_reason: Option<String>,
     by_namespace: BTreeMap<String, Arc<NamespacePolicy>>,
 }
 
@@ -162,19 +166,19 @@ struct Known {
 pub(crate) struct Policies {
     host: Arc<NamespacePolicy>,
     unselected: Unselected,
-    known: watch::Sender<Arc<Known>>,
+    snapshot: watch::Sender<Arc<PolicySnapshot>>,
 }
 
 impl Policies {
     /// Creates an evaluator that denies everything in all namespaces until the policies are listed. `host` is the policy of the host.
     pub(crate) fn new(host: Ceiling, unselected: Unselected) -> Self {
-        let unknown = "the ConfiguratorPolicies are not listed yet".to_owned();
+        let unknown_reason = "the ConfiguratorPolicies are not listed yet".to_owned();
         Self {
             host: Arc::new(NamespacePolicy::of_host(Arc::new(host))),
             unselected,
-            known: watch::Sender::new(Arc::new(Known {
-                unknown: Some(unknown),
-                ..Known::default()
+            snapshot: watch::Sender::new(Arc::new(PolicySnapshot {
+                unknown_reason: Some(unknown_reason),
+                ..PolicySnapshot::default()
             })),
         }
     }
@@ -184,31 +188,32 @@ impl Policies {
         if namespace.is_empty() {
             return self.host.clone();
         }
-        let known = self.known.borrow().clone();
-        if let Some(policy) = known.by_namespace.get(namespace) {
+        let snapshot = self.snapshot.borrow().clone();
+        if let Some(policy) = snapshot.by_namespace.get(namespace) {
             return policy.clone();
         }
-        let why = known
-            .unknown
+        let reason = snapshot
+            .unknown_reason
             .clone()
             .unwrap_or_else(|| format!("the namespace {namespace} is not known"));
-        Arc::new(NamespacePolicy::denied(self.host.ceiling.clone(), why))
+        Arc::new(NamespacePolicy::denied(self.host.ceiling.clone(), reason))
     }
 
     /// Waits up to 5 s until the policy for a namespace is known, and returns the current one.
     pub(crate) async fn wait_for(&self, namespace: &str) -> Arc<NamespacePolicy> {
-        let is_known = |known: &Arc<Known>| known.by_namespace.contains_key(namespace);
+        let is_known =
+            |snapshot: &Arc<PolicySnapshot>| snapshot.by_namespace.contains_key(namespace);
         if !namespace.is_empty() {
-            let mut changes = self.known.subscribe();
-            let known = tokio::time::timeout(PATIENCE, changes.wait_for(is_known));
+            let mut changes = self.snapshot.subscribe();
+            let snapshot = tokio::time::timeout(WAIT_TIMEOUT, changes.wait_for(is_known));
             // If this times out, `of` explains why.
-            let _ = known.await;
+            let _ = snapshot.await;
         }
         self.of(namespace)
     }
 
     /// Wraps the sinks, so that they check each request against the current policies when they send it.
-    pub(crate) fn govern(&self, sinks: Sinks) -> Sinks {
+    pub(crate) fn enforce(&self, sinks: Sinks) -> Sinks {
         sinks.wrap(|sink| PolicyGuard {
             sink,
             policies: self.clone(),
@@ -217,25 +222,25 @@ impl Policies {
 
     /// Subscribes to changes of any policy.
     pub(crate) fn changes(&self) -> PolicyChanges {
-        PolicyChanges(self.known.subscribe())
+        PolicyChanges(self.snapshot.subscribe())
     }
 
     /// Evaluates the policies for each namespace.
-    fn publish(&self, read: &BTreeMap<String, ParsedPolicy>, namespaces: &NamespaceSet) {
-        let of = |(name, namespace): (&String, &KnownNamespace)| {
+    fn publish(&self, parsed: &BTreeMap<String, ParsedPolicy>, namespaces: &NamespaceSet) {
+        let evaluate_namespace = |(name, namespace): (&String, &KnownNamespace)| {
             let policy = NamespacePolicy {
                 uid: namespace.uid.clone(),
-                ..self.evaluate(name, &namespace.labels, read)
+                ..self.evaluate(name, &namespace.labels, parsed)
             };
             (name.clone(), Arc::new(policy))
         };
-        let by_namespace = namespaces.iter().map(of).collect();
-        self.known.send_if_modified(|known| {
-            if known.unknown.is_none() && known.by_namespace == by_namespace {
+        let by_namespace = namespaces.iter().map(evaluate_namespace).collect();
+        self.snapshot.send_if_modified(|snapshot| {
+            if snapshot.unknown_reason.is_none() && snapshot.by_namespace == by_namespace {
                 return false;
             }
-            *known = Arc::new(Known {
-                unknown: None,
+            *snapshot = Arc::new(PolicySnapshot {
+                unknown_reason: None,
                 by_namespace,
             });
             true
@@ -246,17 +251,17 @@ impl Policies {
         &self,
         namespace: &str,
         labels: &BTreeMap<String, String>,
-        read: &BTreeMap<String, ParsedPolicy>,
+        parsed: &BTreeMap<String, ParsedPolicy>,
     ) -> NamespacePolicy {
         let host = &self.host.ceiling;
         let mut policies = Vec::new();
-        for (name, read) in read {
-            let policy = match read {
-                ParsedPolicy::Known(selector, _) if !selector.matches(labels) => continue,
-                ParsedPolicy::Known(_, Ok(policy)) => policy.clone(),
-                ParsedPolicy::Known(_, Err(why)) | ParsedPolicy::Unknown(why) => {
-                    let why = format!("the ConfiguratorPolicy {name} is invalid: {why}");
-                    return NamespacePolicy::denied(host.clone(), why);
+        for (name, parsed) in parsed {
+            let policy = match parsed {
+                ParsedPolicy::Selecting(selector, _) if !selector.matches(labels) => continue,
+                ParsedPolicy::Selecting(_, Ok(policy)) => policy.clone(),
+                ParsedPolicy::Selecting(_, Err(reason)) | ParsedPolicy::InvalidSelector(reason) => {
+                    let reason = format!("the ConfiguratorPolicy {name} is invalid: {reason}");
+                    return NamespacePolicy::denied(host.clone(), reason);
                 }
             };
             policies.push((name.clone(), policy));
@@ -265,10 +270,10 @@ impl Policies {
             return match self.unselected {
                 Unselected::Allowed => NamespacePolicy::of_host(host.clone()),
                 Unselected::Denied => {
-                    let why = format!(
+                    let reason = format!(
                         "no ConfiguratorPolicy selects the namespace {namespace}: an administrator of the cluster can create one"
                     );
-                    NamespacePolicy::denied(host.clone(), why)
+                    NamespacePolicy::denied(host.clone(), reason)
                 }
             };
         }
@@ -277,8 +282,8 @@ impl Policies {
         let mut quotas = Quotas::default();
         let mut weight = None;
         for (name, policy) in &policies {
-            let whose = format!("the ConfiguratorPolicy {name}");
-            ceiling = ceiling.lowered(&whose, policy.capabilities_in(namespace));
+            let origin = format!("the ConfiguratorPolicy {name}");
+            ceiling = ceiling.lowered(&origin, policy.capabilities_in(namespace));
             limits = limits.lowest(policy.limits);
             quotas = quotas.lowest(policy.quotas);
             weight = lower(weight, policy.weight);
@@ -302,7 +307,7 @@ impl Policies {
 
 /// A subscription to policy changes.
 #[derive(Clone)]
-pub(crate) struct PolicyChanges(watch::Receiver<Arc<Known>>);
+pub(crate) struct PolicyChanges(watch::Receiver<Arc<PolicySnapshot>>);
 
 impl PolicyChanges {
     /// Waits for the next change.
@@ -328,7 +333,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         .boxed();
     let mut namespaces = namespaces.subscribe();
     let mut listing = BTreeMap::new();
-    let mut read: Option<BTreeMap<String, ParsedPolicy>> = None;
+    let mut parsed: Option<BTreeMap<String, ParsedPolicy>> = None;
     let mut has_failed = false;
     loop {
         tokio::select! {
@@ -341,42 +346,42 @@ pub(crate) async fn run(shared: Arc<Shared>) {
                 }
                 Ok(Event::InitDone) => {
                     has_failed = false;
-                    read = Some(std::mem::take(&mut listing));
+                    parsed = Some(std::mem::take(&mut listing));
                 }
                 Ok(Event::Apply(policy)) => {
                     let (name, policy) = read_policy(policy);
-                    read.get_or_insert_default().insert(name, policy);
+                    parsed.get_or_insert_default().insert(name, policy);
                 }
                 Ok(Event::Delete(policy)) => {
-                    read.get_or_insert_default().remove(&policy.name_any());
+                    parsed.get_or_insert_default().remove(&policy.name_any());
                 }
                 Err(failure) => {
-                    let error = objects::explained(&failure);
+                    let error = objects::describe_error(&failure);
                     if !std::mem::replace(&mut has_failed, true) {
                         tracing::warn!(error, "the ConfiguratorPolicies cannot be watched; the host retries");
                     }
-                    if is_refusal(&failure) {
-                        read = None;
+                    if is_access_denied(&failure) {
+                        parsed = None;
                     }
-                    if read.is_none() {
-                        policies.known.send_modify(|known| {
-                            let unknown = format!("the ConfiguratorPolicies cannot be read: {error}");
-                            *known = Arc::new(Known { unknown: Some(unknown), ..Known::default() });
+                    if parsed.is_none() {
+                        policies.snapshot.send_modify(|snapshot| {
+                            let unknown_reason = format!("the ConfiguratorPolicies cannot be read: {error}");
+                            *snapshot = Arc::new(PolicySnapshot { unknown_reason: Some(unknown_reason), ..PolicySnapshot::default() });
                         });
                     }
                 }
             },
         }
         let all = namespaces.borrow_and_update().clone();
-        if let (Some(read), Some(all)) = (&read, all) {
-            policies.publish(read, &all);
+        if let (Some(parsed), Some(all)) = (&parsed, all) {
+            policies.publish(parsed, &all);
         }
     }
 }
 
 /// Returns whether the API server denied access to the policies, in which case the host would miss changes. A connection error does not
 /// count.
-fn is_refusal(error: &watcher::Error) -> bool {
+fn is_access_denied(error: &watcher::Error) -> bool {
     matches!(watch_status(error), Some(401 | 403 | 404))
 }
 
@@ -384,19 +389,20 @@ fn read_policy(guard: DeserializeGuard<ConfiguratorPolicy>) -> (String, ParsedPo
     let name = guard.name_any();
     let policy = match guard.0 {
         Ok(policy) => policy,
-        Err(error) => return (name, ParsedPolicy::Unknown(error.error)),
+        Err(error) => return (name, ParsedPolicy::InvalidSelector(error.error)),
     };
-    let read = match selector(&policy.spec.namespace_selector) {
+    let parsed = match selector(&policy.spec.namespace_selector) {
         Ok(selector) => {
             let checked = Policy::check(&name, &policy.spec).map(Arc::new);
-            ParsedPolicy::Known(selector, checked.map_err(|error| error.to_string()))
+            ParsedPolicy::Selecting(selector, checked.map_err(|error| error.to_string()))
         }
-        Err(error) => ParsedPolicy::Unknown(error.to_string()),
+        Err(error) => ParsedPolicy::InvalidSelector(error.to_string()),
     };
-    if let ParsedPolicy::Known(_, Err(why)) | ParsedPolicy::Unknown(why) = &read {
-        tracing::warn!(policy = name, "the ConfiguratorPolicy is invalid: {why}");
+    if let ParsedPolicy::Selecting(_, Err(reason)) | ParsedPolicy::InvalidSelector(reason) = &parsed
+    {
+        tracing::warn!(policy = name, "the ConfiguratorPolicy is invalid: {reason}");
     }
-    (name, read)
+    (name, parsed)
 }
 
 struct PolicyGuard {
@@ -410,7 +416,7 @@ impl Sink for PolicyGuard {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let namespace = &scope.configurator.namespace;
         // The policy for ClusterConfigurators never changes, so it needs no check here.
         if !namespace.is_empty() {

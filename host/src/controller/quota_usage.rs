@@ -33,8 +33,8 @@ impl QuotaUsage {
             return;
         }
         let mut objects = self.objects();
-        let of_namespace = objects.entry(key.namespace.clone()).or_default();
-        of_namespace.entry(age(metadata)).or_default();
+        let in_namespace = objects.entry(key.namespace.clone()).or_default();
+        in_namespace.entry(age(metadata)).or_default();
         drop(objects);
         self.changes.notify(&key.namespace);
     }
@@ -42,11 +42,11 @@ impl QuotaUsage {
     /// Removes a Configurator.
     pub(crate) fn remove(&self, key: &ObjectRef, metadata: &ObjectMeta) {
         let mut objects = self.objects();
-        let Some(of_namespace) = objects.get_mut(&key.namespace) else {
+        let Some(in_namespace) = objects.get_mut(&key.namespace) else {
             return;
         };
-        of_namespace.remove(&age(metadata));
-        if of_namespace.is_empty() {
+        in_namespace.remove(&age(metadata));
+        if in_namespace.is_empty() {
             objects.remove(&key.namespace);
         }
         drop(objects);
@@ -56,8 +56,8 @@ impl QuotaUsage {
     /// Sets the number of objects of a Configurator that was added.
     pub(crate) fn set_objects(&self, key: &ObjectRef, metadata: &ObjectMeta, number: u64) {
         let mut objects = self.objects();
-        let of_namespace = objects.get_mut(&key.namespace);
-        let Some(before) = of_namespace.and_then(|all| all.get_mut(&age(metadata))) else {
+        let in_namespace = objects.get_mut(&key.namespace);
+        let Some(before) = in_namespace.and_then(|all| all.get_mut(&age(metadata))) else {
             return;
         };
         let has_changed = std::mem::replace(before, number) != number;
@@ -83,15 +83,15 @@ impl QuotaUsage {
     /// Returns the number of older Configurators in the same namespace.
     pub(crate) fn older(&self, key: &ObjectRef, metadata: &ObjectMeta) -> usize {
         let objects = self.objects();
-        let of_namespace = objects.get(&key.namespace);
-        of_namespace.map_or(0, |all| all.range(..age(metadata)).count())
+        let in_namespace = objects.get(&key.namespace);
+        in_namespace.map_or(0, |all| all.range(..age(metadata)).count())
     }
 
     /// Returns the number of objects of all older Configurators in the same namespace.
     pub(crate) fn objects_of_older(&self, key: &ObjectRef, metadata: &ObjectMeta) -> u64 {
         let objects = self.objects();
-        let of_namespace = objects.get(&key.namespace);
-        let older = of_namespace.map(|all| all.range(..age(metadata)));
+        let in_namespace = objects.get(&key.namespace);
+        let older = in_namespace.map(|all| all.range(..age(metadata)));
         let numbers = older.into_iter().flatten().map(|(_, number)| *number);
         numbers.fold(0, u64::saturating_add)
     }
@@ -118,7 +118,7 @@ mod tests {
     #[test]
     fn older_configurators_are_counted() {
         let usage = QuotaUsage::default();
-        let one = |namespace: &str, second: i64, uid: &str| {
+        let configurator = |namespace: &str, second: i64, uid: &str| {
             let created = Timestamp::from_second(second).unwrap();
             let metadata = ObjectMeta {
                 uid: Some(uid.to_owned()),
@@ -134,10 +134,10 @@ mod tests {
             (key, metadata)
         };
         let all = [
-            one("team-a", 2, "b"),
-            one("team-a", 2, "a"),
-            one("team-a", 1, "z"),
-            one("team-b", 0, "y"),
+            configurator("team-a", 2, "b"),
+            configurator("team-a", 2, "a"),
+            configurator("team-a", 1, "z"),
+            configurator("team-b", 0, "y"),
         ];
         for (key, metadata) in &all {
             usage.add(key, metadata);

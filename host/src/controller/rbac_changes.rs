@@ -19,17 +19,17 @@ use crate::objects;
 pub(crate) async fn run(shared: Arc<Shared>) {
     let (client, seed) = (&shared.client, shared.seed);
     let mut changes = SelectAll::new();
-    changes.push(watched::<Role>(client, seed));
-    changes.push(watched::<RoleBinding>(client, seed));
-    changes.push(watched::<ClusterRole>(client, seed));
-    changes.push(watched::<ClusterRoleBinding>(client, seed));
+    changes.push(watch_changes::<Role>(client, seed));
+    changes.push(watch_changes::<RoleBinding>(client, seed));
+    changes.push(watch_changes::<ClusterRole>(client, seed));
+    changes.push(watch_changes::<ClusterRoleBinding>(client, seed));
     while let Some(namespace) = changes.next().await {
         shared.rbac_changes.notify(&namespace);
     }
 }
 
 /// Yields the namespace of each change. It is empty for a cluster-scoped object, and after a listing, which may contain missed changes.
-fn watched<K>(client: &Client, seed: u64) -> BoxStream<'static, Arc<str>>
+fn watch_changes<K>(client: &Client, seed: u64) -> BoxStream<'static, Arc<str>>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug + Send + 'static,
 {
@@ -37,11 +37,11 @@ where
     let mut has_warned = false;
     watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(seed))
-        .filter_map(move |event| std::future::ready(changed(event, &mut has_warned)))
+        .filter_map(move |event| std::future::ready(changed_namespace(event, &mut has_warned)))
         .boxed()
 }
 
-fn changed<K: Resource<DynamicType = ()>>(
+fn changed_namespace<K: Resource<DynamicType = ()>>(
     event: Result<Event<PartialObjectMeta<K>>, watcher::Error>,
     has_warned: &mut bool,
 ) -> Option<Arc<str>> {
@@ -55,7 +55,7 @@ fn changed<K: Resource<DynamicType = ()>>(
             if !std::mem::replace(has_warned, true) {
                 tracing::warn!(
                     kind = %K::kind(&()),
-                    error = objects::explained(&error),
+                    error = objects::describe_error(&error),
                     "rights are not watched, so a right that is withdrawn takes effect minutes later; the host retries"
                 );
             }

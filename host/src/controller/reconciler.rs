@@ -35,7 +35,7 @@ use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
 use super::policies::{NamespacePolicy, PolicyChanges};
 use super::report::Reporter;
-use super::rights::{Reviewed, RightsReview, Verdict, wait_for_rights};
+use super::rights::{ReviewOutcome, RightsReview, Verdict, may_wait_for_rights};
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use super::sweep::{remove_records, retire_records};
@@ -57,17 +57,17 @@ pub type Desired = watch::Receiver<Arc<resource::Configurator>>;
 
 /// A handle that shows whether a reconciler is still running.
 #[derive(Debug)]
-pub struct ReconcilerLife(watch::Receiver<()>);
+pub struct ReconcilerHandle(watch::Receiver<()>);
 
-impl ReconcilerLife {
+impl ReconcilerHandle {
     /// Returns whether the reconciler has ended.
     #[must_use]
-    pub fn is_over(&self) -> bool {
+    pub fn is_finished(&self) -> bool {
         self.0.has_changed().is_err()
     }
 
     /// Waits until the reconciler has ended.
-    pub async fn end(mut self) {
+    pub async fn join(mut self) {
         while self.0.changed().await.is_ok() {}
     }
 }
@@ -81,9 +81,9 @@ pub(crate) struct Reconciler {
     reporter: Reporter,
     worker: Option<WorkerHandle>,
     rights: RightsReview,
-    known: ObservedState,
+    observed: ObservedState,
     status_reporter: StatusReporter,
-    look_again: Option<Timestamp>,
+    recheck_at: Option<Timestamp>,
     canary: Option<Canary>,
     /// When the next decision about the canary is due.
     decide_at: Option<Timestamp>,
@@ -92,11 +92,11 @@ pub(crate) struct Reconciler {
     /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
     loading: Option<BoxFuture<'static, LoadResult>>,
     /// The version that the module's source reported at the last fetch. `poll_source_at` is the time of the next poll.
-    source: Option<String>,
-    ask_source: Option<Timestamp>,
-    asking: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
+    source_version: Option<String>,
+    poll_source_at: Option<Timestamp>,
+    source_poll: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
     failures: u32,
-    retried: Option<String>,
+    last_retry_request: Option<String>,
     /// The digest of the last requested rollback, which applies to all objects at once.
     requested_rollback: Option<String>,
     /// The kind whose objects may have finalizers of an earlier generation, which the current one does not place.
@@ -121,9 +121,9 @@ pub(crate) struct Reconciler {
     /// The claim attempt in progress.
     claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
     /// The time of the next claim attempt.
-    claim_again: Option<Timestamp>,
+    retry_claim_at: Option<Timestamp>,
     /// The error of the last claim attempt. A repeated error is logged only once.
-    unclaimed: Option<String>,
+    last_claim_error: Option<String>,
     /// True if, at the last check, older Configurators had used up the quota of Configurators.
     is_over_quota: bool,
 }
@@ -147,7 +147,7 @@ impl Reconciler {
         reporter: Reporter,
         leaving: CancellationToken,
     ) -> Self {
-        let known = known_before(&desired.borrow());
+        let observed = restore_observed_state(&desired.borrow());
         let rights = RightsReview::new(
             shared.client.clone(),
             shared.reviews.clone(),
@@ -168,8 +168,8 @@ impl Reconciler {
             is_over_quota: false,
             claim,
             claiming: None,
-            claim_again: None,
-            unclaimed: None,
+            retry_claim_at: None,
+            last_claim_error: None,
             parameters: None,
             flows,
             flow_changes: 0,
@@ -180,18 +180,18 @@ impl Reconciler {
             reporter,
             worker: None,
             rights,
-            known,
+            observed,
             status_reporter,
-            look_again: None,
+            recheck_at: None,
             canary: None,
             decide_at: None,
             promoted: None,
             loading: None,
-            source: None,
-            ask_source: None,
-            asking: None,
+            source_version: None,
+            poll_source_at: None,
+            source_poll: None,
             failures: 0,
-            retried: None,
+            last_retry_request: None,
             requested_rollback: None,
             kind_to_release: None,
             reported_sets_policy: None,
@@ -202,7 +202,7 @@ impl Reconciler {
     ///
     /// The future that handles each event is boxed, so that an idle reconciler stays small.
     pub(crate) async fn run(mut self: Box<Self>) {
-        Box::pin(self.begin()).await;
+        Box::pin(self.initialize()).await;
         let shards = self.shared.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
         let end = loop {
@@ -211,7 +211,7 @@ impl Reconciler {
                 Err(end) => break end,
             };
             if let Some(event) = event {
-                Box::pin(self.on(event)).await;
+                Box::pin(self.handle(event)).await;
             }
         };
         match end {
@@ -226,14 +226,14 @@ impl Reconciler {
         }
     }
 
-    async fn begin(&mut self) {
+    async fn initialize(&mut self) {
         let resource = self.desired.borrow_and_update().clone();
         self.flows.mark_unchanged();
-        self.has_other_flows(&resource);
-        self.retried = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        self.take_flow_change(&resource);
+        self.last_retry_request = resource.annotations().get(RETRY_ANNOTATION).cloned();
         self.take_rollback_request(&resource);
-        self.look_at_claim();
-        self.take_over(&resource).await;
+        self.claim_if_due();
+        self.reconcile(&resource).await;
         self.publish_status_unless_loading().await;
     }
 
@@ -243,7 +243,7 @@ impl Reconciler {
     }
 
     /// Returns whether the flows available to the Configurator have changed since the last call.
-    fn has_other_flows(&mut self, resource: &resource::Configurator) -> bool {
+    fn take_flow_change(&mut self, resource: &resource::Configurator) -> bool {
         let changes = self.shared_flows().changes(&resource.key().namespace);
         std::mem::replace(&mut self.flow_changes, changes) != changes
     }
@@ -254,27 +254,27 @@ impl Reconciler {
         if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
             return false;
         }
-        if self.loading.is_some() || self.known.refusal.is_some() {
+        if self.loading.is_some() || self.observed.refusal.is_some() {
             return true;
         }
-        let now = declaration::check(resource, &self.shared_flows());
+        let current = declaration::check(resource, &self.shared_flows());
         let running = self
             .worker
             .as_ref()
             .map(|worker| &worker.configurator.machine);
-        match (now, running) {
-            (Ok(now), Some(running)) => now.machine != *running,
+        match (current, running) {
+            (Ok(current), Some(running)) => current.machine != *running,
             _ => true,
         }
     }
 
     /// Retries permanently failed objects if the retry annotation has a new value.
     fn retry(&mut self, resource: &resource::Configurator) {
-        let asked = resource.annotations().get(RETRY_ANNOTATION).cloned();
-        if asked == self.retried || asked.is_none() {
+        let requested = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        if requested == self.last_retry_request || requested.is_none() {
             return;
         }
-        self.retried = asked;
+        self.last_retry_request = requested;
         if let Some(worker) = &self.worker {
             worker.retry();
         }
@@ -283,17 +283,17 @@ impl Reconciler {
     /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
     /// pinned and running as the canary.
     fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
-        let asked = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
-        let is_new = asked.is_some() && asked != self.requested_rollback;
-        self.requested_rollback = asked;
+        let requested = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
+        let is_new = requested.is_some() && requested != self.requested_rollback;
+        self.requested_rollback = requested;
         is_new && resource.metadata.deletion_timestamp.is_none()
     }
 
     /// Reports the rights that the cluster denies. Once a missing right is granted, retries the objects that waited for it.
-    fn on_reviewed(&mut self, reviewed: Reviewed) {
-        self.known.permitted = self.rights.verdict().cloned();
+    fn on_reviewed(&mut self, reviewed: ReviewOutcome) {
+        self.observed.permitted = self.rights.verdict().cloned();
         if reviewed.has_granted
-            && wait_for_rights(&self.known.report)
+            && may_wait_for_rights(&self.observed.report)
             && let Some(worker) = &self.worker
         {
             worker.retry();
@@ -331,26 +331,27 @@ impl Reconciler {
         if let Err(fault) = removed {
             tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");
         }
-        self.shared.observer.noticed(&key, &Notice::Stopped);
+        self.shared.observer.on_notice(&key, &Notice::Stopped);
         tracing::info!(configurator = %key, "stopped");
     }
 
-    async fn take_over(&mut self, resource: &Arc<resource::Configurator>) {
-        self.look_again = None;
+    async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
+        self.recheck_at = None;
         let generation = resource.metadata.generation.unwrap_or_default();
         // A deleted Configurator keeps running until its sets are gone, because their members are deleted with their owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
-            self.known.generation = generation;
+            self.observed.generation = generation;
             self.loading = None;
-            self.asking = None;
+            self.source_poll = None;
             self.release(resource).await;
             return;
         }
         let is_same = |(running, _): &(i64, String)| *running == generation;
-        let is_running = self.known.running.as_ref().is_some_and(is_same) && self.worker.is_some();
-        if is_running && self.known.refusal.is_none() {
+        let is_running =
+            self.observed.running.as_ref().is_some_and(is_same) && self.worker.is_some();
+        if is_running && self.observed.refusal.is_none() {
             // Any load in progress belongs to this generation: a change at the source triggered it.
-            self.known.generation = generation;
+            self.observed.generation = generation;
         } else {
             self.load(resource);
         }
@@ -369,20 +370,22 @@ impl Reconciler {
         if resource.metadata.deletion_timestamp.is_some() {
             return self.status_reporter.remove_host_entry().await;
         }
-        self.status_reporter.publish(&resource, &self.known).await;
+        self.status_reporter
+            .publish(&resource, &self.observed)
+            .await;
         let is_up_to_date =
-            |other: &resource::HostStatus| other.observed_generation >= self.known.generation;
+            |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
         if self.shared.shards.is_some()
             && self.status_reporter.is_status_writer()
             && self.status_reporter.others().iter().all(is_up_to_date)
         {
-            self.release_earlier().await;
+            self.release_stale_finalizers().await;
         }
     }
 }
 
 /// Restores the state that another host, or this host before a restart, left in the status.
-fn known_before(resource: &resource::Configurator) -> ObservedState {
+fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
     let status = resource.status.clone().unwrap_or_default();
     ObservedState {
         stable: status.module_digest,
@@ -400,9 +403,9 @@ pub(crate) fn start(
     host_statuses: HostStatuses,
     reporter: Reporter,
     leaving: CancellationToken,
-    before: Option<ReconcilerLife>,
-) -> ReconcilerLife {
-    let (life, lives) = watch::channel(());
+    predecessor: Option<ReconcilerHandle>,
+) -> ReconcilerHandle {
+    let (alive, receiver) = watch::channel(());
     // A future stores its arguments twice, so pass a box.
     let reconciler = Box::new(Reconciler::new(
         shared.clone(),
@@ -413,11 +416,11 @@ pub(crate) fn start(
         leaving,
     ));
     tasks.spawn(TaskKind::Worker, async move {
-        if let Some(before) = before {
-            before.end().await;
+        if let Some(predecessor) = predecessor {
+            predecessor.join().await;
         }
         reconciler.run().await;
-        drop(life);
+        drop(alive);
     });
-    ReconcilerLife(lives)
+    ReconcilerHandle(receiver)
 }

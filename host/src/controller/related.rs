@@ -15,7 +15,7 @@ use kube::api::ApiResource;
 use kube::runtime::watcher::Event;
 
 use super::object_watches::ObjectEvent;
-use crate::clock::{SharedClock, until};
+use crate::clock::{SharedClock, sleep_until};
 use crate::watched::LazyObject;
 
 /// The most events that one poll reads, so that a busy kind does not hold up the worker.
@@ -118,7 +118,7 @@ fn throttle(
         if batch.is_empty() || pause.is_some() {
             return Poll::Pending;
         }
-        pause = Some(until(clock.clone(), Some(clock.now().after(interval))).boxed());
+        pause = Some(sleep_until(clock.clone(), Some(clock.now().after(interval))).boxed());
         Poll::Ready(Some(Ok(std::mem::take(&mut batch))))
     })
 }

@@ -17,7 +17,7 @@ pub struct HostReport {
     /// The report of each Configurator, keyed by `NAMESPACE/NAME`, or by `NAME` for a ClusterConfigurator.
     pub reconcilers: BTreeMap<String, ReconcilerReport>,
     /// The Configurators that are outside the host's scope, named in the same way.
-    pub outside: BTreeSet<String>,
+    pub out_of_scope: BTreeSet<String>,
     /// The reason why the Configurators currently cannot be watched.
     pub watch_error: Option<String>,
 }
@@ -30,7 +30,7 @@ pub struct ReconcilerReport {
     /// True if nothing is running, queued or waiting for a retry.
     pub is_settled: bool,
     /// True if runs have been polling for a while for objects that are still not ready. See
-    /// [`LONGEST_WAIT`](configurator_core::run::LONGEST_WAIT).
+    /// [`MAX_POLL_INTERVAL`](configurator_core::run::MAX_POLL_INTERVAL).
     pub has_stalled_poll: bool,
 }
 
@@ -88,17 +88,20 @@ impl Reporter {
 
     /// Replaces the Configurator's entry in the report.
     pub fn publish(&self, report: ReconcilerReport) {
-        self.reports.send_if_modified(|known| {
+        self.reports.send_if_modified(|host_report| {
             !self.is_retired.load(Ordering::Relaxed)
-                && known.reconcilers.insert(self.name.to_string(), report) != Some(report)
+                && host_report
+                    .reconcilers
+                    .insert(self.name.to_string(), report)
+                    != Some(report)
         });
     }
 
     /// Removes the Configurator from the report. Later updates from any clone are ignored.
     pub fn retire(&self) {
-        self.reports.send_if_modified(|known| {
+        self.reports.send_if_modified(|host_report| {
             let was_retired = self.is_retired.swap(true, Ordering::Relaxed);
-            !was_retired && known.reconcilers.remove(&*self.name).is_some()
+            !was_retired && host_report.reconcilers.remove(&*self.name).is_some()
         });
     }
 }

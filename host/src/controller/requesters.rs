@@ -19,24 +19,24 @@ use crate::resource::admission::{commands_binding, commands_policy};
 use crate::resource::command::{Command, RequesterStatus};
 
 /// How long the result of a check is cached.
-const ASK_AGAIN: Duration = Duration::from_secs(10);
+const CACHE_TTL: Duration = Duration::from_secs(10);
 /// The timeout for the check. After a timeout, requesters count as unverified.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// The time for a new policy to reach all API servers.
-const SETTLES_WITHIN: Duration = Duration::from_secs(10);
+const PROPAGATION_DELAY: Duration = Duration::from_secs(10);
 
 /// Detects whether the admission policy for Commands is installed.
 pub(crate) struct Requesters {
     client: Client,
     clock: SharedClock,
-    known: Mutex<Option<Known>>,
+    cached: Mutex<Option<CachedCheck>>,
 }
 
 #[derive(Clone, Copy)]
-struct Known {
-    asked: Timestamp,
+struct CachedCheck {
+    checked_at: Timestamp,
     /// The time when the policy was installed, or `None` if it is missing.
-    since: Option<Timestamp>,
+    installed_at: Option<Timestamp>,
 }
 
 impl Requesters {
@@ -44,61 +44,64 @@ impl Requesters {
         Self {
             client,
             clock,
-            known: Mutex::new(None),
+            cached: Mutex::new(None),
         }
     }
 
     /// Returns whether the API server verified the requester of the Command. A result that a host already wrote to the Command's status
     /// takes precedence.
-    pub(crate) async fn are_verified(&self, command: &Command) -> bool {
+    pub(crate) async fn is_verified(&self, command: &Command) -> bool {
         let status = command.status.as_ref();
-        if let Some(known) = status.and_then(|status| status.requester) {
-            return known == RequesterStatus::Verified;
+        if let Some(recorded) = status.and_then(|status| status.requester) {
+            return recorded == RequesterStatus::Verified;
         }
         let created = command
             .creation_timestamp()
             .and_then(|time| timestamp(&time));
-        let since = self.in_place_since().await;
-        since
+        let installed_at = self.installed_since().await;
+        installed_at
             .zip(created)
-            .is_some_and(|(since, created)| since.after(SETTLES_WITHIN) <= created)
+            .is_some_and(|(installed_at, created)| installed_at.after(PROPAGATION_DELAY) <= created)
     }
 
-    async fn in_place_since(&self) -> Option<Timestamp> {
-        let mut known = self.known.lock().await;
+    async fn installed_since(&self) -> Option<Timestamp> {
+        let mut cached = self.cached.lock().await;
         let now = self.clock.now();
-        if let Some(known) = *known
-            && known.asked.after(ASK_AGAIN) > now
+        if let Some(cached) = *cached
+            && cached.checked_at.after(CACHE_TTL) > now
         {
-            return known.since;
+            return cached.installed_at;
         }
-        let since = tokio::time::timeout(PATIENCE, self.ask()).await;
-        let since = since.unwrap_or_default();
-        *known = Some(Known { asked: now, since });
-        since
+        let installed_at = tokio::time::timeout(TIMEOUT, self.query()).await;
+        let installed_at = installed_at.unwrap_or_default();
+        *cached = Some(CachedCheck {
+            checked_at: now,
+            installed_at,
+        });
+        installed_at
     }
 
     /// Returns the time since which a policy with the expected spec, under any name, has been bound.
-    async fn ask(&self) -> Option<Timestamp> {
-        let wanted = commands_policy();
-        let policies = self.all::<ValidatingAdmissionPolicy>().await?;
-        let bindings = self.all::<ValidatingAdmissionPolicyBinding>().await?;
+    async fn query(&self) -> Option<Timestamp> {
+        let expected = commands_policy();
+        let policies = self.list_all::<ValidatingAdmissionPolicy>().await?;
+        let bindings = self.list_all::<ValidatingAdmissionPolicyBinding>().await?;
         let policies = policies
             .iter()
-            .filter(|policy| is_same(&policy.spec, &wanted));
-        let in_place = policies.filter_map(|policy| {
-            let wanted = commands_binding(&policy.name);
+            .filter(|policy| is_same(&policy.spec, &expected));
+        let install_times = policies.filter_map(|policy| {
+            let expected = commands_binding(&policy.name);
             let bindings = bindings
                 .iter()
-                .filter(|binding| is_same(&binding.spec, &wanted));
+                .filter(|binding| is_same(&binding.spec, &expected));
             let bound = bindings.map(|binding| binding.created).min()?;
             Some(policy.created.max(bound))
         });
-        in_place.min()
+        install_times.min()
     }
 
     /// Returns all objects of a kind that are not being deleted, or `None` if they cannot be listed.
-    async fn all<K>(&self) -> Option<Vec<Stored>>
+    async fn list_all<K>(&self) -> Option<Vec<Stored>>
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Serialize,
     {
@@ -136,20 +139,21 @@ fn timestamp(time: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Time) -> Opt
 
 /// Returns whether a stored value equals the expected one. Ignores the defaults that an API server adds. Any other extra field may weaken
 /// the policy.
-fn is_same(stored: &Value, wanted: &Value) -> bool {
-    match (stored, wanted) {
-        (Value::Object(stored), Value::Object(wanted)) => {
-            wanted.keys().all(|name| stored.contains_key(name))
-                && stored.iter().all(|(name, value)| match wanted.get(name) {
-                    Some(wanted) => is_same(value, wanted),
+fn is_same(stored: &Value, expected: &Value) -> bool {
+    match (stored, expected) {
+        (Value::Object(stored), Value::Object(expected)) => {
+            expected.keys().all(|name| stored.contains_key(name))
+                && stored.iter().all(|(name, value)| match expected.get(name) {
+                    Some(expected) => is_same(value, expected),
                     None => is_default(name, value),
                 })
         }
-        (Value::Array(stored), Value::Array(wanted)) => {
-            let mut pairs = stored.iter().zip(wanted);
-            stored.len() == wanted.len() && pairs.all(|(stored, wanted)| is_same(stored, wanted))
+        (Value::Array(stored), Value::Array(expected)) => {
+            let mut pairs = stored.iter().zip(expected);
+            stored.len() == expected.len()
+                && pairs.all(|(stored, expected)| is_same(stored, expected))
         }
-        _ => stored == wanted,
+        _ => stored == expected,
     }
 }
 
@@ -170,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_manifests_are_the_wanted_ones() {
+    fn the_manifests_match_the_expected_policy() {
         let manifests = include_str!("../../../deploy/kustomize/base/commands.yaml");
         let manifests: Vec<Value> = serde_saphyr::from_multiple(manifests).unwrap();
         let name = manifests[0]["metadata"]["name"].as_str().unwrap();
@@ -179,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_weaker_policy_is_not_the_one() {
+    fn a_weaker_policy_does_not_match() {
         let policy = commands_policy();
         let mut served = policy.clone();
         served["matchConstraints"]["matchPolicy"] = "Equivalent".into();

@@ -22,7 +22,7 @@ use kube::api::{Api, PostParams};
 use tokio::sync::Semaphore;
 
 use super::worker::{MAX_LISTED, WorkerReport};
-use crate::clock::{SharedClock, until};
+use crate::clock::{SharedClock, sleep_until};
 use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource::FailureStatus;
@@ -33,13 +33,13 @@ const CONCURRENCY: usize = 8;
 /// The maximum number of concurrent reviews on a host. A change to one role can affect all of the host's Configurators.
 pub const MAX_REVIEWS: usize = 4;
 /// The maximum number of access checks in one review. Further rights are not checked.
-pub const MAX_QUESTIONS: usize = 256;
+pub const MAX_ACCESS_CHECKS: usize = 256;
 /// The maximum number of denied rights that the condition lists.
-const NAMED: usize = 10;
+const MAX_LISTED_RIGHTS: usize = 10;
 /// The interval between reviews.
-const AGAIN: Duration = Duration::from_secs(300);
+const REVIEW_INTERVAL: Duration = Duration::from_secs(300);
 /// The interval between reviews while a right is denied or the cluster cannot be queried.
-const REFUSED_AGAIN: Duration = Duration::from_secs(20);
+const REFUSED_REVIEW_INTERVAL: Duration = Duration::from_secs(20);
 
 /// A right, and the identity that needs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,7 +61,7 @@ impl fmt::Display for NeededRight {
 }
 
 /// The delay between an RBAC change and the next review. RBAC changes often arrive in bursts.
-const CHANGED_AGAIN: Duration = Duration::from_secs(1);
+const RBAC_DEBOUNCE: Duration = Duration::from_secs(1);
 
 /// The result of a review.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,7 +79,7 @@ pub enum Verdict {
         needed: usize,
     },
     /// The cluster could not be queried.
-    CannotAsk {
+    CheckFailed {
         /// The error message.
         message: String,
     },
@@ -91,27 +91,27 @@ impl Verdict {
     pub fn condition(&self) -> (&'static str, &'static str, String) {
         match self {
             Self::Allowed { needed } => {
-                let message = format!("the cluster allows {}", asked(*needed));
+                let message = format!("the cluster allows {}", describe_needed(*needed));
                 ("True", "AllAllowed", message)
             }
             Self::Refused { rights, needed } => {
-                let mut named: Vec<String> = rights
+                let mut listed: Vec<String> = rights
                     .iter()
-                    .take(NAMED)
+                    .take(MAX_LISTED_RIGHTS)
                     .map(NeededRight::to_string)
                     .collect();
-                if let Some(more @ 1..) = rights.len().checked_sub(NAMED) {
-                    named.push(format!("{more} more"));
+                if let Some(more @ 1..) = rights.len().checked_sub(MAX_LISTED_RIGHTS) {
+                    listed.push(format!("{more} more"));
                 }
                 let message = format!(
                     "the cluster refuses {} of {}: {}; `configurator rbac -f FILE` prints the roles that grant them",
                     rights.len(),
-                    asked(*needed),
-                    named.join(", ")
+                    describe_needed(*needed),
+                    listed.join(", ")
                 );
                 ("False", "Refused", message)
             }
-            Self::CannotAsk { message } => {
+            Self::CheckFailed { message } => {
                 let message = format!(
                     "cannot check the permissions in the cluster; the host retries: {message}"
                 );
@@ -121,10 +121,10 @@ impl Verdict {
     }
 }
 
-fn asked(needed: usize) -> String {
-    match needed.checked_sub(MAX_QUESTIONS) {
+fn describe_needed(needed: usize) -> String {
+    match needed.checked_sub(MAX_ACCESS_CHECKS) {
         Some(more @ 1..) => {
-            format!("the {MAX_QUESTIONS} rights that the host checked; {more} more are needed")
+            format!("the {MAX_ACCESS_CHECKS} rights that the host checked; {more} more are needed")
         }
         _ => format!("the {needed} rights that are needed"),
     }
@@ -132,7 +132,7 @@ fn asked(needed: usize) -> String {
 
 /// The changes since the previous review.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Reviewed {
+pub struct ReviewOutcome {
     /// True if a previously denied right is now granted.
     pub has_granted: bool,
     /// True if the verdict has changed.
@@ -152,7 +152,7 @@ struct Subject {
 pub struct RightsReview {
     client: Client,
     /// Limits the reviews of all Configurators.
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     clock: SharedClock,
     seed: u64,
     subject: Option<Subject>,
@@ -160,12 +160,12 @@ pub struct RightsReview {
     /// The rights that were denied in the last review that reached the cluster.
     refused: Vec<NeededRight>,
     /// The review in progress. The mutex is never locked. It only makes the future `Sync`, which the reconciler must be.
-    under_way: Option<Mutex<BoxFuture<'static, Verdict>>>,
+    in_flight: Option<Mutex<BoxFuture<'static, Verdict>>>,
     due: Option<Timestamp>,
     /// True if rights have changed since the review in progress started.
     is_outdated: bool,
     /// The time when the last review ended.
-    last: Timestamp,
+    last_review_at: Timestamp,
     /// The number of objects known to have failed permanently because of a missing right.
     failed_objects: usize,
 }
@@ -173,41 +173,41 @@ pub struct RightsReview {
 impl RightsReview {
     /// Creates an idle reviewer. No review runs until `start` is called.
     #[must_use]
-    pub fn new(client: Client, turns: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
+    pub fn new(client: Client, permits: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
         Self {
             client,
-            turns,
+            permits,
             clock,
             seed,
             subject: None,
             verdict: None,
             refused: Vec::new(),
-            under_way: None,
+            in_flight: None,
             due: None,
             is_outdated: false,
-            last: Timestamp::default(),
+            last_review_at: Timestamp::default(),
             failed_objects: 0,
         }
     }
 
     /// Starts reviews for a newly running generation. The first review is due immediately.
-    pub fn begin(&mut self, configurator: Arc<Configurator>, watched: WatchedResource) {
+    pub fn start(&mut self, configurator: Arc<Configurator>, watched: WatchedResource) {
         self.subject = Some(Subject {
             configurator,
             watched,
             writes_statuses: false,
         });
-        self.under_way = None;
+        self.in_flight = None;
         self.due = Some(self.clock.now());
         self.failed_objects = 0;
     }
 
     /// Stops the reviews, because the Configurator no longer runs.
-    pub fn end(&mut self) {
+    pub fn stop(&mut self) {
         self.subject = None;
         self.refused.clear();
         self.verdict = None;
-        self.under_way = None;
+        self.in_flight = None;
         self.due = None;
     }
 
@@ -218,7 +218,7 @@ impl RightsReview {
     }
 
     /// Schedules an earlier review if more objects have failed with permission errors. A right may have been revoked since the last review.
-    pub fn look_at(&mut self, report: &WorkerReport) {
+    pub fn observe_report(&mut self, report: &WorkerReport) {
         let Some(subject) = &mut self.subject else {
             return;
         };
@@ -226,77 +226,84 @@ impl RightsReview {
         // A run names its own status write `status`.
         subject.writes_statuses |= refused().any(|failed| failed.request == "status");
         let failed_objects = refused().count();
-        let is_more = failed_objects > std::mem::replace(&mut self.failed_objects, failed_objects);
-        if is_more && let Some(due) = self.due {
-            let soon = self.last.after(REFUSED_AGAIN).max(self.clock.now());
+        let has_increased =
+            failed_objects > std::mem::replace(&mut self.failed_objects, failed_objects);
+        if has_increased && let Some(due) = self.due {
+            let soon = self
+                .last_review_at
+                .after(REFUSED_REVIEW_INTERVAL)
+                .max(self.clock.now());
             self.due = Some(due.min(soon));
         }
     }
 
     /// Schedules a review because rights may have changed. Such reviews run at most once a second.
-    pub fn look_again(&mut self) {
-        self.is_outdated = self.under_way.is_some();
-        let soon = self.last.after(CHANGED_AGAIN).max(self.clock.now());
+    pub fn schedule_review(&mut self) {
+        self.is_outdated = self.in_flight.is_some();
+        let soon = self
+            .last_review_at
+            .after(RBAC_DEBOUNCE)
+            .max(self.clock.now());
         self.due = self.due.map(|due| due.min(soon));
     }
 
     /// Returns whether the ServiceAccount has lost the right to read the watched objects. Never true for the host's own identity, whose
     /// watch ends on its own.
     #[must_use]
-    pub fn refuse_watching(&self) -> bool {
+    pub fn is_watch_denied(&self) -> bool {
         let Some(subject) = &self.subject else {
             return false;
         };
         let mut reads = Rights::default();
-        reads.reads(&subject.configurator, &subject.watched);
-        let reads = reads.each();
+        reads.grant_reads(&subject.configurator, &subject.watched);
+        let reads = reads.to_list();
         let is_read =
             |needed: &NeededRight| needed.account.is_some() && reads.contains(&needed.right);
         self.refused.iter().any(is_read)
     }
 
     /// Waits until a review ends. If this future is dropped, the next call resumes the review in progress.
-    pub async fn next(&mut self) -> Reviewed {
+    pub async fn next(&mut self) -> ReviewOutcome {
         let verdict = loop {
-            match (&mut self.under_way, &self.subject) {
-                (Some(under_way), _) => {
-                    let under_way = under_way.get_mut();
-                    break under_way.unwrap_or_else(PoisonError::into_inner).await;
+            match (&mut self.in_flight, &self.subject) {
+                (Some(in_flight), _) => {
+                    let in_flight = in_flight.get_mut();
+                    break in_flight.unwrap_or_else(PoisonError::into_inner).await;
                 }
                 (None, Some(subject)) => {
                     let subject = subject.clone();
-                    until(self.clock.clone(), self.due).await;
-                    let (client, turns) = (self.client.clone(), self.turns.clone());
+                    sleep_until(self.clock.clone(), self.due).await;
+                    let (client, permits) = (self.client.clone(), self.permits.clone());
                     let review = async move {
                         // The semaphore is never closed.
-                        let _turn = turns.acquire().await;
+                        let _permit = permits.acquire().await;
                         review(client, subject).await
                     };
-                    self.under_way = Some(Mutex::new(review.boxed()));
+                    self.in_flight = Some(Mutex::new(review.boxed()));
                 }
                 (None, None) => std::future::pending().await,
             }
         };
-        self.under_way = None;
-        self.last = self.clock.now();
+        self.in_flight = None;
+        self.last_review_at = self.clock.now();
         let (wait, refused) = match &verdict {
-            Verdict::Allowed { .. } => (AGAIN, Vec::new()),
-            Verdict::Refused { rights, .. } => (REFUSED_AGAIN, rights.clone()),
+            Verdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
+            Verdict::Refused { rights, .. } => (REFUSED_REVIEW_INTERVAL, rights.clone()),
             // No right is known to have been granted, so keep the previous denials.
-            Verdict::CannotAsk { .. } => (REFUSED_AGAIN, self.refused.clone()),
+            Verdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
         };
         // Add jitter, so that the Configurators and hosts of a cluster do not all query at the same moment.
-        let jitter = self.seed ^ self.last.as_millis().unsigned_abs();
+        let jitter = self.seed ^ self.last_review_at.as_millis().unsigned_abs();
         let wait = match std::mem::take(&mut self.is_outdated) {
-            true => CHANGED_AGAIN,
+            true => RBAC_DEBOUNCE,
             false => jittered(wait, jitter),
         };
-        self.due = Some(self.last.after(wait));
+        self.due = Some(self.last_review_at.after(wait));
         let has_granted = self.refused.iter().any(|right| !refused.contains(right));
         self.refused = refused;
         let has_changed = self.verdict.as_ref() != Some(&verdict);
         self.verdict = Some(verdict);
-        Reviewed {
+        ReviewOutcome {
             has_granted,
             has_changed,
         }
@@ -306,7 +313,7 @@ impl RightsReview {
 /// Returns whether failed objects may be waiting for a right. That is the case if a listed failure is a permission error, or if some
 /// failures are not listed.
 #[must_use]
-pub fn wait_for_rights(report: &WorkerReport) -> bool {
+pub fn may_wait_for_rights(report: &WorkerReport) -> bool {
     report.failures.iter().any(is_refusal) || report.counts.failed > MAX_LISTED
 }
 
@@ -315,7 +322,7 @@ fn is_refusal(failed: &FailureStatus) -> bool {
 }
 
 /// Returns the rights to check, in order: the host's own rights, the rights for watching, and the rights from the capabilities.
-fn needed(subject: &Subject) -> Vec<NeededRight> {
+fn needed_rights(subject: &Subject) -> Vec<NeededRight> {
     let Subject {
         configurator,
         watched,
@@ -330,34 +337,34 @@ fn needed(subject: &Subject) -> Vec<NeededRight> {
         None => host.clone(),
     };
     rights.grant_watch(configurator, watched, *writes_statuses);
-    let own = rights.each();
+    let watch_rights = rights.to_list();
     for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
         let path = format!("spec.capabilities.kubernetes[{index}]");
-        rights.capability(&configurator.key.to_string(), &path, rule);
+        rights.grant_capability(&configurator.key.to_string(), &path, rule);
     }
     rights.simplify();
-    let mut all = rights.each();
-    all.sort_by_key(|right| !own.contains(right));
+    let mut all = rights.to_list();
+    all.sort_by_key(|right| !watch_rights.contains(right));
     let all = all.into_iter().map(|right| NeededRight {
         right,
         account: account.clone(),
     });
-    let of_host = match account {
-        Some(_) => host.each(),
+    let host_rights = match account {
+        Some(_) => host.to_list(),
         None => Vec::new(),
     };
-    let of_host = of_host.into_iter().map(|right| NeededRight {
+    let host_rights = host_rights.into_iter().map(|right| NeededRight {
         right,
         account: None,
     });
-    of_host.chain(all).collect()
+    host_rights.chain(all).collect()
 }
 
 async fn review(client: Client, subject: Subject) -> Verdict {
-    let mut rights = needed(&subject);
+    let mut rights = needed_rights(&subject);
     let needed = rights.len();
-    rights.truncate(MAX_QUESTIONS);
-    let asking = stream::iter(rights).map(|right| {
+    rights.truncate(MAX_ACCESS_CHECKS);
+    let checks = stream::iter(rights).map(|right| {
         let client = acting_as(&client, right.account.as_ref());
         async move {
             let is_allowed = is_allowed(&client, &right.right).await?;
@@ -366,7 +373,7 @@ async fn review(client: Client, subject: Subject) -> Verdict {
     });
     // Keep the order, so that the same denials produce the same message.
     let refused: Result<Vec<Option<NeededRight>>, _> =
-        asking.buffered(CONCURRENCY).try_collect().await;
+        checks.buffered(CONCURRENCY).try_collect().await;
     match refused {
         Ok(refused) => {
             let rights: Vec<NeededRight> = refused.into_iter().flatten().collect();
@@ -375,32 +382,32 @@ async fn review(client: Client, subject: Subject) -> Verdict {
                 false => Verdict::Refused { rights, needed },
             }
         }
-        Err(error) => Verdict::CannotAsk {
-            message: objects::explained(&error),
+        Err(error) => Verdict::CheckFailed {
+            message: objects::describe_error(&error),
         },
     }
 }
 
 /// Asks the API server whether the client's user has this right.
 pub(super) async fn is_allowed(client: &Client, right: &Right) -> Result<bool, kube::Error> {
-    let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let review = SelfSubjectAccessReview {
         spec: SelfSubjectAccessReviewSpec {
             resource_attributes: Some(ResourceAttributes {
-                namespace: some(&right.namespace),
-                group: some(&right.group),
-                resource: some(&right.resource),
-                subresource: some(&right.subresource),
-                name: some(&right.name),
-                verb: some(right.verb),
+                namespace: non_empty(&right.namespace),
+                group: non_empty(&right.group),
+                resource: non_empty(&right.resource),
+                subresource: non_empty(&right.subresource),
+                name: non_empty(&right.name),
+                verb: non_empty(right.verb),
                 ..ResourceAttributes::default()
             }),
             ..SelfSubjectAccessReviewSpec::default()
         },
         ..SelfSubjectAccessReview::default()
     };
-    let answer = Api::all(client.clone())
+    let response = Api::all(client.clone())
         .create(&PostParams::default(), &review)
         .await?;
-    Ok(answer.status.is_some_and(|status| status.allowed))
+    Ok(response.status.is_some_and(|status| status.allowed))
 }

@@ -101,34 +101,38 @@ impl Rollout {
 
     /// Makes this module the stable one and ends the canary. All new runs use it.
     pub fn swap(&self, module: Arc<Module>) {
-        self.set(|modules| {
+        self.update(|modules| {
             modules.stable = ModuleHandle::new(module);
             modules.canary = None;
             let digest = modules.stable.handle.digest();
-            modules.rolled_back.take_if(|bad| bad == digest);
+            modules
+                .rolled_back
+                .take_if(|rolled_back| rolled_back == digest);
         });
     }
 
     /// Starts a canary. New runs of the objects in `fraction` use this module.
     pub fn start_canary(&self, fraction: Fraction, module: Arc<Module>) {
-        self.set(|modules| {
+        self.update(|modules| {
             let canary = ModuleHandle::new(module);
             let digest = canary.handle.digest();
-            modules.rolled_back.take_if(|bad| bad == digest);
+            modules
+                .rolled_back
+                .take_if(|rolled_back| rolled_back == digest);
             modules.canary = Some((fraction, canary));
         });
     }
 
     /// Rolls the canary back. All new runs use the stable module.
     pub fn roll_back(&self) {
-        self.set(|modules| {
+        self.update(|modules| {
             if let Some((_, canary)) = modules.canary.take() {
                 modules.rolled_back = Some(canary.handle.digest().to_owned());
             }
         });
     }
 
-    fn set(&self, change: impl FnOnce(&mut Modules)) {
+    fn update(&self, change: impl FnOnce(&mut Modules)) {
         let modules = self.modules.write();
         change(&mut modules.unwrap_or_else(PoisonError::into_inner));
         *self.runs() = RunCounts::default();

@@ -20,11 +20,11 @@ impl RoundRobin {
         mut sources: [Source<'_, T>; N],
     ) -> Poll<T> {
         for step in 0..N {
-            let at = (self.first + step) % N;
-            if let Some(source) = sources.get_mut(at)
+            let index = (self.first + step) % N;
+            if let Some(source) = sources.get_mut(index)
                 && let Poll::Ready(item) = source(context)
             {
-                self.first = (at + 1) % N;
+                self.first = (index + 1) % N;
                 return Poll::Ready(item);
             }
         }
@@ -39,10 +39,10 @@ mod tests {
     use super::*;
 
     /// Returns the items of `count` polls, where the sources marked in `ready` are always ready.
-    fn polled(ready: [bool; 3], count: usize) -> String {
-        let mut turns = RoundRobin::default();
-        let source = |at: usize, name: char| {
-            move |_: &mut Context<'_>| match ready[at] {
+    fn poll_items(ready: [bool; 3], count: usize) -> String {
+        let mut round_robin = RoundRobin::default();
+        let source = |index: usize, name: char| {
+            move |_: &mut Context<'_>| match ready[index] {
                 true => Poll::Ready(name),
                 false => Poll::Pending,
             }
@@ -54,7 +54,7 @@ mod tests {
                 &mut source(1, 'b'),
                 &mut source(2, 'c'),
             ];
-            match turns.poll(&mut context, sources) {
+            match round_robin.poll(&mut context, sources) {
                 Poll::Ready(name) => name,
                 Poll::Pending => '-',
             }
@@ -64,13 +64,13 @@ mod tests {
 
     #[test]
     fn sources_that_are_always_ready_alternate() {
-        assert_eq!(polled([true, true, true], 7), "abcabca");
-        assert_eq!(polled([true, false, true], 5), "acaca");
+        assert_eq!(poll_items([true, true, true], 7), "abcabca");
+        assert_eq!(poll_items([true, false, true], 5), "acaca");
     }
 
     #[test]
     fn one_source_alone_is_polled_each_time() {
-        assert_eq!(polled([false, true, false], 3), "bbb");
-        assert_eq!(polled([false, false, false], 2), "--");
+        assert_eq!(poll_items([false, true, false], 3), "bbb");
+        assert_eq!(poll_items([false, false, false], 2), "--");
     }
 }

@@ -38,15 +38,15 @@ impl RunRates {
             None => interval,
             Some(shards) => {
                 let held = i64::try_from(shards.held().len()).unwrap_or(i64::MAX);
-                interval.saturating_mul(i64::from(shards.number())) / held.max(1)
+                interval.saturating_mul(i64::from(shards.shard_count())) / held.max(1)
             }
         };
         let now = now.as_millis().saturating_mul(1000);
         let burst = i64::try_from(BURST.as_micros()).unwrap_or(i64::MAX);
-        let mut all = self.due.lock().unwrap_or_else(PoisonError::into_inner);
-        let due = match all.get_mut(namespace) {
+        let mut due_times = self.due.lock().unwrap_or_else(PoisonError::into_inner);
+        let due = match due_times.get_mut(namespace) {
             Some(due) => due,
-            None => all.entry(namespace.to_owned()).or_insert(now),
+            None => due_times.entry(namespace.to_owned()).or_insert(now),
         };
         let reserved = (*due).max(now);
         *due = reserved.saturating_add(interval);
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_begin_at_the_rate_after_a_burst() {
+    fn runs_start_at_the_quota_rate_after_a_burst() {
         let rates = RunRates::new(None);
         let now = millis(1_000_000);
         let reserved: Vec<_> = (0..100).map(|_| rates.reserve("team-a", 10, now)).collect();

@@ -48,7 +48,7 @@ impl Entry {
     ///
     /// # Errors
     /// Fails if the operating system cannot supply random bytes.
-    pub(crate) fn begin(object: &ObjectRef, revision: u64) -> Result<Self, Fault> {
+    pub(crate) fn initial(object: &ObjectRef, revision: u64) -> Result<Self, Fault> {
         let seal = URL_SAFE_NO_PAD.encode(random::<16>()?);
         Ok(Self {
             namespace: object.namespace.clone(),
@@ -57,26 +57,26 @@ impl Entry {
             seal,
             text: String::new(),
         }
-        .written())
+        .with_text())
     }
 
     /// Returns the entry for a state that was stored later.
-    pub(crate) fn follow(&self, revision: u64, seal: &str) -> Self {
+    pub(crate) fn successor(&self, revision: u64, seal: &str) -> Self {
         Self {
             revision,
             seal: seal.to_owned(),
             ..self.clone()
         }
-        .written()
+        .with_text()
     }
 
-    fn read(text: String) -> Option<Self> {
+    fn parse(text: String) -> Option<Self> {
         let entry: Self = serde_json::from_str(&text).ok()?;
         Some(Self { text, ..entry })
     }
 
     /// Fills in the serialized text.
-    fn written(self) -> Self {
+    fn with_text(self) -> Self {
         // Serializing strings and a number cannot fail.
         let text = serde_json::to_string(&self).unwrap_or_default();
         Self { text, ..self }
@@ -134,21 +134,25 @@ impl StateRecords {
         config: &dyn ConfigStore,
     ) -> Result<BTreeMap<String, Timestamp>, Fault> {
         let keys = config.scan(RETIRED).await?.into_iter();
-        let retired = keys.filter_map(|(key, since)| {
+        let retired = keys.filter_map(|(key, retired_at)| {
             let owner = key.strip_prefix(RETIRED)?.to_owned();
-            let since = since.parse().unwrap_or_default();
-            Some((owner, Timestamp::from_millis(since)))
+            let retired_at = retired_at.parse().unwrap_or_default();
+            Some((owner, Timestamp::from_millis(retired_at)))
         });
         Ok(retired.collect())
     }
 
-    /// Marks the records as retired: no Configurator with this name has existed since `since`.
+    /// Marks the records as retired: no Configurator with this name has existed since `retired_at`.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn retire(&self, since: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
-        let since = since.as_millis().to_string();
-        let write = Write::Put(self.retired_key(), since);
+    pub(crate) async fn retire(
+        &self,
+        retired_at: Timestamp,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        let retired_at = retired_at.as_millis().to_string();
+        let write = Write::Put(self.retired_key(), retired_at);
         self.config.write(vec![write], fences).await
     }
 
@@ -161,13 +165,16 @@ impl StateRecords {
         self.config.write(vec![write], fences).await
     }
 
-    /// Removes the records if their retirement time is still `since`. The states that they cover are no longer accepted afterwards.
+    /// Removes the records if their retirement time is still `retired_at`. The states that they cover are no longer accepted afterwards.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn close(&self, since: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn close(&self, retired_at: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
         let key = self.retired_key();
-        let is_retired = [Condition::is(key.as_str(), since.as_millis().to_string())];
+        let is_retired = [Condition::equals(
+            key.as_str(),
+            retired_at.as_millis().to_string(),
+        )];
         let prefixes = [REVISIONS, STATES, TREES].map(|prefix| format!("{prefix}{}/", self.owner));
         let writes = prefixes.into_iter().map(Write::DeletePrefix);
         let writes = writes.chain([Write::Delete(key)]).collect();
@@ -197,7 +204,7 @@ impl StateRecords {
     /// # Errors
     /// Fails if the config store cannot be written.
     pub(crate) async fn forget(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
-        let states = Write::DeletePrefix(self.moved_prefix(uid));
+        let states = Write::DeletePrefix(self.offloaded_prefix(uid));
         let revision = Write::Delete(self.revision_key(uid));
         self.config.write(vec![states, revision], fences).await
     }
@@ -208,10 +215,10 @@ impl StateRecords {
     /// Fails if the config store cannot be read.
     pub(crate) async fn entry(&self, uid: &str) -> Result<Option<Entry>, Fault> {
         let entry = self.config.get(&self.revision_key(uid)).await?;
-        Ok(entry.and_then(Entry::read))
+        Ok(entry.and_then(Entry::parse))
     }
 
-    /// Replaces the entry `known` with `entry`, and applies `writes` in the same transaction. Returns `false` and writes nothing if another
+    /// Replaces the entry `expected` with `entry`, and applies `writes` in the same transaction. Returns `false` and writes nothing if another
     /// writer has replaced the entry.
     ///
     /// # Errors
@@ -219,18 +226,22 @@ impl StateRecords {
     pub(crate) async fn record_revision(
         &self,
         uid: &str,
-        known: Option<&Entry>,
+        expected: Option<&Entry>,
         entry: &Entry,
         mut writes: Vec<Write>,
         fences: &[Fence],
     ) -> Result<bool, Fault> {
         let key = self.revision_key(uid);
-        let is_known = match known {
-            Some(known) => Condition::is(key.as_str(), known.text.as_str()),
+        let is_unchanged = match expected {
+            Some(expected) => Condition::equals(key.as_str(), expected.text.as_str()),
             None => Condition::is_absent(key.as_str()),
         };
         writes.push(Write::Put(key, entry.text.clone()));
-        if self.config.write_if(writes, &[is_known], fences).await? {
+        if self
+            .config
+            .write_if(writes, &[is_unchanged], fences)
+            .await?
+        {
             return Ok(true);
         }
         // An earlier attempt may have succeeded although its response was lost.
@@ -241,17 +252,17 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be read.
-    pub(crate) async fn moved(
+    pub(crate) async fn offloaded(
         &self,
         uid: &str,
         revision: u64,
     ) -> Result<Option<(Value, String)>, Fault> {
-        let Some(text) = self.config.get(&self.moved_key(uid, revision)).await? else {
+        let Some(text) = self.config.get(&self.offloaded_key(uid, revision)).await? else {
             return Ok(None);
         };
-        let mut moved: Value = serde_json::from_str(&text).unwrap_or_default();
-        let engine = objects::text(&moved, "/engine").to_owned();
-        let nodes = moved.get_mut("nodes").map(Value::take);
+        let mut offloaded: Value = serde_json::from_str(&text).unwrap_or_default();
+        let engine = objects::text(&offloaded, "/engine").to_owned();
+        let nodes = offloaded.get_mut("nodes").map(Value::take);
         Ok(Some((nodes.unwrap_or_default(), engine)))
     }
 
@@ -259,31 +270,31 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn move_out(
+    pub(crate) async fn offload(
         &self,
         uid: &str,
         revision: u64,
         memento: &Memento,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let write = self.moving(uid, revision, memento);
+        let write = self.offload_write(uid, revision, memento);
         self.config.write(vec![write], fences).await
     }
 
     /// Returns the write that stores the nodes and the engine part of a state.
-    pub(crate) fn moving(&self, uid: &str, revision: u64, memento: &Memento) -> Write {
-        let moved = json!({"nodes": memento.nodes, "engine": memento.engine.as_str()});
-        Write::Put(self.moved_key(uid, revision), moved.to_string())
+    pub(crate) fn offload_write(&self, uid: &str, revision: u64, memento: &Memento) -> Write {
+        let offloaded = json!({"nodes": memento.nodes, "engine": memento.engine.as_str()});
+        Write::Put(self.offloaded_key(uid, revision), offloaded.to_string())
     }
 
     /// Returns the write that removes a superseded state.
-    pub(crate) fn dropping(&self, uid: &str, revision: u64) -> Write {
-        Write::Delete(self.moved_key(uid, revision))
+    pub(crate) fn delete_write(&self, uid: &str, revision: u64) -> Write {
+        Write::Delete(self.offloaded_key(uid, revision))
     }
 
     /// Removes a superseded state. A failure is harmless.
-    pub(crate) async fn drop_moved(&self, uid: &str, revision: u64, fences: &[Fence]) {
-        let write = self.dropping(uid, revision);
+    pub(crate) async fn delete_offloaded(&self, uid: &str, revision: u64, fences: &[Fence]) {
+        let write = self.delete_write(uid, revision);
         if let Err(fault) = self.config.write(vec![write], fences).await {
             tracing::debug!(%fault, "an older state could not be removed");
         }
@@ -299,7 +310,7 @@ impl StateRecords {
     }
 
     /// Returns the write that stores the phase and the memento.
-    pub(crate) fn pointing(&self, uid: &str, pointer: &Value) -> Write {
+    pub(crate) fn pointer_write(&self, uid: &str, pointer: &Value) -> Write {
         Write::Put(self.pointer_key(uid), pointer.to_string())
     }
 
@@ -315,7 +326,7 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn keep_trees(
+    pub(crate) async fn store_trees(
         &self,
         trees: impl Iterator<Item = (String, String)>,
         fences: &[Fence],
@@ -337,12 +348,12 @@ impl StateRecords {
         format!("{RETIRED}{}", self.owner)
     }
 
-    fn moved_prefix(&self, uid: &str) -> String {
+    fn offloaded_prefix(&self, uid: &str) -> String {
         format!("{STATES}{}/{uid}/", self.owner)
     }
 
-    fn moved_key(&self, uid: &str, revision: u64) -> String {
-        format!("{}{revision}", self.moved_prefix(uid))
+    fn offloaded_key(&self, uid: &str, revision: u64) -> String {
+        format!("{}{revision}", self.offloaded_prefix(uid))
     }
 
     fn tree_key(&self, digest: &str) -> String {
@@ -350,6 +361,6 @@ impl StateRecords {
     }
 
     fn pointer_key(&self, uid: &str) -> String {
-        format!("{}phase", self.moved_prefix(uid))
+        format!("{}phase", self.offloaded_prefix(uid))
     }
 }

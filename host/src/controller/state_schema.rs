@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use configurator_core::configurator::StatePlace;
+use configurator_core::configurator::StateLocation;
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -53,13 +53,13 @@ struct Node {
 pub(crate) fn check(
     definition: &Definition,
     version: &str,
-    place: &StatePlace,
+    location: &StateLocation,
 ) -> Result<(), String> {
-    let StatePlace::Status {
+    let StateLocation::Status {
         phase,
         state,
         memento,
-    } = place
+    } = location
     else {
         return Ok(());
     };
@@ -76,16 +76,16 @@ pub(crate) fn check(
             "its version {version} has no subresource status: add subresources: {{status: {{}}}}"
         ));
     }
-    for (path, wanted, form) in [
-        (phase, Wanted::Text, "{type: string}"),
+    for (path, field_type, form) in [
+        (phase, FieldType::Text, "{type: string}"),
         (
             state,
-            Wanted::Anything,
+            FieldType::Anything,
             "{type: object, x-kubernetes-preserve-unknown-fields: true}",
         ),
-        (memento, Wanted::Text, "{type: string}"),
+        (memento, FieldType::Text, "{type: string}"),
     ] {
-        if !keeps(&found.schema.root, path, wanted) {
+        if !preserves(&found.schema.root, path, field_type) {
             return Err(format!(
                 "its schema would not keep .{}: declare it as {form}, or set spec.machine.state.in: ConfigMap",
                 path.join(".")
@@ -96,16 +96,16 @@ pub(crate) fn check(
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Wanted {
+enum FieldType {
     Text,
     Anything,
 }
 
-fn keeps(node: &Node, path: &[String], wanted: Wanted) -> bool {
+fn preserves(node: &Node, path: &[String], field_type: FieldType) -> bool {
     let Some((name, rest)) = path.split_first() else {
-        return match wanted {
-            Wanted::Text => node.kind.as_deref().is_none_or(|kind| kind == "string"),
-            Wanted::Anything => node.is_open,
+        return match field_type {
+            FieldType::Text => node.kind.as_deref().is_none_or(|kind| kind == "string"),
+            FieldType::Anything => node.is_open,
         };
     };
     let child = node
@@ -114,7 +114,7 @@ fn keeps(node: &Node, path: &[String], wanted: Wanted) -> bool {
         .or(node.additional_properties.as_ref());
     // `additionalProperties` may be a boolean, which declares nothing.
     match child.and_then(|child| serde_json::from_str(child.get()).ok()) {
-        Some(child) => keeps(&child, rest, wanted),
+        Some(child) => preserves(&child, rest, field_type),
         None => node.is_open,
     }
 }
@@ -135,13 +135,13 @@ mod tests {
         }]}});
         let definition = serde_json::from_str(&definition.to_string()).unwrap();
         let names = |last: &str| vec!["status".to_owned(), last.to_owned()];
-        let place = StatePlace::Status {
+        let location = StateLocation::Status {
             phase: names("phase"),
             state: names("state"),
             memento: names("memento"),
         };
-        let result = check(&definition, "v1", &place);
-        expected.assert_eq(&result.map_or_else(|why| why, |()| "it keeps them".to_owned()));
+        let result = check(&definition, "v1", &location);
+        expected.assert_eq(&result.map_or_else(|error| error, |()| "it keeps them".to_owned()));
     }
 
     #[test]
@@ -174,7 +174,7 @@ mod tests {
         let none = check(
             &serde_json::from_str(r#"{"spec": {"versions": [{"name": "v1"}]}}"#).unwrap(),
             "v1",
-            &StatePlace::ConfigStore,
+            &StateLocation::ConfigStore,
         );
         assert_eq!(none, Ok(()));
     }

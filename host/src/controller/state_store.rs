@@ -24,7 +24,7 @@ mod memento;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use configurator_core::configurator::{Configurator, StatePlace};
+use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::machine::memento::Memento;
@@ -38,9 +38,9 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 pub use self::location::config_map_name;
-use self::location::{at, at_mut};
+use self::location::{value_at, value_at_mut};
 pub use self::memento::read_unverified;
-use self::memento::{FORM, follows, parts, sealed};
+use self::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
 use super::state_records::{Entry, StateRecords};
 use crate::kubernetes_faults::fault_of;
 use crate::objects;
@@ -57,8 +57,8 @@ pub(crate) struct StateStore {
     /// The machine, including the trees of earlier declarations that were encountered.
     machine: Mutex<Arc<Machine>>,
     /// Set once the trees are stored.
-    kept: OnceCell<()>,
-    place: StatePlace,
+    trees_stored: OnceCell<()>,
+    location: StateLocation,
     configurator: ObjectRef,
     records: StateRecords,
     key: Arc<HostKey>,
@@ -102,7 +102,7 @@ impl StateHandle {
 }
 
 /// The result of loading a state.
-pub(crate) enum Found {
+pub(crate) enum LoadedState {
     /// The object was deleted.
     Gone,
     /// The stored state, or the default state if nothing is stored yet.
@@ -113,13 +113,13 @@ pub(crate) enum Found {
 
 /// The result of storing a state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Saved {
+pub(crate) enum SaveOutcome {
     /// The state is stored.
     Stored,
     /// The object was deleted.
     Gone,
     /// Another writer has stored a state meanwhile.
-    Foreign,
+    Conflict,
 }
 
 impl StateStore {
@@ -135,8 +135,8 @@ impl StateStore {
             client,
             resource,
             machine: Mutex::new(mode.machine.clone()),
-            kept: OnceCell::new(),
-            place: mode.place.clone(),
+            trees_stored: OnceCell::new(),
+            location: mode.location.clone(),
             configurator: configurator.key.clone(),
             records: StateRecords::new(config, &configurator.key),
             key,
@@ -147,14 +147,14 @@ impl StateStore {
     ///
     /// # Errors
     /// Fails if a server that holds a part of the state cannot be queried.
-    pub(crate) async fn load(&self, key: &ObjectRef, uid: &str) -> Result<Found, Fault> {
+    pub(crate) async fn load(&self, key: &ObjectRef, uid: &str) -> Result<LoadedState, Fault> {
         let seals = self.key.get().await?;
         let Some(object) = self.object(key, uid).await? else {
-            return Ok(Found::Gone);
+            return Ok(LoadedState::Gone);
         };
         let stored_parts = self.read_parts(key, uid, &object).await?;
         let recorded = self.records.entry(uid).await?;
-        let mut held = Box::new(StateHandle {
+        let mut handle = Box::new(StateHandle {
             key: key.clone(),
             uid: uid.to_owned(),
             object,
@@ -166,34 +166,34 @@ impl StateStore {
             recorded,
             needs_new_base: false,
         });
-        let untrusted = |mut held: Box<StateHandle>, why: &str| {
-            held.needs_new_base = true;
-            Ok(Found::Untrusted(held, why.to_owned()))
+        let untrusted = |mut handle: Box<StateHandle>, reason: &str| {
+            handle.needs_new_base = true;
+            Ok(LoadedState::Untrusted(handle, reason.to_owned()))
         };
         let Some(text) = stored_parts.memento else {
-            let is_begun = stored_parts
+            let has_started = stored_parts
                 .phase
                 .is_some_and(|phase| phase != self.machine().initial && !phase.is_empty());
             return match (
-                held.revision,
-                is_begun || has_nodes(stored_parts.nodes.as_ref()),
+                handle.revision,
+                has_started || has_nodes(stored_parts.nodes.as_ref()),
             ) {
-                (0, false) => Ok(Found::State(held, Box::default())),
-                (0, true) => untrusted(held, "it has a phase or nodes that no host has written"),
-                _ => untrusted(held, "its memento was removed"),
+                (0, false) => Ok(LoadedState::State(handle, Box::default())),
+                (0, true) => untrusted(handle, "it has a phase or nodes that no host has written"),
+                _ => untrusted(handle, "its memento was removed"),
             };
         };
-        let Some((revision, base, seal, engine)) = parts(&text) else {
+        let Some((revision, base, seal, engine)) = split_memento(&text) else {
             return untrusted(
-                held,
+                handle,
                 "its memento was not written by a host of this version",
             );
         };
         let phase = stored_parts.phase.unwrap_or_default();
         let (nodes, engine) = match engine {
-            "" => match self.records.moved(uid, revision).await? {
-                Some(moved) => moved,
-                None => return untrusted(held, "the config store does not have the rest of it"),
+            "" => match self.records.offloaded(uid, revision).await? {
+                Some(offloaded) => offloaded,
+                None => return untrusted(handle, "the config store does not have the rest of it"),
             },
             engine => (
                 stored_parts.nodes.unwrap_or_else(|| json!({})),
@@ -211,35 +211,35 @@ impl StateStore {
             memento.into_state().ok()
         });
         let Some(state) = state else {
-            return untrusted(held, CHANGED);
+            return untrusted(handle, CHANGED);
         };
         let is_sealed = Memento::sealed_nodes(&state).is_ok_and(|nodes| {
             let number = revision.to_string();
-            let parts = sealed(base, uid, &number, &state.phase, &nodes, &engine);
-            seals.is_seal(&parts, seal)
+            let parts = sealed_fields(base, uid, &number, &state.phase, &nodes, &engine);
+            seals.verify(&parts, seal)
         });
         if !is_sealed {
-            return untrusted(held, CHANGED);
+            return untrusted(handle, CHANGED);
         }
-        if let Err(why) = follows(held.recorded.as_ref(), revision, base, seal) {
-            return untrusted(held, &why);
+        if let Err(reason) = check_successor(handle.recorded.as_ref(), revision, base, seal) {
+            return untrusted(handle, &reason);
         }
         let machine = self.machine();
         for (phase, root) in &state.nodes {
             let is_needed = *phase == state.phase || state.unfinished.as_ref() == Some(phase);
             if let Some(digest) = machine.missing_tree(phase, root)
-                && !self.recall(digest).await?
+                && !self.load_tree(digest).await?
                 && is_needed
             {
-                let why = format!(
+                let reason = format!(
                     "its phase {phase:?} began under an earlier declaration, whose tree {digest} is missing from the config store or was modified"
                 );
-                return untrusted(held, &why);
+                return untrusted(handle, &reason);
             }
         }
-        held.revision = revision;
-        held.seal = seal.to_owned();
-        Ok(Found::State(held, Box::new(state)))
+        handle.revision = revision;
+        handle.seal = seal.to_owned();
+        Ok(LoadedState::State(handle, Box::new(state)))
     }
 
     /// Returns the declared machine, including the trees of earlier declarations that were encountered.
@@ -249,7 +249,7 @@ impl StateStore {
     }
 
     /// Loads a tree of an earlier declaration. Returns `false` if the tree is missing or differs from what a host stored.
-    async fn recall(&self, digest: &str) -> Result<bool, Fault> {
+    async fn load_tree(&self, digest: &str) -> Result<bool, Fault> {
         let tree = self.records.tree(digest).await?;
         let Some(tree) = tree.and_then(|tree| Node::restored(digest, &tree)) else {
             return Ok(false);
@@ -260,120 +260,126 @@ impl StateStore {
     }
 
     /// Stores the declared trees that contain flows.
-    async fn keep_trees(&self, fences: &[Fence]) -> Result<(), Fault> {
+    async fn store_trees(&self, fences: &[Fence]) -> Result<(), Fault> {
         let machine = self.machine();
         let trees = machine
-            .kept()
+            .flow_trees()
             .map(|(_, digest, tree)| (digest, tree.to_string()));
-        self.records.keep_trees(trees, fences).await
+        self.records.store_trees(trees, fences).await
     }
 
-    /// Stores the state. On success, updates `held` to match the stored state.
+    /// Stores the state. On success, updates `handle` to match the stored state.
     ///
     /// # Errors
     /// Fails if a request to a server fails. The state may or may not be stored then, and storing it again is safe.
     pub(crate) async fn save(
         &self,
-        held: &mut StateHandle,
+        handle: &mut StateHandle,
         state: &State,
         fences: &[Fence],
-    ) -> Result<Saved, Fault> {
+    ) -> Result<SaveOutcome, Fault> {
         let seals = self.key.get().await?;
-        let revision = held.revision + 1;
-        let deep = |error| {
+        let revision = handle.revision + 1;
+        let to_fault = |error| {
             Fault::new(
                 FaultKind::ResourceGeneric,
                 format!("the state cannot be stored: {error}"),
             )
         };
-        self.kept
-            .get_or_try_init(|| self.keep_trees(fences))
+        self.trees_stored
+            .get_or_try_init(|| self.store_trees(fences))
             .await?;
-        let (memento, bare) = Memento::of(&self.machine(), state).map_err(deep)?;
-        let base = match &held.recorded {
-            Some(recorded) if !held.needs_new_base => recorded.clone(),
-            _ => self.begin(held, fences).await?,
+        let (memento, sealed_nodes) = Memento::of(&self.machine(), state).map_err(to_fault)?;
+        let base = match &handle.recorded {
+            Some(recorded) if !handle.needs_new_base => recorded.clone(),
+            _ => self.record_new_base(handle, fences).await?,
         };
         let number = revision.to_string();
-        let seal = seals.seal(&sealed(
+        let seal = seals.seal(&sealed_fields(
             base.seal(),
-            &held.uid,
+            &handle.uid,
             &number,
             &memento.phase,
-            &bare,
+            &sealed_nodes,
             memento.engine.as_str(),
         ));
-        let prefix = format!("{FORM}.{number}.{}.{seal}.", base.seal());
-        if self.place == StatePlace::ConfigStore {
-            return self.save_here(held, &memento, prefix, seal, fences).await;
+        let prefix = format!("{FORMAT_VERSION}.{number}.{}.{seal}.", base.seal());
+        if self.location == StateLocation::ConfigStore {
+            return self
+                .save_to_config_store(handle, &memento, prefix, seal, fences)
+                .await;
         }
         let size = nodes_size(&memento.nodes) + memento.engine.size();
-        let is_moved = size > MAX_IN_OBJECT;
-        let (nodes, text) = if is_moved {
+        let is_offloaded = size > MAX_IN_OBJECT;
+        let (nodes, text) = if is_offloaded {
             self.records
-                .move_out(&held.uid, revision, &memento, fences)
+                .offload(&handle.uid, revision, &memento, fences)
                 .await?;
             (json!({}), prefix)
         } else {
             (memento.nodes, prefix + memento.engine.as_str())
         };
-        let saved = self.write(held, &memento.phase, nodes, &text).await?;
-        if saved == Saved::Stored {
-            if is_moved && held.revision > 0 {
+        let saved = self.write(handle, &memento.phase, nodes, &text).await?;
+        if saved == SaveOutcome::Stored {
+            if is_offloaded && handle.revision > 0 {
                 self.records
-                    .drop_moved(&held.uid, held.revision, fences)
+                    .delete_offloaded(&handle.uid, handle.revision, fences)
                     .await;
             }
-            held.revision = revision;
-            held.seal = seal;
-            held.stored = Some(text);
-            held.attempted = None;
+            handle.revision = revision;
+            handle.seal = seal;
+            handle.stored = Some(text);
+            handle.attempted = None;
         }
         Ok(saved)
     }
 
     /// Stores a state whose location is the config store, and records it, all in one transaction.
-    async fn save_here(
+    async fn save_to_config_store(
         &self,
-        held: &mut StateHandle,
+        handle: &mut StateHandle,
         memento: &Memento,
         text: String,
         seal: String,
         fences: &[Fence],
-    ) -> Result<Saved, Fault> {
-        let revision = held.revision + 1;
-        let Some(known) = &held.recorded else {
-            return Ok(Saved::Foreign);
+    ) -> Result<SaveOutcome, Fault> {
+        let revision = handle.revision + 1;
+        let Some(current) = &handle.recorded else {
+            return Ok(SaveOutcome::Conflict);
         };
-        let entry = known.follow(revision, &seal);
+        let entry = current.successor(revision, &seal);
         let pointer = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
-            self.records.moving(&held.uid, revision, memento),
-            self.records.pointing(&held.uid, &pointer),
+            self.records.offload_write(&handle.uid, revision, memento),
+            self.records.pointer_write(&handle.uid, &pointer),
         ];
-        if held.revision > 0 {
-            writes.push(self.records.dropping(&held.uid, held.revision));
+        if handle.revision > 0 {
+            writes.push(self.records.delete_write(&handle.uid, handle.revision));
         }
-        held.attempted = Some(text.clone());
+        handle.attempted = Some(text.clone());
         let is_written =
             self.records
-                .record_revision(&held.uid, Some(known), &entry, writes, fences);
+                .record_revision(&handle.uid, Some(current), &entry, writes, fences);
         if !is_written.await? {
-            return Ok(Saved::Foreign);
+            return Ok(SaveOutcome::Conflict);
         }
-        held.revision = revision;
-        held.seal = seal;
-        held.stored = Some(text);
-        held.attempted = None;
-        held.recorded = Some(entry);
-        Ok(Saved::Stored)
+        handle.revision = revision;
+        handle.seal = seal;
+        handle.stored = Some(text);
+        handle.attempted = None;
+        handle.recorded = Some(entry);
+        Ok(SaveOutcome::Stored)
     }
 
     /// Records a new entry for a state that has no stored predecessor. From then on, the host detects a removal of the state.
-    async fn begin(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<Entry, Fault> {
-        let entry = Entry::begin(&held.key, held.revision)?;
-        self.replace(held, entry.clone(), fences).await?;
-        held.needs_new_base = false;
+    async fn record_new_base(
+        &self,
+        handle: &mut StateHandle,
+        fences: &[Fence],
+    ) -> Result<Entry, Fault> {
+        let entry = Entry::initial(&handle.key, handle.revision)?;
+        self.replace_entry(handle, entry.clone(), fences).await?;
+        handle.needs_new_base = false;
         Ok(entry)
     }
 
@@ -383,37 +389,37 @@ impl StateStore {
     /// Fails if the config store cannot be written, or if another writer has recorded a state of the object.
     pub(crate) async fn record_revision(
         &self,
-        held: &mut StateHandle,
+        handle: &mut StateHandle,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let Some(recorded) = &held.recorded else {
+        let Some(recorded) = &handle.recorded else {
             return Ok(());
         };
-        if recorded.revision() == held.revision {
+        if recorded.revision() == handle.revision {
             return Ok(());
         }
-        let entry = recorded.follow(held.revision, &held.seal);
-        self.replace(held, entry, fences).await
+        let entry = recorded.successor(handle.revision, &handle.seal);
+        self.replace_entry(handle, entry, fences).await
     }
 
-    async fn replace(
+    async fn replace_entry(
         &self,
-        held: &mut StateHandle,
+        handle: &mut StateHandle,
         entry: Entry,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let known = held.recorded.as_ref();
-        let is_written = self
-            .records
-            .record_revision(&held.uid, known, &entry, Vec::new(), fences);
+        let current = handle.recorded.as_ref();
+        let is_written =
+            self.records
+                .record_revision(&handle.uid, current, &entry, Vec::new(), fences);
         if !is_written.await? {
             let message = format!(
                 "another writer has recorded a state of {} meanwhile; the host reads it again",
-                held.key
+                handle.key
             );
             return Err(Fault::new(FaultKind::ResourceConflict, message));
         }
-        held.recorded = Some(entry);
+        handle.recorded = Some(entry);
         Ok(())
     }
 
@@ -427,7 +433,7 @@ impl StateStore {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn object(&self, key: &ObjectRef, uid: &str) -> Result<Option<Value>, Fault> {
-        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let object = objects::get_json::<Value>(&api, &key.name).await;
         let object =
             object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
@@ -439,7 +445,7 @@ impl StateStore {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn uid(&self, key: &ObjectRef) -> Result<Option<String>, Fault> {
-        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let object = api.get_metadata_opt(&key.name).await;
         let object =
             object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
@@ -455,43 +461,43 @@ impl StateStore {
     ///
     /// # Errors
     /// Fails if the API request fails.
-    pub(crate) async fn refresh(&self, held: &mut StateHandle) -> Result<bool, Fault> {
-        let Some(object) = self.object(&held.key, &held.uid).await? else {
+    pub(crate) async fn refresh(&self, handle: &mut StateHandle) -> Result<bool, Fault> {
+        let Some(object) = self.object(&handle.key, &handle.uid).await? else {
             return Ok(false);
         };
-        self.note_version(held, &object);
-        held.object = object;
+        self.note_version(handle, &object);
+        handle.object = object;
         Ok(true)
     }
 
     /// Adopts the resource version of a newer object, so that the next state write does not conflict. Ignores an object that holds a
     /// different state, because the write must detect that.
-    pub(crate) fn note_version(&self, held: &mut StateHandle, object: &Value) {
-        if let StatePlace::Status { memento, .. } = &self.place
-            && at(object, memento).and_then(Value::as_str) == held.stored.as_deref()
+    pub(crate) fn note_version(&self, handle: &mut StateHandle, object: &Value) {
+        if let StateLocation::Status { memento, .. } = &self.location
+            && value_at(object, memento).and_then(Value::as_str) == handle.stored.as_deref()
         {
-            held.version = objects::text(object, "/metadata/resourceVersion").to_owned();
+            handle.version = objects::text(object, "/metadata/resourceVersion").to_owned();
         }
     }
 
     /// Returns whether each state write also returns the current object.
-    pub(crate) fn shows_objects(&self) -> bool {
-        matches!(self.place, StatePlace::Status { .. })
+    pub(crate) fn writes_return_object(&self) -> bool {
+        matches!(self.location, StateLocation::Status { .. })
     }
 
     /// Returns the object as handlers see it: the declared fields, without the memento.
     ///
     /// # Errors
     /// Fails if the object is nested too deeply.
-    pub(crate) fn shown(
+    pub(crate) fn handler_view(
         &self,
-        held: &StateHandle,
+        handle: &StateHandle,
         configurator: &Configurator,
     ) -> Result<Document, Fault> {
-        let mut object = held.object.clone();
-        if let StatePlace::Status { memento, .. } = &self.place
-            && let Some((last, above)) = memento.split_last()
-            && let Some(Value::Object(fields)) = at_mut(&mut object, above)
+        let mut object = handle.object.clone();
+        if let StateLocation::Status { memento, .. } = &self.location
+            && let Some((last, parents)) = memento.split_last()
+            && let Some(Value::Object(fields)) = value_at_mut(&mut object, parents)
         {
             fields.remove(last);
         }
@@ -502,7 +508,7 @@ impl StateStore {
         Document::of(&object).map_err(|error| {
             let message = format!(
                 "the object {} cannot be passed to a handler: {error}",
-                held.key
+                handle.key
             );
             Fault::new(FaultKind::ResourceGeneric, message)
         })

@@ -11,10 +11,10 @@ use kube::core::Request;
 use serde::Serialize;
 use serde_json::json;
 
-pub use self::published::{Published, Transition, transitions};
+pub use self::published::{PublishedStatus, Transition, transitions};
 use super::rights::Verdict;
 use super::worker::{MAX_LISTED, WorkerReport};
-use crate::objects::{self, Written};
+use crate::objects::{self, WrittenObject};
 use crate::resource::{
     self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
     FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
@@ -85,7 +85,7 @@ impl Refusal {
     }
 
     /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
-    pub(crate) fn for_now(reason: &'static str, message: String) -> Self {
+    pub(crate) fn temporary(reason: &'static str, message: String) -> Self {
         Self {
             may_change: true,
             ..Self::new(reason, message)
@@ -96,7 +96,7 @@ impl Refusal {
     pub(crate) fn denied(reason: &'static str, message: String) -> Self {
         Self {
             is_denial: true,
-            ..Self::for_now(reason, message)
+            ..Self::temporary(reason, message)
         }
     }
 
@@ -126,11 +126,11 @@ pub struct ObservedState {
     /// The canary, with its progress on all hosts.
     pub canary: Option<CanaryStatus>,
     /// The progress of the canary on this host.
-    pub own_canary: Option<HostCanaryStatus>,
+    pub local_canary: Option<HostCanaryStatus>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
     /// The reason why the running module may be older than the module at its source.
-    pub old_module: Option<String>,
+    pub source_error: Option<String>,
     /// The worker's latest report.
     pub report: WorkerReport,
     /// The result of the latest rights review.
@@ -140,7 +140,7 @@ pub struct ObservedState {
 impl ObservedState {
     /// Returns the refusal that keeps the newest generation from running. Returns `None` if only a newer module of the running generation
     /// was refused, because that generation continues with its current module.
-    fn obstacle(&self) -> Option<&Refusal> {
+    fn blocking_refusal(&self) -> Option<&Refusal> {
         let runs_newest = self
             .running
             .as_ref()
@@ -153,31 +153,31 @@ impl ObservedState {
 /// keep their transition times from `before`.
 #[must_use]
 pub fn status_of(
-    known: &ObservedState,
+    state: &ObservedState,
     others: &[HostStatus],
     before: &[Transition],
     now: Timestamp,
 ) -> ConfiguratorStatus {
     let conditions = [
-        (conditions::READY, ready_condition(ready(known, others))),
+        (conditions::READY, ready_condition(ready(state, others))),
         (
             conditions::RECONCILING,
-            boolean_condition(reconciling(known, others)),
+            boolean_condition(reconciling(state, others)),
         ),
-        (conditions::STALLED, boolean_condition(stalled(known))),
+        (conditions::STALLED, boolean_condition(stalled(state))),
         (
             conditions::MODULE_LOADED,
-            boolean_condition(module_loaded(known)),
+            boolean_condition(module_loaded(state)),
         ),
         (
             conditions::BOOTSTRAPPED,
-            boolean_condition(bootstrapped(known, others)),
+            boolean_condition(bootstrapped(state, others)),
         ),
         (
             conditions::DEGRADED,
-            boolean_condition(degraded(known, others)),
+            boolean_condition(degraded(state, others)),
         ),
-        (conditions::PERMITTED, permitted(known)),
+        (conditions::PERMITTED, permitted(state)),
     ];
     let conditions = conditions
         .into_iter()
@@ -189,75 +189,75 @@ pub fn status_of(
                 status: status.to_owned(),
                 reason: reason.to_owned(),
                 message,
-                observed_generation: Some(known.generation),
+                observed_generation: Some(state.generation),
                 last_transition_time: since,
             }
         })
         .collect();
-    let digest = module_digest(known);
+    let digest = module_digest(state);
     ConfiguratorStatus {
-        observed_generation: Some(known.generation),
-        mode: known.mode,
-        module: digest.as_deref().map(short),
+        observed_generation: Some(state.generation),
+        mode: state.mode,
+        module: digest.as_deref().map(short_digest),
         module_digest: digest,
-        previous_module_digest: known.previous.clone(),
-        canary: known.canary.clone(),
-        rolled_back: known.rolled_back.clone(),
+        previous_module_digest: state.previous.clone(),
+        canary: state.canary.clone(),
+        rolled_back: state.rolled_back.clone(),
         conditions,
-        counts: Some(counts(known, others)),
-        failures: failures(known, others),
-        delayed: delayed(known, others),
+        counts: Some(counts(state, others)),
+        failures: failures(state, others),
+        delayed: delayed(state, others),
         hosts: Vec::new(),
     }
 }
 
 /// Builds this host's entry in the status. `hosts` is the number of hosts that share the objects.
 #[must_use]
-pub fn host_status(known: &ObservedState, name: &str, shards: u16, hosts: usize) -> HostStatus {
+pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize) -> HostStatus {
     // Each host has two lists.
-    let room = MAX_HOST_LISTS_SIZE / hosts.max(1) / 2;
-    let report = &known.report;
-    let refusal = known.refusal.as_ref();
+    let max_bytes = MAX_HOST_LISTS_SIZE / hosts.max(1) / 2;
+    let report = &state.report;
+    let refusal = state.refusal.as_ref();
     let refusal = refusal.map(|refusal| (true, refusal.reason, refusal.message.clone()));
-    let (is_degraded, reason, message) = refusal.unwrap_or_else(|| degraded(known, &[]));
+    let (is_degraded, reason, message) = refusal.unwrap_or_else(|| degraded(state, &[]));
     HostStatus {
         name: name.to_owned(),
-        observed_generation: known.generation,
+        observed_generation: state.generation,
         shards,
         is_listed: report.is_listed,
         is_bootstrapped: report.is_bootstrapped,
-        counts: counts(known, &[]),
+        counts: counts(state, &[]),
         degraded: is_degraded.then(|| DegradedStatus {
             reason: reason.to_owned(),
             message,
         }),
-        module_digest: module_digest(known),
-        canary: known.own_canary.clone(),
-        rolled_back: known.rolled_back.clone(),
-        failures: newest(report.failures.clone(), |failure| &failure.time, room),
-        delayed: newest(report.delayed.clone(), |delay| &delay.time, room),
+        module_digest: module_digest(state),
+        canary: state.local_canary.clone(),
+        rolled_back: state.rolled_back.clone(),
+        failures: newest(report.failures.clone(), |failure| &failure.time, max_bytes),
+        delayed: newest(report.delayed.clone(), |delay| &delay.time, max_bytes),
     }
 }
 
 /// Returns the digest of the stable module. While nothing runs, it is the one that ran before the host started, so that a canary can start
 /// beside it.
-fn module_digest(known: &ObservedState) -> Option<String> {
-    let running = known.running.as_ref().map(|(_, digest)| digest);
-    running.or(known.stable.as_ref()).cloned()
+fn module_digest(state: &ObservedState) -> Option<String> {
+    let running = state.running.as_ref().map(|(_, digest)| digest);
+    running.or(state.stable.as_ref()).cloned()
 }
 
 /// Returns the first digits of a digest.
-fn short(digest: &str) -> String {
+fn short_digest(digest: &str) -> String {
     let digits = digest.rsplit(':').next().unwrap_or_default();
     digits.chars().take(SHORT_DIGEST).collect()
 }
 
-fn counts(known: &ObservedState, others: &[HostStatus]) -> CountsStatus {
-    let own = known.report.counts;
+fn counts(state: &ObservedState, others: &[HostStatus]) -> CountsStatus {
+    let local = state.report.counts;
     let mut counts = CountsStatus {
-        objects: own.objects as u64,
-        failed: own.failed as u64,
-        delayed: own.delayed as u64,
+        objects: local.objects as u64,
+        failed: local.failed as u64,
+        delayed: local.delayed as u64,
     };
     for other in others {
         counts.objects = counts.objects.saturating_add(other.counts.objects);
@@ -267,37 +267,41 @@ fn counts(known: &ObservedState, others: &[HostStatus]) -> CountsStatus {
     counts
 }
 
-fn failures(known: &ObservedState, others: &[HostStatus]) -> Vec<FailureStatus> {
+fn failures(state: &ObservedState, others: &[HostStatus]) -> Vec<FailureStatus> {
     let others = others.iter().flat_map(|other| &other.failures);
-    let all = known.report.failures.iter().chain(others).cloned();
+    let all = state.report.failures.iter().chain(others).cloned();
     newest(all.collect(), |failure| &failure.time, MAX_LIST_SIZE)
 }
 
-fn delayed(known: &ObservedState, others: &[HostStatus]) -> Vec<DelayStatus> {
+fn delayed(state: &ObservedState, others: &[HostStatus]) -> Vec<DelayStatus> {
     let others = others.iter().flat_map(|other| &other.delayed);
-    let all = known.report.delayed.iter().chain(others).cloned();
+    let all = state.report.delayed.iter().chain(others).cloned();
     newest(all.collect(), |delay| &delay.time, MAX_LIST_SIZE)
 }
 
-/// Returns the newest items, oldest first: at most [`MAX_LISTED`], and no more than fit into `room` bytes.
-fn newest<T: Serialize>(mut all: Vec<T>, time: impl Fn(&T) -> &str, mut room: usize) -> Vec<T> {
-    all.sort_by(|one, other| time(one).cmp(time(other)));
-    let mut fits = |one: &&T| {
-        let size = serde_json::to_vec(one).map_or(0, |text| text.len());
-        let rest = room.checked_sub(size);
-        room = rest.unwrap_or_default();
-        rest.is_some()
+/// Returns the newest items, oldest first: at most [`MAX_LISTED`], and no more than fit into `max_bytes` bytes.
+fn newest<T: Serialize>(
+    mut all: Vec<T>,
+    time: impl Fn(&T) -> &str,
+    mut max_bytes: usize,
+) -> Vec<T> {
+    all.sort_by(|item, other| time(item).cmp(time(other)));
+    let mut fits = |item: &&T| {
+        let size = serde_json::to_vec(item).map_or(0, |text| text.len());
+        let remaining = max_bytes.checked_sub(size);
+        max_bytes = remaining.unwrap_or_default();
+        remaining.is_some()
     };
-    let shown = all.iter().rev().take(MAX_LISTED);
-    let shown = shown.take_while(|one| fits(one)).count();
-    all.split_off(all.len().saturating_sub(shown))
+    let kept = all.iter().rev().take(MAX_LISTED);
+    let kept = kept.take_while(|item| fits(item)).count();
+    all.split_off(all.len().saturating_sub(kept))
 }
 
-fn ready(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
-    match (&known.running, known.obstacle()) {
+fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    match (&state.running, state.blocking_refusal()) {
         (None, Some(refusal)) => (false, refusal.reason, refusal.message.clone()),
         (None, None) => (false, "Loading", "the module is being loaded".into()),
-        (Some(_), _) if !known.report.is_listed => match &known.report.watch_error {
+        (Some(_), _) if !state.report.is_listed => match &state.report.watch_error {
             Some(error) => (false, "WatchFailed", error.clone()),
             None => (
                 false,
@@ -318,7 +322,7 @@ fn ready(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
                 refusal.reason
             ),
         ),
-        (Some(_), None) if known.is_suspended => (
+        (Some(_), None) if state.is_suspended => (
             false,
             "Suspended",
             "spec.suspend is true: no new runs start".into(),
@@ -337,28 +341,28 @@ fn ready_condition(
     }
 }
 
-fn reconciling(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
-    if let Some(refusal) = known.obstacle() {
+fn reconciling(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if let Some(refusal) = state.blocking_refusal() {
         return match refusal.is_final() {
             false => (true, refusal.reason, refusal.message.clone()),
             true => (false, "Stalled", String::new()),
         };
     }
-    match ready(known, others) {
+    match ready(state, others) {
         (false, reason, message) if reason != "Suspended" => (true, reason, message),
         _ => (false, "AsExpected", String::new()),
     }
 }
 
-fn stalled(known: &ObservedState) -> (bool, &'static str, String) {
-    match known.obstacle() {
+fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
+    match state.blocking_refusal() {
         Some(refusal) if refusal.is_final() => (true, refusal.reason, refusal.message.clone()),
         _ => (false, "AsExpected", String::new()),
     }
 }
 
-fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
-    match (&known.refusal, &known.running) {
+fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
+    match (&state.refusal, &state.running) {
         (Some(refusal), Some((generation, _))) => (
             false,
             refusal.reason,
@@ -368,8 +372,8 @@ fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
             ),
         ),
         (Some(refusal), None) => (false, refusal.reason, refusal.message.clone()),
-        (None, Some((_, digest))) if known.rolled_back.is_some() => {
-            let message = known.rolled_back.as_ref().map(|one| one.message.as_str());
+        (None, Some((_, digest))) if state.rolled_back.is_some() => {
+            let message = state.rolled_back.as_ref().map(|item| item.message.as_str());
             let message = message.unwrap_or_default();
             (
                 false,
@@ -377,20 +381,20 @@ fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
                 format!("{message}; {digest} continues to run"),
             )
         }
-        (None, Some((_, digest))) => match &known.old_module {
+        (None, Some((_, digest))) => match &state.source_error {
             None => (true, "Loaded", format!("{digest} is loaded")),
-            Some(why) => (
+            Some(error) => (
                 true,
                 "SourceUnavailable",
-                format!("{digest} is loaded, but may be stale: {why}"),
+                format!("{digest} is loaded, but may be stale: {error}"),
             ),
         },
         (None, None) => (false, "Loading", "the module is being loaded".into()),
     }
 }
 
-fn bootstrapped(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
-    if known.report.is_bootstrapped && others.iter().all(|other| other.is_bootstrapped) {
+fn bootstrapped(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    if state.report.is_bootstrapped && others.iter().all(|other| other.is_bootstrapped) {
         (
             true,
             "Settled",
@@ -405,22 +409,22 @@ fn bootstrapped(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static
     }
 }
 
-fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
-    let report = &known.report;
-    if let (Some(refusal), Some(_)) = (&known.refusal, &known.running) {
+fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
+    let report = &state.report;
+    if let (Some(refusal), Some(_)) = (&state.refusal, &state.running) {
         return (true, refusal.reason, refusal.message.clone());
     }
-    if let Some(rolled_back) = &known.rolled_back {
+    if let Some(rolled_back) = &state.rolled_back {
         return (true, "RolledBack", rolled_back.message.clone());
     }
-    if let Some((sink, why)) = report.parked.first_key_value() {
+    if let Some((sink, cause)) = report.parked.first_key_value() {
         return (
             true,
             "SinkUnavailable",
-            format!("runs are parked until the {sink} sink is available again: {why}"),
+            format!("runs are parked until the {sink} sink is available again: {cause}"),
         );
     }
-    match counts(known, others).failed {
+    match counts(state, others).failed {
         0 => {}
         1 => {
             let message = "1 object has failed; see status.failures";
@@ -431,7 +435,7 @@ fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             return (true, "ObjectsFailed", message);
         }
     }
-    match counts(known, others).delayed {
+    match counts(state, others).delayed {
         0 => {}
         1 => {
             let message = "a server has refused 1 object for now; see status.delayed";
@@ -467,8 +471,8 @@ fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     (false, "AsExpected", String::new())
 }
 
-fn permitted(known: &ObservedState) -> (&'static str, &'static str, String) {
-    match &known.permitted {
+fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
+    match &state.permitted {
         Some(verdict) => verdict.condition(),
         None => (
             "Unknown",
@@ -536,11 +540,11 @@ async fn apply(
         "status": status,
     });
     let params = PatchParams::apply(manager).force();
-    let objects = objects::of(client.clone(), &kind, &key.namespace);
+    let objects = objects::api_for(client.clone(), &kind, &key.namespace);
     let patch = Patch::Apply(&body);
     let request = Request::new(objects.resource_url());
     let request = request.patch_subresource("status", &key.name, &params, &patch);
-    Written::by(client, request).await.map(drop)
+    WrittenObject::send(client, request).await.map(drop)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use configurator_core::time::Timestamp;
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
-use super::status::{self, ObservedState, Published, transitions};
+use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
 use crate::host::Shared;
 use crate::resource::{Configurator, HostStatus};
@@ -17,7 +17,7 @@ use crate::shards::{ConfiguratorClaim, Shards};
 /// The minimum interval between status writes.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The delay before a failed write is retried.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// The status entries of the hosts that share the objects.
 pub type HostStatuses = watch::Receiver<Vec<HostStatus>>;
@@ -31,9 +31,9 @@ pub(super) struct StatusReporter {
     uid: String,
     host_statuses: HostStatuses,
     /// The last published combined status.
-    written: Option<Published>,
+    written: Option<PublishedStatus>,
     /// The last published entry of this host.
-    own: Option<Box<HostStatus>>,
+    host_entry: Option<Box<HostStatus>>,
     due: Option<Timestamp>,
 }
 
@@ -52,8 +52,8 @@ impl StatusReporter {
             key: configurator.key(),
             uid: configurator.uid().unwrap_or_default(),
             host_statuses,
-            written: configurator.status.as_ref().map(Published::new),
-            own: None,
+            written: configurator.status.as_ref().map(PublishedStatus::new),
+            host_entry: None,
             due: None,
         }
     }
@@ -104,13 +104,13 @@ impl StatusReporter {
 
     /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
     /// resource.
-    pub(super) async fn publish(&mut self, configurator: &Configurator, known: &ObservedState) {
+    pub(super) async fn publish(&mut self, configurator: &Configurator, state: &ObservedState) {
         self.due = None;
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
             return self.remove_host_entry().await;
         }
         if let Some(shards) = self.shards.clone() {
-            self.publish_host_entry(&shards, known).await;
+            self.publish_host_entry(&shards, state).await;
         }
         if !self.is_status_writer() {
             self.written = None;
@@ -119,33 +119,41 @@ impl StatusReporter {
         let others = self.others();
         let now = self.clock.now();
         let status = match &self.written {
-            Some(written) => status::status_of(known, &others, written.transitions(), now),
+            Some(written) => status::status_of(state, &others, written.transitions(), now),
             None => {
                 let before = configurator.status.as_ref().map(transitions);
-                status::status_of(known, &others, &before.unwrap_or_default(), now)
+                status::status_of(state, &others, &before.unwrap_or_default(), now)
             }
         };
         if self
             .written
             .as_ref()
-            .is_some_and(|written| written.is(&status))
+            .is_some_and(|written| written.matches(&status))
         {
             return;
         }
         match status::write(&self.client, &self.key, &status).await {
-            Ok(()) => self.written = Some(Published::new(&status)),
-            Err(error) => self.failed(&error),
+            Ok(()) => self.written = Some(PublishedStatus::new(&status)),
+            Err(error) => self.on_write_error(&error),
         }
     }
 
     /// Writes this host's entry, and removes the entries of departed hosts.
-    async fn publish_host_entry(&mut self, shards: &Shards, known: &ObservedState) {
+    async fn publish_host_entry(&mut self, shards: &Shards, state: &ObservedState) {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
-        let own = status::host_status(known, shards.identity(), held, self.others().len() + 1);
-        if self.own.as_deref() != Some(&own) {
-            match status::write_host(&self.client, &self.key, shards.identity(), Some(&own)).await {
-                Ok(()) => self.own = Some(Box::new(own)),
-                Err(error) => self.failed(&error),
+        let host_entry =
+            status::host_status(state, shards.identity(), held, self.others().len() + 1);
+        if self.host_entry.as_deref() != Some(&host_entry) {
+            match status::write_host(
+                &self.client,
+                &self.key,
+                shards.identity(),
+                Some(&host_entry),
+            )
+            .await
+            {
+                Ok(()) => self.host_entry = Some(Box::new(host_entry)),
+                Err(error) => self.on_write_error(&error),
             }
         }
         if !self.is_status_writer() {
@@ -155,7 +163,7 @@ impl StatusReporter {
         for host in gone {
             if let Err(error) = status::write_host(&self.client, &self.key, &host.name, None).await
             {
-                self.failed(&error);
+                self.on_write_error(&error);
             }
         }
     }
@@ -163,17 +171,17 @@ impl StatusReporter {
     /// Removes this host's entry. If the write fails, another host eventually removes it.
     pub(super) async fn remove_host_entry(&mut self) {
         self.due = None;
-        let (Some(shards), true) = (&self.shards, self.own.is_some()) else {
+        let (Some(shards), true) = (&self.shards, self.host_entry.is_some()) else {
             return;
         };
         match status::write_host(&self.client, &self.key, shards.identity(), None).await {
-            Ok(()) => self.own = None,
-            Err(error) => self.failed(&error),
+            Ok(()) => self.host_entry = None,
+            Err(error) => self.on_write_error(&error),
         }
     }
 
-    fn failed(&mut self, error: &kube::Error) {
+    fn on_write_error(&mut self, error: &kube::Error) {
         tracing::warn!(configurator = %self.key, %error, "the status could not be written");
-        self.due = Some(self.clock.now().after(AGAIN));
+        self.due = Some(self.clock.now().after(RETRY_DELAY));
     }
 }

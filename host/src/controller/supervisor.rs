@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::canary::ROLLBACK_ANNOTATION;
 use super::kinds::{KindEvent, Scope, watch_both};
-use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerLife};
+use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerHandle};
 use super::report::{HostReport, Reporter};
 use super::sweep::sweep;
 use crate::declaration::FlowSet;
@@ -34,17 +34,17 @@ struct RunningReconciler {
     hosts: watch::Sender<Vec<HostStatus>>,
     reporter: Reporter,
     leaving: CancellationToken,
-    life: ReconcilerLife,
+    handle: ReconcilerHandle,
 }
 
 pub(crate) struct Supervisor {
     shared: Arc<Shared>,
     tasks: Tasks,
-    kept: BTreeMap<ObjectRef, RunningReconciler>,
+    running: BTreeMap<ObjectRef, RunningReconciler>,
     /// Configurators that are not in the scope of this host.
-    outside: BTreeMap<ObjectRef, Arc<Configurator>>,
+    out_of_scope: BTreeMap<ObjectRef, Arc<Configurator>>,
     /// The reconcilers that are shutting down. A new reconciler with the same name waits for its predecessor.
-    ending: BTreeMap<ObjectRef, ReconcilerLife>,
+    ending: BTreeMap<ObjectRef, ReconcilerHandle>,
     reports: watch::Sender<HostReport>,
     /// The Configurators found by the listings in progress.
     listing: BTreeMap<Scope, Vec<ObjectRef>>,
@@ -71,8 +71,8 @@ impl Supervisor {
         Self {
             shared,
             tasks,
-            kept: BTreeMap::new(),
-            outside: BTreeMap::new(),
+            running: BTreeMap::new(),
+            out_of_scope: BTreeMap::new(),
             ending: BTreeMap::new(),
             reports,
             listing: BTreeMap::new(),
@@ -138,9 +138,9 @@ impl Supervisor {
             Ok(Event::InitApply(flow)) => {
                 let listing = self.listing_flows.entry(scope).or_default();
                 listing.insert(key_of(&flow));
-                return self.know_flow(flow);
+                return self.insert_flow(flow);
             }
-            Ok(Event::Apply(flow)) => self.know_flow(flow),
+            Ok(Event::Apply(flow)) => self.insert_flow(flow),
             Ok(Event::Delete(flow)) => self.flows.remove(&key_of(&flow)),
             Ok(Event::InitDone) => {
                 let listed = self.listing_flows.remove(&scope).unwrap_or_default();
@@ -149,7 +149,7 @@ impl Supervisor {
                 self.listed_flows.insert(scope);
             }
             Err(error) => {
-                let error = objects::explained(&error);
+                let error = objects::describe_error(&error);
                 let message = "the Flows cannot be watched; the host retries";
                 // Configurators that need no flows of this kind can run without them.
                 match self.listed_flows.insert(scope) {
@@ -162,16 +162,16 @@ impl Supervisor {
             return;
         }
         let flows = &self.flows;
-        self.shared.flows.send_if_modified(|known| {
-            let has_changed = known.as_deref() != Some(flows);
+        self.shared.flows.send_if_modified(|current| {
+            let has_changed = current.as_deref() != Some(flows);
             if has_changed {
-                *known = Some(Arc::new(flows.clone()));
+                *current = Some(Arc::new(flows.clone()));
             }
             has_changed
         });
     }
 
-    fn know_flow(&mut self, flow: DeserializeGuard<Flow>) {
+    fn insert_flow(&mut self, flow: DeserializeGuard<Flow>) {
         let key = key_of(&flow);
         match flow.0 {
             Ok(flow) => self.flows.insert(flow),
@@ -189,19 +189,19 @@ impl Supervisor {
         let event = match event {
             Ok(event) => event,
             Err(error) => {
-                let error = objects::explained(&error);
+                let error = objects::describe_error(&error);
                 tracing::warn!(
                     error,
                     ?scope,
                     "the Configurators cannot be watched; the host retries"
                 );
                 self.errors.insert(scope, error);
-                return self.report_watched();
+                return self.report_watch_error();
             }
         };
         // `Init` only means that a new listing starts, so it does not clear the error.
         if !matches!(event, Event::Init) && self.errors.remove(&scope).is_some() {
-            self.report_watched();
+            self.report_watch_error();
         }
         match event {
             Event::Init => {
@@ -209,9 +209,9 @@ impl Supervisor {
             }
             Event::InitApply(object) => {
                 self.listing.entry(scope).or_default().push(key_of(&object));
-                self.keep(object);
+                self.apply(object);
             }
-            Event::Apply(object) => self.keep(object),
+            Event::Apply(object) => self.apply(object),
             Event::Delete(object) => self.stop_reconciler(&key_of(&object)),
             Event::InitDone => self.on_listed(scope),
         }
@@ -222,11 +222,12 @@ impl Supervisor {
         let listed = self.listing.remove(&scope).unwrap_or_default();
         let is_gone =
             |key: &&ObjectRef| Scope::of(&key.namespace) == scope && !listed.contains(key);
-        let outside: Vec<ObjectRef> = self.outside.keys().filter(is_gone).cloned().collect();
-        for key in outside {
-            self.forget_outside(&key);
+        let out_of_scope: Vec<ObjectRef> =
+            self.out_of_scope.keys().filter(is_gone).cloned().collect();
+        for key in out_of_scope {
+            self.forget_out_of_scope(&key);
         }
-        let gone: Vec<ObjectRef> = self.kept.keys().filter(is_gone).cloned().collect();
+        let gone: Vec<ObjectRef> = self.running.keys().filter(is_gone).cloned().collect();
         for key in gone {
             self.stop_reconciler(&key);
         }
@@ -245,26 +246,26 @@ impl Supervisor {
 
     /// Ends the reconciler of a deleted Configurator.
     fn stop_reconciler(&mut self, key: &ObjectRef) {
-        self.forget_outside(key);
+        self.forget_out_of_scope(key);
         if self.end(key, false) {
             self.sweep_due.get_or_insert(false);
         }
     }
 
-    /// Ends the reconciler of a Configurator, and returns whether it had one. `leaves` means that the Configurator still exists but is out
+    /// Ends the reconciler of a Configurator, and returns whether it had one. `is_leaving` means that the Configurator still exists but is out
     /// of scope.
-    fn end(&mut self, key: &ObjectRef, leaves: bool) -> bool {
-        let Some(kept) = self.kept.remove(key) else {
+    fn end(&mut self, key: &ObjectRef, is_leaving: bool) -> bool {
+        let Some(running) = self.running.remove(key) else {
             return false;
         };
-        if leaves {
-            kept.leaving.cancel();
+        if is_leaving {
+            running.leaving.cancel();
         }
-        let resource = kept.desired.borrow().clone();
+        let resource = running.desired.borrow().clone();
         self.shared.quota_usage.remove(key, &resource.metadata);
-        kept.reporter.retire();
-        self.ending.retain(|_, life| !life.is_over());
-        self.ending.insert(key.clone(), kept.life);
+        running.reporter.retire();
+        self.ending.retain(|_, handle| !handle.is_finished());
+        self.ending.insert(key.clone(), running.handle);
         true
     }
 
@@ -276,37 +277,37 @@ impl Supervisor {
 
     /// Ends the reconcilers of Configurators that have left the scope, and starts reconcilers for Configurators that have entered it.
     fn apply_scope(&mut self) {
-        let kept = self.kept.iter();
-        let left: Vec<(ObjectRef, Arc<Configurator>)> = kept
-            .map(|(key, kept)| (key.clone(), kept.desired.borrow().clone()))
+        let running = self.running.iter();
+        let departed: Vec<(ObjectRef, Arc<Configurator>)> = running
+            .map(|(key, running)| (key.clone(), running.desired.borrow().clone()))
             .filter(|(key, resource)| !self.is_in_scope(key, resource))
             .collect();
-        for (key, resource) in left {
-            self.leave_outside(key, resource);
+        for (key, resource) in departed {
+            self.mark_out_of_scope(key, resource);
         }
-        for (key, resource) in self.outside.clone() {
-            self.keep_resource(key, resource);
+        for (key, resource) in self.out_of_scope.clone() {
+            self.apply_resource(key, resource);
         }
     }
 
     /// Ends the reconciler of an out-of-scope Configurator, if it has one. Remembers the Configurator, because it may enter the scope later.
-    fn leave_outside(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
+    fn mark_out_of_scope(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
         self.end(&key, true);
         let name = key.to_string();
-        self.outside.insert(key, resource);
+        self.out_of_scope.insert(key, resource);
         self.reports
-            .send_if_modified(|report| report.outside.insert(name));
+            .send_if_modified(|report| report.out_of_scope.insert(name));
     }
 
-    fn forget_outside(&mut self, key: &ObjectRef) {
-        if self.outside.remove(key).is_some() {
+    fn forget_out_of_scope(&mut self, key: &ObjectRef) {
+        if self.out_of_scope.remove(key).is_some() {
             let name = key.to_string();
             self.reports
-                .send_if_modified(|report| report.outside.remove(&name));
+                .send_if_modified(|report| report.out_of_scope.remove(&name));
         }
     }
 
-    fn keep(&mut self, object: DeserializeGuard<Configurator>) {
+    fn apply(&mut self, object: DeserializeGuard<Configurator>) {
         let key = key_of(&object);
         let resource = match object.0 {
             Ok(mut resource) => {
@@ -324,38 +325,38 @@ impl Supervisor {
                 return;
             }
         };
-        self.keep_resource(key, resource);
+        self.apply_resource(key, resource);
     }
 
-    fn keep_resource(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
+    fn apply_resource(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
         if !self.is_in_scope(&key, &resource) {
-            return self.leave_outside(key, resource);
+            return self.mark_out_of_scope(key, resource);
         }
-        self.forget_outside(&key);
+        self.forget_out_of_scope(&key);
         let uid = resource.uid().unwrap_or_default();
         let hosts = resource
             .status
             .as_ref()
             .map(|status| status.hosts.clone())
             .unwrap_or_default();
-        match self.kept.get(&key) {
-            Some(kept) if kept.uid == uid => {
-                kept.hosts.send_if_modified(|known| {
-                    let has_changed = *known != hosts;
+        match self.running.get(&key) {
+            Some(running) if running.uid == uid => {
+                running.hosts.send_if_modified(|current| {
+                    let has_changed = *current != hosts;
                     if has_changed {
-                        *known = hosts;
+                        *current = hosts;
                     }
                     has_changed
                 });
                 // Ignore changes that affect only the status, such as the host's own writes.
-                kept.desired.send_if_modified(|known| {
-                    let has_changed = known.meta().generation != resource.meta().generation
-                        || known.meta().deletion_timestamp != resource.meta().deletion_timestamp
+                running.desired.send_if_modified(|current| {
+                    let has_changed = current.meta().generation != resource.meta().generation
+                        || current.meta().deletion_timestamp != resource.meta().deletion_timestamp
                         || [RETRY_ANNOTATION, ROLLBACK_ANNOTATION].iter().any(|name| {
-                            known.annotations().get(*name) != resource.annotations().get(*name)
+                            current.annotations().get(*name) != resource.annotations().get(*name)
                         });
                     if has_changed {
-                        *known = resource;
+                        *current = resource;
                     }
                     has_changed
                 });
@@ -368,7 +369,7 @@ impl Supervisor {
                 let (hosts, host_statuses) = watch::channel(hosts);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
-                let life = reconciler::start(
+                let handle = reconciler::start(
                     &self.shared,
                     &self.tasks,
                     receiver,
@@ -377,7 +378,7 @@ impl Supervisor {
                     leaving.clone(),
                     before,
                 );
-                self.kept.insert(
+                self.running.insert(
                     key,
                     RunningReconciler {
                         uid,
@@ -385,14 +386,14 @@ impl Supervisor {
                         hosts,
                         reporter,
                         leaving,
-                        life,
+                        handle,
                     },
                 );
             }
         }
     }
 
-    fn report_watched(&self) {
+    fn report_watch_error(&self) {
         let error = self.errors.values().next().cloned();
         self.reports.send_if_modified(|report| {
             let is_new = report.watch_error != error;

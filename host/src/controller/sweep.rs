@@ -71,14 +71,14 @@ async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
 pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
     let sweeping = async {
         let store = shared.config_store.as_ref();
-        let mut kept = Names::default();
+        let mut recorded = Names::default();
         if is_thorough {
-            kept.uids.extend(Ledger::owners(store).await?);
-            kept.uids.extend(Effects::owners(store).await?);
-            kept.owners = StateRecords::owners(store).await?;
+            recorded.uids.extend(Ledger::owners(store).await?);
+            recorded.uids.extend(Effects::owners(store).await?);
+            recorded.owners = StateRecords::owners(store).await?;
         }
         let retired = StateRecords::retired(store).await?;
-        kept.owners.extend(retired.keys().cloned());
+        recorded.owners.extend(retired.keys().cloned());
         let claims = shared.claims.as_ref().filter(|_| is_thorough);
         let claimed = match claims {
             Some(claims) => {
@@ -87,25 +87,25 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
             }
             None => Vec::new(),
         };
-        if kept.owners.is_empty() && kept.uids.is_empty() && claimed.is_empty() {
+        if recorded.owners.is_empty() && recorded.uids.is_empty() && claimed.is_empty() {
             return Ok(());
         }
         // List the Configurators after the records and the claims, because another host may have started a new one meanwhile.
-        let there = configurators(&shared).await?;
+        let existing = configurators(&shared).await?;
         if let Some(claims) = claims {
-            let swept = claims.remove_others(claimed, &there.uids).await;
+            let swept = claims.delete_orphaned(claimed, &existing.uids).await;
             swept.map_err(|error| fault_of("the Leases", false, &error))?;
         }
-        for uid in kept.uids.difference(&there.uids) {
+        for uid in recorded.uids.difference(&existing.uids) {
             remove_records(&shared, uid).await?;
         }
-        for owner in &kept.owners {
+        for owner in &recorded.owners {
             let Ok(permit) = Shards::permit(shared.shards.as_ref(), owner) else {
                 continue;
             };
             let fences = Permit::fences_of(permit.as_ref());
             let records = StateRecords::of_owner(shared.config_store.clone(), owner);
-            match (there.owners.contains(owner), retired.get(owner)) {
+            match (existing.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
                 (true, Some(_)) => records.resume(fences).await?,
                 (false, None) => retire(&shared, owner).await?,
@@ -124,19 +124,19 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
 }
 
 async fn configurators(shared: &Shared) -> Result<Names, Fault> {
-    let mut there = Names::default();
+    let mut existing = Names::default();
     for kind in [
         ApiResource::erase::<ClusterConfigurator>(&()),
         ApiResource::erase::<Configurator>(&()),
     ] {
-        let all = objects::of(shared.client.clone(), &kind, "");
+        let all = objects::api_for(shared.client.clone(), &kind, "");
         let listed = all.list_metadata(&ListParams::default()).await;
         let listed = listed.map_err(|error| fault_of("the Configurators", false, &error))?;
         for configurator in listed {
-            there.uids.extend(configurator.uid());
+            existing.uids.extend(configurator.uid());
             let key = objects::key_of(&configurator);
-            there.owners.insert(segment_of(&key));
+            existing.owners.insert(segment_of(&key));
         }
     }
-    Ok(there)
+    Ok(existing)
 }

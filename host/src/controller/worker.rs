@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
-use configurator_core::configurator::{Configurator, DeletionBy};
+use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::parking::{Server, Unavailable};
 use configurator_core::queue::{Queue, Ticket};
 use configurator_core::request::{ObjectRef, SinkName};
@@ -26,11 +26,11 @@ use kube::api::ApiResource;
 use tokio::sync::{Notify, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use self::commands::orders;
-use self::handle::Renewal;
+use self::commands::command_stream;
+use self::handle::ModuleChange;
 pub use self::handle::WorkerHandle;
 pub use self::report::WorkerReport;
-use super::awaited::Awaited;
+use super::awaited::AwaitedWatches;
 use super::cleanup::Cleanups;
 use super::commands::{CommandEvent, CommandTasks};
 use super::driver::{PausedWork, RunContext, RunReport};
@@ -41,13 +41,13 @@ use super::namespaces::SelectedNamespaces;
 use super::object_watches::{ObjectEvent, ObjectWatches};
 use super::parking::Availability;
 use super::pending::{CommandLimits, PendingCommands};
-use super::places::Lending;
 use super::policies::Policies;
 use super::related::{RelatedChanges, RelatedWatch};
 use super::report::Reporter;
 use super::requesters::Requesters;
 use super::round_robin::RoundRobin;
 use super::run_rates::{NamespacePace, RunRates};
+use super::slots::SlotMailbox;
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::resource::FailureStatus;
@@ -113,7 +113,7 @@ pub struct WorkerParts {
 pub fn start(parts: WorkerParts) -> WorkerHandle {
     let (reports, report) = watch::channel(WorkerReport::default());
     let retry = Arc::<Notify>::default();
-    let renewals = Arc::<Mailbox<Renewal>>::default();
+    let module_changes = Arc::<Mailbox<ModuleChange>>::default();
     let rollout = parts.context.rollout.clone();
     let is_machine = parts.context.machine.is_some();
     let stop = parts.tasks.drain_token().child_token();
@@ -126,28 +126,33 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         namespace: parts.configurator.key.namespace.clone(),
     };
     let queue = Queue::new(parts.configurator.clone(), parts.seed)
-        .sharded(parts.claim.as_ref().map_or(1, ConfiguratorClaim::number))
+        .sharded(
+            parts
+                .claim
+                .as_ref()
+                .map_or(1, ConfiguratorClaim::shard_count),
+        )
         .paced(Arc::new(pace));
     // A future stores its arguments twice, so pass a box.
     let worker = Box::new(Worker {
         queue,
         stop: stop.clone(),
         retry: Arc::clone(&retry),
-        renewals: Arc::clone(&renewals),
+        module_changes: Arc::clone(&module_changes),
         reports,
         runs: FuturesUnordered::new(),
-        turns: RoundRobin::default(),
+        round_robin: RoundRobin::default(),
         members: HashMap::new(),
-        lending: Arc::default(),
+        slot_events: Arc::default(),
         reclaiming: HashMap::new(),
         failures: VecDeque::new(),
         looping: BTreeSet::new(),
         unavailable: parts.availability.unavailable(),
         refused: BTreeMap::new(),
-        unread: None,
-        unlisted: 0,
+        ledger_error: None,
+        pending_listings: 0,
         is_listed: false,
-        held: BTreeSet::new(),
+        held_shards: BTreeSet::new(),
         watch_error: None,
         is_bootstrapped: false,
         report_due: Timestamp::default(),
@@ -157,7 +162,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         inboxes: HashMap::new(),
         machine_memories: HashMap::new(),
         pending: PendingCommands::new(parts.command_limits),
-        errands: CommandTasks::new(
+        command_tasks: CommandTasks::new(
             parts.host_client.clone(),
             parts.context.machine.clone(),
             parts.context.clock.clone(),
@@ -165,10 +170,11 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         has_swept: false,
         streams: SelectAll::new(),
         related: None,
-        orders: orders(&parts),
+        command_events: command_stream(&parts),
         changes: parts.claim.as_ref().map(ConfiguratorClaim::changes),
         recorded: Vec::new(),
-        awaited: is_machine.then(|| Box::new(Awaited::new(parts.client.clone(), parts.seed))),
+        awaited: is_machine
+            .then(|| Box::new(AwaitedWatches::new(parts.client.clone(), parts.seed))),
         member_watches: parts.context.sets.is_some().then(|| {
             let watches = MemberWatches::new(parts.client.clone(), watch_options(&parts));
             Box::new(watches)
@@ -188,7 +194,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         has_canary: false,
         is_machine,
         rollout,
-        renewals,
+        module_changes,
         task,
     }
 }
@@ -207,13 +213,13 @@ struct Worker {
     queue: Queue<PausedWork>,
     stop: CancellationToken,
     retry: Arc<Notify>,
-    renewals: Arc<Mailbox<Renewal>>,
+    module_changes: Arc<Mailbox<ModuleChange>>,
     reports: watch::Sender<WorkerReport>,
     runs: FuturesUnordered<BoxFuture<'static, EndedRun>>,
     /// Alternates fairly between ended runs and watch events.
-    turns: RoundRobin,
+    round_robin: RoundRobin,
     members: HashMap<Ticket, Vec<Member>>,
-    lending: Arc<Lending>,
+    slot_events: Arc<SlotMailbox>,
     /// Runs that wait for a slot after they have lent theirs.
     reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
     failures: VecDeque<FailureStatus>,
@@ -223,13 +229,13 @@ struct Worker {
     /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
     refused: BTreeMap<SinkName, String>,
     /// The reason why the record of previously handled objects cannot be read.
-    unread: Option<(SinkName, String)>,
+    ledger_error: Option<(SinkName, String)>,
     /// The number of watches whose first listing is incomplete.
-    unlisted: usize,
+    pending_listings: usize,
     /// True once all listings have been complete at least once.
     is_listed: bool,
     /// The shards that this worker handles, if hosts share the objects.
-    held: BTreeSet<u16>,
+    held_shards: BTreeSet<u16>,
     watch_error: Option<String>,
     is_bootstrapped: bool,
     report_due: Timestamp,
@@ -243,7 +249,7 @@ struct Worker {
     /// With a machine: Commands that wait for their object or have finished.
     pending: PendingCommands,
     /// The API requests for those Commands.
-    errands: CommandTasks,
+    command_tasks: CommandTasks,
     /// True once the state records of objects that were deleted while no host was running have been swept.
     has_swept: bool,
     /// The watches of the objects.
@@ -251,13 +257,13 @@ struct Worker {
     /// The watches of related kinds, if there are any.
     related: Option<RelatedStream>,
     /// With a machine: the watch of Commands.
-    orders: OrderStream,
+    command_events: CommandStream,
     /// If hosts share the objects: notifies of shard changes.
     changes: Option<watch::Receiver<()>>,
     /// The previously handled objects, kept until the first listings are complete.
     recorded: Vec<(ObjectRef, String)>,
     /// With a machine: the objects that the machines wait for.
-    awaited: Option<Box<Awaited>>,
+    awaited: Option<Box<AwaitedWatches>>,
     /// With sets: the watches of their members.
     member_watches: Option<Box<MemberWatches>>,
     /// With sets: the objects whose members changed during their current run.
@@ -266,7 +272,7 @@ struct Worker {
     drifts: Option<BoxStream<'static, ObjectRef>>,
 }
 
-type OrderStream = BoxStream<'static, CommandEvent>;
+type CommandStream = BoxStream<'static, CommandEvent>;
 type RelatedStream = BoxStream<'static, RelatedChanges>;
 type ObjectStream = BoxStream<'static, ScopedEvent>;
 /// An event, with the watched namespace (empty for all namespaces).
@@ -275,21 +281,21 @@ type ScopedEvent = (String, ObjectEvent);
 impl Worker {
     /// Runs the worker's loop. The future that handles each event is boxed, so that an idle worker stays small.
     async fn run(mut self: Box<Self>) {
-        Box::pin(self.begin()).await;
+        Box::pin(self.initialize()).await;
         loop {
             let now = self.now();
             if self.queue.next_deadline().is_some_and(|at| at <= now) {
                 let actions = self.queue.tick(now);
-                Box::pin(self.act(actions)).await;
+                Box::pin(self.execute(actions)).await;
             }
             if self.pending.next_deadline().is_some_and(|at| at <= now) {
                 self.expire(now);
             }
-            if self.pending.wants_listing() {
-                self.orders = orders(&self.parts);
+            if self.pending.take_relist_request() {
+                self.command_events = command_stream(&self.parts);
             }
             // Report a run before it has any effect.
-            let has_new_work = self.has_reported_settled && !self.queue.is_quiet();
+            let has_new_work = self.has_reported_settled && !self.queue.is_idle();
             if has_new_work || now >= self.report_due {
                 self.report();
                 self.report_due = now.after(REPORT_INTERVAL);
@@ -300,28 +306,28 @@ impl Worker {
                 self.queue.drain();
                 // Let the runs in progress finish without waiting for a slot.
                 self.reclaiming.clear();
-                if self.queue.is_quiet() {
+                if self.queue.is_idle() {
                     break;
                 }
             }
             if let Some(event) = self.next(is_draining).await {
-                Box::pin(self.on(event)).await;
+                Box::pin(self.handle(event)).await;
                 self.is_unreported = true;
             }
         }
         self.stop_watching();
         // Finish the cleanups in progress, so that they are not repeated after a restart.
         if let Some(cleanups) = self.cleanups.take() {
-            cleanups.end().await;
+            cleanups.finish().await;
         }
         self.report();
     }
 
-    async fn begin(&mut self) {
+    async fn initialize(&mut self) {
         self.on_availability().await;
         match self.parts.claim.clone() {
             None => self.list().await,
-            Some(claim) => self.share(&claim).await,
+            Some(claim) => self.sync_shards(&claim).await,
         }
     }
 
@@ -340,7 +346,7 @@ impl Worker {
         self.inboxes.entry(key.clone()).or_default().put(wake);
         let now = self.now();
         let actions = self.queue.nudge(key, now);
-        self.act(actions).await;
+        self.execute(actions).await;
     }
 
     /// Handles a change in the availability of servers.
@@ -352,16 +358,16 @@ impl Worker {
         let parked = self.parked();
         self.refused
             .retain(|sink, _| parked.contains_key(sink) || !before.contains_key(sink));
-        self.act(actions).await;
+        self.execute(actions).await;
     }
 
-    async fn on_renewal(&mut self, renewal: Renewal) {
+    async fn on_module_change(&mut self, change: ModuleChange) {
         let now = self.now();
-        let (changed, canary) = renewal.apply(&self.parts.context.rollout);
+        let (changed, canary) = change.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
         // Deletions that a canary deferred execute when it is promoted, so its objects need a run although their module is unchanged.
-        let is_left = self.parts.context.sets.is_some() && canary.is_none();
-        let is_changed = |uid: &str| is_left || changed.contains(uid);
+        let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
+        let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);
         let mode = self.parts.configurator.machine.as_ref();
         let actions = match mode.map(|mode| mode.machine.has_upkeep()) {
             None | Some(true) => self.queue.renew(is_changed, now),
@@ -371,7 +377,7 @@ impl Worker {
                 actions
             }
         };
-        self.act(actions).await;
+        self.execute(actions).await;
     }
 }
 
@@ -380,7 +386,7 @@ fn watch_options(parts: &WorkerParts) -> WatchOptions {
     let sets = configurator.sets.as_ref();
     WatchOptions {
         configurator: configurator.uid.clone(),
-        is_wide: configurator.key.namespace.is_empty(),
+        spans_namespaces: configurator.key.namespace.is_empty(),
         max_watches: sets.map_or(0, |sets| sets.max_watches),
         interval: sets.map_or(Duration::MAX, |sets| sets.poll_interval),
         clock: parts.context.clock.clone(),
@@ -405,5 +411,6 @@ fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
 /// Returns whether the Configurator needs a ledger to detect objects that were deleted while no host was watching.
 #[must_use]
 pub fn needs_ledger(configurator: &Configurator) -> bool {
-    configurator.deletion.by == DeletionBy::Ledger && configurator.deletion.is_handled()
+    configurator.deletion.detection == DeletionDetection::Ledger
+        && configurator.deletion.is_handled()
 }

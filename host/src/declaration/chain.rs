@@ -3,7 +3,7 @@
 use configurator_core::configurator::{BatchOptions, Phase};
 
 use super::handler::handler_ref;
-use super::{DeclarationError, check_name, count, invalid_field, span};
+use super::{DeclarationError, check_count, check_duration, check_name, invalid_field};
 use crate::resource::{BatchSpec, ChainPhaseSpec};
 
 /// Checks `spec.chain.phases`.
@@ -40,7 +40,7 @@ pub(super) fn phases(path: &str, specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>,
 /// Checks `spec.chain.batch`.
 pub(super) fn batch(spec: &BatchSpec) -> Result<BatchOptions, DeclarationError> {
     Ok(BatchOptions {
-        max_size: count("spec.chain.batch.maxSize", spec.max_size)?,
-        max_delay: span("spec.chain.batch.maxDelay", spec.max_delay)?,
+        max_size: check_count("spec.chain.batch.maxSize", spec.max_size)?,
+        max_delay: check_duration("spec.chain.batch.maxDelay", spec.max_delay)?,
     })
 }

@@ -23,7 +23,7 @@ impl FlowSet {
     pub fn insert(&mut self, flow: Flow) {
         let (key, named) = (flow.key(), flow.named());
         if self.flows.get(&key) != Some(&named) {
-            self.change(&key);
+            self.count_change(&key);
             self.flows.insert(key, named);
         }
     }
@@ -31,7 +31,7 @@ impl FlowSet {
     /// Removes a Flow.
     pub fn remove(&mut self, key: &ObjectRef) {
         if self.flows.remove(key).is_some() {
-            self.change(key);
+            self.count_change(key);
         }
     }
 
@@ -43,7 +43,7 @@ impl FlowSet {
         }
     }
 
-    fn change(&mut self, key: &ObjectRef) {
+    fn count_change(&mut self, key: &ObjectRef) {
         let changes = self.changes.entry(key.namespace.clone()).or_default();
         *changes = changes.saturating_add(1);
     }
@@ -51,10 +51,10 @@ impl FlowSet {
     /// Returns the number of changes to the flows that Configurators in this namespace can use.
     #[must_use]
     pub fn changes(&self, namespace: &str) -> u64 {
-        let of = |namespace: &str| self.changes.get(namespace).copied().unwrap_or_default();
+        let count = |namespace: &str| self.changes.get(namespace).copied().unwrap_or_default();
         match namespace {
-            "" => of(""),
-            _ => of("").saturating_add(of(namespace)),
+            "" => count(""),
+            _ => count("").saturating_add(count(namespace)),
         }
     }
 
@@ -70,9 +70,9 @@ impl FlowSet {
 }
 
 impl FromIterator<Flow> for FlowSet {
-    fn from_iter<I: IntoIterator<Item = Flow>>(all: I) -> Self {
+    fn from_iter<I: IntoIterator<Item = Flow>>(iter: I) -> Self {
         let mut flows = Self::default();
-        for flow in all {
+        for flow in iter {
             flows.insert(flow);
         }
         flows

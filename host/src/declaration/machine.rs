@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::configurator::{MachineMode, StatePlace};
+use configurator_core::configurator::{MachineMode, StateLocation};
 use configurator_core::machine::phase::{
     Check, ErrorCode, Machine, Phase, PhaseKind, Remedy, When,
 };
@@ -14,7 +14,7 @@ use configurator_schema::cel::Condition;
 
 use self::tree::Trees;
 use super::handler::{handler_ref, parameters};
-use super::{DeclarationError, Flows, invalid_field, span};
+use super::{DeclarationError, Flows, check_duration, invalid_field};
 use crate::resource::machine::{
     ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
     StatePlaceSpec, StateSpec,
@@ -43,7 +43,7 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
         Some(initial) => initial.clone(),
         None => names.first().copied().unwrap_or_default().to_owned(),
     };
-    to_phase("spec.machine.initialPhase", &initial, &names)?;
+    check_phase_exists("spec.machine.initialPhase", &initial, &names)?;
     let requeue_after = match spec.requeue_after {
         Some(wait) => positive_duration("spec.machine.requeueAfter", wait)?,
         None => REQUEUE_AFTER,
@@ -66,7 +66,7 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
             )
         })
         .collect::<Result<Vec<Phase>, _>>()?;
-    reached(spec, &initial)?;
+    check_reachable(spec, &initial)?;
     let error_codes = spec
         .error_codes
         .iter()
@@ -77,10 +77,10 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
         .collect::<Result<_, DeclarationError>>()?;
     Ok(MachineMode {
         machine: Arc::new(Machine::new(initial, requeue_after, phases, error_codes)),
-        place: place(spec.state.as_ref())?,
+        location: state_location(spec.state.as_ref())?,
         pins_modules: spec.module_upgrade == Some(ModuleUpgradeSpec::Pinned),
         checkpoint_interval: match spec.checkpoint_interval {
-            Some(interval) => span("spec.machine.checkpointInterval", interval)?,
+            Some(interval) => check_duration("spec.machine.checkpointInterval", interval)?,
             None => Duration::ZERO,
         },
     })
@@ -132,13 +132,13 @@ fn phase(
     }
     for (field, to) in [("onDone", &spec.on_done), ("onError", &spec.on_error)] {
         if let Some(to) = to {
-            to_phase(&format!("{path}.{field}"), to, names)?;
+            check_phase_exists(&format!("{path}.{field}"), to, names)?;
         }
     }
     for (index, to) in spec.next.iter().enumerate() {
-        to_phase(&format!("{path}.next[{index}]"), to, names)?;
+        check_phase_exists(&format!("{path}.next[{index}]"), to, names)?;
     }
-    let is_at_rest = match (spec.stable, spec.terminal) {
+    let idle_kind = match (spec.stable, spec.terminal) {
         (true, true) => {
             let message = "a phase is stable or terminal, not both";
             return Err(invalid_field(&format!("{path}.terminal"), message));
@@ -147,21 +147,21 @@ fn phase(
         (false, true) => Some("terminal"),
         (false, false) => None,
     };
-    if let Some(kind) = is_at_rest {
-        let at = |field: &str| format!("{path}.{field}");
+    if let Some(kind) = idle_kind {
+        let field_path = |field: &str| format!("{path}.{field}");
         if has_work {
             let message = format!("a {kind} phase cannot have a tree");
             return Err(invalid_field(path, &message));
         }
-        for (field, is_there) in [
+        for (field, is_set) in [
             ("onDone", spec.on_done.is_some()),
             ("onError", spec.on_error.is_some()),
             ("next", !spec.next.is_empty()),
         ] {
-            if is_there {
+            if is_set {
                 let message =
                     format!("a {kind} phase runs no tree, so it cannot have this transition");
-                return Err(invalid_field(&at(field), &message));
+                return Err(invalid_field(&field_path(field), &message));
             }
         }
     }
@@ -170,7 +170,7 @@ fn phase(
         spec.upkeep.as_deref(),
         spec.upkeep_pipeline.as_deref(),
     )?;
-    if is_at_rest.is_none() && upkeep.is_some() {
+    if idle_kind.is_none() && upkeep.is_some() {
         let message =
             "only a stable or terminal phase has an upkeep: elsewhere, the nodes return the set";
         return Err(invalid_field(&format!("{path}.upkeep"), message));
@@ -202,7 +202,7 @@ fn phase(
 fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, DeclarationError> {
     let checks = spec.events.iter().enumerate().map(|(index, event)| {
         let path = format!("{path}.events[{index}]");
-        to_phase(&format!("{path}.to"), &event.to, names)?;
+        check_phase_exists(&format!("{path}.to"), &event.to, names)?;
         let when = match (&event.when, &event.handler) {
             (Some(expression), None) => {
                 Condition::compile(expression)
@@ -227,19 +227,19 @@ fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, De
 }
 
 /// Checks that each phase is reachable from the initial phase.
-fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
+fn check_reachable(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
     let mut reachable = BTreeSet::from([initial]);
-    let mut ahead = vec![initial];
-    while let Some(name) = ahead.pop() {
+    let mut stack = vec![initial];
+    while let Some(name) = stack.pop() {
         let phase = spec.phases.iter().find(|phase| phase.name == name);
-        let follow = phase.into_iter().flat_map(|phase| {
+        let successors = phase.into_iter().flat_map(|phase| {
             let transitions = phase.on_done.iter().chain(&phase.on_error);
             let events = phase.events.iter().map(|event| &event.to);
             transitions.chain(&phase.next).chain(events)
         });
-        for to in follow {
+        for to in successors {
             if reachable.insert(to) {
-                ahead.push(to);
+                stack.push(to);
             }
         }
     }
@@ -258,7 +258,7 @@ fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
     Ok(())
 }
 
-fn to_phase(path: &str, to: &str, names: &[&str]) -> Result<(), DeclarationError> {
+fn check_phase_exists(path: &str, to: &str, names: &[&str]) -> Result<(), DeclarationError> {
     if names.contains(&to) {
         return Ok(());
     }
@@ -294,12 +294,12 @@ fn error_code(path: &str, spec: &ErrorCodeSpec) -> Result<ErrorCode, Declaration
     })
 }
 
-fn place(spec: Option<&StateSpec>) -> Result<StatePlace, DeclarationError> {
-    let of_default = StateSpec::default();
-    let spec = spec.unwrap_or(&of_default);
+fn state_location(spec: Option<&StateSpec>) -> Result<StateLocation, DeclarationError> {
+    let default_spec = StateSpec::default();
+    let spec = spec.unwrap_or(&default_spec);
     match spec.place {
-        StatePlaceSpec::ConfigMap => return Ok(StatePlace::ConfigMap),
-        StatePlaceSpec::ConfigStore => return Ok(StatePlace::ConfigStore),
+        StatePlaceSpec::ConfigMap => return Ok(StateLocation::ConfigMap),
+        StatePlaceSpec::ConfigStore => return Ok(StateLocation::ConfigStore),
         StatePlaceSpec::Status => {}
     }
     let [phase, state, memento] = [
@@ -309,18 +309,18 @@ fn place(spec: Option<&StateSpec>) -> Result<StatePlace, DeclarationError> {
     ]
     .map(|(path, text)| status_field(path, text));
     let (phase, state, memento) = (phase?, state?, memento?);
-    for (path, one, others) in [
+    for (path, field, others) in [
         ("spec.machine.state.statePath", &state, [&phase, &memento]),
         ("spec.machine.state.mementoPath", &memento, [&phase, &state]),
     ] {
-        let is_within = |other: &Vec<String>| other.starts_with(one) || one.starts_with(other);
-        if others.into_iter().any(is_within) {
+        let overlaps = |other: &Vec<String>| other.starts_with(field) || field.starts_with(other);
+        if others.into_iter().any(overlaps) {
             let message =
                 "the phase, the state and the memento must be separate fields that do not overlap";
             return Err(invalid_field(path, message));
         }
     }
-    Ok(StatePlace::Status {
+    Ok(StateLocation::Status {
         phase,
         state,
         memento,
@@ -353,7 +353,7 @@ fn positive_duration(
     path: &str,
     duration: kube::core::Duration,
 ) -> Result<Duration, DeclarationError> {
-    let duration = span(path, duration)?;
+    let duration = check_duration(path, duration)?;
     if duration.is_zero() {
         return Err(invalid_field(path, "must be longer than zero"));
     }

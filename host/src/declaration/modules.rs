@@ -34,14 +34,14 @@ pub(super) fn check_uses(
             "is not valid with `moduleUpgrade: Pinned`, which can pin only spec.module",
         ));
     }
-    for (place, handler) in configurator.handlers() {
+    for (location, handler) in configurator.handlers() {
         if let Some(key) = handler
             .module
             .filter(|key| !spec.modules.contains_key(*key))
         {
             return Err(invalid_field(
                 "spec.modules",
-                &format!("lacks {key:?}, which a step of {place} names"),
+                &format!("lacks {key:?}, which a step of {location} names"),
             ));
         }
     }
@@ -58,8 +58,8 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
         .map(|oci| ("oci", oci.reference.is_empty()));
     let map = spec.config_map.as_ref();
     let map = map.map(|map| ("configMap", map.namespace.is_empty() || map.name.is_empty()));
-    let mut named = [file, oci, map].into_iter().flatten();
-    match (named.next(), named.next()) {
+    let mut sources = [file, oci, map].into_iter().flatten();
+    match (sources.next(), sources.next()) {
         (Some((_, false)), None) => {}
         (Some((name, true)), None) => {
             return Err(invalid_field(

@@ -9,7 +9,7 @@ use super::{DeclarationError, invalid_field};
 use crate::resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 /// The field with the name of the ServiceAccount.
-const ACCOUNT: &str = "spec.serviceAccountName";
+const ACCOUNT_PATH: &str = "spec.serviceAccountName";
 /// The ServiceAccount of a Configurator that does not specify one.
 const DEFAULT_ACCOUNT: &str = "default";
 
@@ -18,17 +18,17 @@ pub(super) fn service_account(
     spec: &ConfiguratorSpec,
     namespace: &str,
 ) -> Result<Option<ServiceAccount>, DeclarationError> {
-    let named = spec.service_account_name.as_deref();
+    let declared = spec.service_account_name.as_deref();
     if namespace.is_empty() {
-        return match named {
+        return match declared {
             None => Ok(None),
             Some(_) => Err(invalid_field(
-                ACCOUNT,
+                ACCOUNT_PATH,
                 "a ClusterConfigurator acts as the host: leave it out, or use a Configurator",
             )),
         };
     }
-    let name = named.unwrap_or(DEFAULT_ACCOUNT);
+    let name = declared.unwrap_or(DEFAULT_ACCOUNT);
     check_account_name(name)?;
     Ok(Some(ServiceAccount {
         namespace: namespace.to_owned(),
@@ -39,11 +39,11 @@ pub(super) fn service_account(
 /// Checks the name of a ServiceAccount.
 pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
     // Other characters are invalid in an object name and cannot be sent as an impersonated user.
-    let is_name =
+    let is_name_byte =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-.".contains(&byte);
-    if name.is_empty() || name.len() > 253 || !name.bytes().all(is_name) {
+    if name.is_empty() || name.len() > 253 || !name.bytes().all(is_name_byte) {
         return Err(invalid_field(
-            ACCOUNT,
+            ACCOUNT_PATH,
             &format!(
                 "{name:?} is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."
             ),
@@ -55,7 +55,7 @@ pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
 /// Restricts the watch to the namespace.
 pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), DeclarationError> {
     check("spec.watch.namespaces", &watch.namespaces, namespace)?;
-    let selects = [
+    let selectors = [
         (
             "spec.watch.excludeNamespaces",
             !watch.exclude_namespaces.is_empty(),
@@ -65,7 +65,7 @@ pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), De
             !watch.namespace_selector.is_empty(),
         ),
     ];
-    if let Some((path, _)) = selects.iter().find(|(_, is_there)| *is_there) {
+    if let Some((path, _)) = selectors.iter().find(|(_, is_set)| *is_set) {
         return Err(invalid_field(
             path,
             &format!(
@@ -148,8 +148,12 @@ pub(super) fn check_parameters(
 ) -> Result<(), DeclarationError> {
     for (index, spec) in specs.iter().enumerate() {
         let references = [&spec.config_map, &spec.secret].into_iter().flatten();
-        let named = references.map(|reference| &reference.namespace);
-        check(&format!("spec.parametersFrom[{index}]"), named, namespace)?;
+        let namespaces = references.map(|reference| &reference.namespace);
+        check(
+            &format!("spec.parametersFrom[{index}]"),
+            namespaces,
+            namespace,
+        )?;
     }
     Ok(())
 }

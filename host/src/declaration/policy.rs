@@ -11,7 +11,8 @@ use kube::core::Selector;
 
 use super::namespace::check_account_name;
 use super::{
-    DeclarationError, bytes, capabilities, count, format_bytes, invalid_field, span, watch,
+    DeclarationError, capabilities, check_bytes, check_count, check_duration, format_bytes,
+    invalid_field, watch,
 };
 use crate::module_source::ModulePolicy;
 use crate::resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
@@ -59,10 +60,10 @@ impl Quotas {
 }
 
 /// Returns the lower of two optional limits.
-pub(crate) fn lower<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
-    match (one, other) {
-        (Some(one), Some(other)) => Some(one.min(other)),
-        (one, other) => one.or(other),
+pub(crate) fn lower<T: Ord>(first: Option<T>, second: Option<T>) -> Option<T> {
+    match (first, second) {
+        (Some(first), Some(second)) => Some(first.min(second)),
+        (first, second) => first.or(second),
     }
 }
 
@@ -91,35 +92,35 @@ impl PolicyLimits {
     /// Fails on the first limit that exceeds the policy.
     pub fn check(&self, configurator: &Configurator) -> Result<(), DeclarationError> {
         let limits = &configurator.limits;
-        let exceeds = |path: &str, value: String, most: String| {
+        let exceeds = |path: &str, value: String, max: String| {
             let message = format!(
-                "is {value}, and the ConfiguratorPolicies of the namespace allow {most} at most"
+                "is {value}, and the ConfiguratorPolicies of the namespace allow {max} at most"
             );
             Err(invalid_field(path, &message))
         };
         match self {
             Self {
-                memory: Some(most), ..
-            } if limits.memory > *most => exceeds(
+                memory: Some(max), ..
+            } if limits.memory > *max => exceeds(
                 "spec.limits.memory",
                 format_bytes(limits.memory),
-                format_bytes(*most),
+                format_bytes(*max),
             ),
             Self {
-                deadline: Some(most),
+                deadline: Some(max),
                 ..
-            } if limits.deadline > *most => exceeds(
+            } if limits.deadline > *max => exceeds(
                 "spec.limits.deadline",
                 format!("{:?}", limits.deadline),
-                format!("{most:?}"),
+                format!("{max:?}"),
             ),
             Self {
-                concurrency: Some(most),
+                concurrency: Some(max),
                 ..
-            } if configurator.concurrency > *most => exceeds(
+            } if configurator.concurrency > *max => exceeds(
                 "spec.concurrency",
                 configurator.concurrency.to_string(),
-                most.to_string(),
+                max.to_string(),
             ),
             Self { .. } => Ok(()),
         }
@@ -143,20 +144,20 @@ impl Policy {
         let memory = memory.as_ref();
         let limits = PolicyLimits {
             memory: memory
-                .map(|memory| bytes("spec.limits.memory", memory))
+                .map(|memory| check_bytes("spec.limits.memory", memory))
                 .transpose()?,
             deadline: deadline
-                .map(|deadline| span("spec.limits.deadline", deadline))
+                .map(|deadline| check_duration("spec.limits.deadline", deadline))
                 .transpose()?,
             concurrency: concurrency
-                .map(|concurrency| count("spec.limits.concurrency", concurrency))
+                .map(|concurrency| check_count("spec.limits.concurrency", concurrency))
                 .transpose()?,
         };
         for (path, number) in [
             ("spec.weight", spec.weight),
             ("spec.quotas.runsPerSecond", spec.quotas.runs_per_second),
         ] {
-            number.map(|number| count(path, number)).transpose()?;
+            number.map(|number| check_count(path, number)).transpose()?;
         }
         let ModulePolicySpec {
             registries,
@@ -175,7 +176,7 @@ impl Policy {
                 configurators: spec
                     .quotas
                     .configurators
-                    .map(|most| usize::try_from(most).unwrap_or(usize::MAX)),
+                    .map(|max| usize::try_from(max).unwrap_or(usize::MAX)),
                 objects: spec.quotas.objects,
                 runs_per_second: spec.quotas.runs_per_second,
             },
@@ -185,13 +186,13 @@ impl Policy {
     /// Returns the capabilities allowed for a Configurator in this namespace.
     #[must_use]
     pub fn capabilities_in(&self, namespace: &str) -> Arc<Capabilities> {
-        let is_whole = |rules: &Capabilities| {
+        let has_all_namespaces = |rules: &Capabilities| {
             rules
                 .kubernetes
                 .iter()
                 .all(|rule| !rule.namespaces.is_empty())
         };
-        if is_whole(&self.capabilities) {
+        if has_all_namespaces(&self.capabilities) {
             return self.capabilities.clone();
         }
         let mut rules = Capabilities::clone(&self.capabilities);

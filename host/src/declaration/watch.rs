@@ -9,7 +9,7 @@ use configurator_core::related::{RelatedKind, Relation};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{GroupVersionKind, Selector};
 
-use super::{DeclarationError, invalid_field, span};
+use super::{DeclarationError, check_duration, invalid_field};
 use crate::resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
 /// The shortest `interval` of a related kind. It bounds the rate of a handler that changes a related object in every run.
@@ -30,7 +30,7 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
     if kind.is_empty() {
         return Err(invalid_field("spec.watch.kind", "must not be empty"));
     }
-    let resync = span("spec.watch.resyncPeriod", spec.resync_period)?;
+    let resync = check_duration("spec.watch.resyncPeriod", spec.resync_period)?;
     Ok(Watch {
         group,
         version,
@@ -71,7 +71,7 @@ fn related((index, spec): (usize, &RelatedSpec)) -> Result<RelatedKind, Declarat
     } = spec.group_version_kind().ok_or_else(|| {
         invalid_field(&path("apiVersion"), "must be `VERSION` or `GROUP/VERSION`")
     })?;
-    let interval = span(&path("interval"), spec.interval)?;
+    let interval = check_duration(&path("interval"), spec.interval)?;
     if interval < MIN_INTERVAL {
         return Err(invalid_field(
             &path("interval"),
@@ -119,8 +119,9 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
             return Err(invalid_field(path, &message));
         }
     }
-    let expressions =
-        expressions.flat_map(|one| std::iter::once(&one.key).chain(one.values.iter().flatten()));
+    let expressions = expressions.flat_map(|requirement| {
+        std::iter::once(&requirement.key).chain(requirement.values.iter().flatten())
+    });
     let is_label = |text: &str| {
         text.chars()
             .all(|letter| letter.is_ascii_alphanumeric() || "-_./".contains(letter))

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tokio::sync::Notify;
 
-use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_OF_NAMESPACE};
+use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_PER_NAMESPACE};
 
 /// The resource that one request in progress changes.
 #[derive(Default)]
@@ -37,12 +37,12 @@ impl Targets {
             return Err(MAX_TARGETS);
         }
         if !target.namespace.is_empty() {
-            let number = self.by_namespace.entry(target.namespace.clone());
-            let number = number.or_default();
-            if *number >= MAX_TARGETS_OF_NAMESPACE {
-                return Err(MAX_TARGETS_OF_NAMESPACE);
+            let count = self.by_namespace.entry(target.namespace.clone());
+            let count = count.or_default();
+            if *count >= MAX_TARGETS_PER_NAMESPACE {
+                return Err(MAX_TARGETS_PER_NAMESPACE);
             }
-            *number += 1;
+            *count += 1;
         }
         self.by_name.insert(name, target);
         Ok(())
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_namespace_takes_no_target_of_others() {
+    fn one_namespace_cannot_use_up_all_targets() {
         let mut targets = Targets::default();
         let mut insert = |namespace: &str, number: usize| {
             let target = Target {
@@ -87,14 +87,14 @@ mod tests {
             };
             targets.insert(format!("{namespace}/{number}"), target)
         };
-        for number in 0..MAX_TARGETS_OF_NAMESPACE {
+        for number in 0..MAX_TARGETS_PER_NAMESPACE {
             assert_eq!(insert("team-a", number), Ok(()));
         }
-        let refused = Err(MAX_TARGETS_OF_NAMESPACE);
-        assert_eq!(insert("team-a", MAX_TARGETS_OF_NAMESPACE), refused);
+        let refused = Err(MAX_TARGETS_PER_NAMESPACE);
+        assert_eq!(insert("team-a", MAX_TARGETS_PER_NAMESPACE), refused);
         assert_eq!(insert("team-b", 0), Ok(()));
         // The remaining targets are left for Configurators of other namespaces, and for ClusterConfigurators.
-        for number in 0..MAX_TARGETS - MAX_TARGETS_OF_NAMESPACE - 1 {
+        for number in 0..MAX_TARGETS - MAX_TARGETS_PER_NAMESPACE - 1 {
             assert_eq!(insert("", number), Ok(()));
         }
         assert_eq!(insert("team-b", 1), Err(MAX_TARGETS));

@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use super::change::{Approximation, ChangeAction};
 use super::{Journal, diff};
 use crate::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, Fence, Transacted, is_host_key,
+    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome, is_host_key,
 };
 
 /// A view of a store with the planned writes applied on top.
@@ -69,12 +69,12 @@ impl ConfigOverlay {
 
 #[async_trait]
 impl ConfigStore for ConfigOverlay {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let plan = transaction.plan(&self.look_up(transaction.reads()?).await?)?;
         let changed = !plan.writes.is_empty();
         self.write(plan.writes, &[]).await?;
-        Ok(Transacted {
-            answers: plan.answers,
+        Ok(TransactionOutcome {
+            responses: plan.responses,
             changed,
         })
     }

@@ -60,11 +60,11 @@ impl Journal {
     }
 
     /// Runs `work` and attributes its changes to `reason`.
-    pub(crate) async fn because<T>(&self, reason: String, work: impl Future<Output = T>) -> T {
+    pub(crate) async fn with_reason<T>(&self, reason: String, work: impl Future<Output = T>) -> T {
         self.state().reason = Some(reason);
-        let done = work.await;
+        let output = work.await;
         self.state().reason = None;
-        done
+        output
     }
 
     pub(super) fn begin_request(&self, name: &str) {
@@ -72,8 +72,8 @@ impl Journal {
     }
 
     /// Marks all further changes as approximate.
-    pub(crate) fn approximate_from_now(&self, why: Approximation) {
-        self.state().approximate.get_or_insert(why);
+    pub(crate) fn approximate_from_now(&self, approximation: Approximation) {
+        self.state().approximate.get_or_insert(approximation);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -89,8 +89,8 @@ impl Journal {
     }
 
     /// Adds secrets that the preview must not show.
-    pub(crate) fn learn(&self, teach: impl FnOnce(&mut Redactor)) {
-        teach(&mut self.state().redactor);
+    pub(crate) fn learn(&self, update: impl FnOnce(&mut Redactor)) {
+        update(&mut self.state().redactor);
     }
 
     /// Returns a redactor for every secret that was read, replaced or written.

@@ -11,7 +11,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use kube::Client;
 use kube::api::ApiResource;
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ use tokio::sync::Mutex;
 
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
-use super::{Journal, Unsent, dry_run_client};
+use super::{Journal, UnsentSink, dry_run_client};
 use crate::kubernetes_faults::fault_of;
 use crate::objects::text;
 use crate::sinks::kubernetes::KubernetesSink;
@@ -28,7 +28,7 @@ use crate::sinks::{Scope, Sink, misrouted};
 /// The subresources that are known to honor a dry run. Others may not: a proxy, for example, would forward the request.
 const SUBRESOURCES: [&str; 2] = ["scale", "status"];
 /// The resources for which the server generates addresses, labels or volume names.
-const GENERATING: [&str; 3] = ["jobs", "pods", "services"];
+const RESOURCES_WITH_GENERATED_FIELDS: [&str; 3] = ["jobs", "pods", "services"];
 
 /// A sink that sends writes as dry runs. A later `get` returns the planned object, but a `list` shows only stored objects.
 pub(crate) struct DryRunKubernetes {
@@ -133,19 +133,19 @@ impl DryRunKubernetes {
         call: &KubernetesCall,
         scope: &Scope,
         planned: Option<Planned>,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let request = call.request();
         self.learn_secrets(request, request.body.iter().map(Document::to_value));
         let is_created = matches!(planned, Some(Planned::Created(_)));
         let effect = match (planned, request.verb) {
-            (Some(Planned::Deleted), KubernetesVerb::Delete) => return Ok(Answer::default()),
+            (Some(Planned::Deleted), KubernetesVerb::Delete) => return Ok(SinkResponse::default()),
             (Some(Planned::Deleted), KubernetesVerb::Patch | KubernetesVerb::Replace) => {
-                return Err(deleted(call));
+                return Err(deleted_fault(call));
             }
             (Some(Planned::Deleted), _) => predict(call, None, Approximation::EarlierWrite),
             (Some(Planned::Created(object) | Planned::Updated(object)), KubernetesVerb::Create) => {
                 return match request.precheck_exist {
-                    true => answer(Some(&object), false),
+                    true => response(Some(&object), false),
                     false => Err(Fault::new(
                         FaultKind::ResourceConflict,
                         format!("{call}: the object already exists"),
@@ -156,9 +156,10 @@ impl DryRunKubernetes {
                 predict(call, Some(object), Approximation::EarlierWrite)
             }
             (Some(Planned::Updated(object)), _) => {
-                self.ask(operation, call, scope, Some(object)).await?
+                self.query_effect(operation, call, scope, Some(object))
+                    .await?
             }
-            (None, _) => self.ask(operation, call, scope, None).await?,
+            (None, _) => self.query_effect(operation, call, scope, None).await?,
         };
         let changed = self.record(call, &effect);
         self.learn_secrets(request, effect.before.iter().chain(&effect.after).cloned());
@@ -173,11 +174,11 @@ impl DryRunKubernetes {
             .await
             .extend(changed.then(|| key.clone()));
         self.planned.lock().await.insert(key, planned);
-        answer(effect.after.as_ref().or(effect.before.as_ref()), changed)
+        response(effect.after.as_ref().or(effect.before.as_ref()), changed)
     }
 
     /// Requests the effect of a write from the server. `earlier` is the object after an earlier write in the same plan.
-    async fn ask(
+    async fn query_effect(
         &self,
         operation: &AuthorizedOperation,
         call: &KubernetesCall,
@@ -192,19 +193,19 @@ impl DryRunKubernetes {
             }
             Err(error) => return Err(fault_of(&call.to_string(), false, &error)),
         };
-        let answered = match self.sink.execute(operation, scope).await {
-            Ok(answer) => answer.query_objects.first().map(Document::to_value),
+        let returned = match self.sink.execute(operation, scope).await {
+            Ok(response) => response.query_objects.first().map(Document::to_value),
             Err(fault) => {
-                let why = self
+                let approximation = self
                     .dry_run_limitation(request, &fault, earlier.as_ref())
                     .await
                     .ok_or(fault)?;
-                return Ok(predict(call, earlier.or(before), why));
+                return Ok(predict(call, earlier.or(before), approximation));
             }
         };
         if request.verb == KubernetesVerb::Delete {
             return Ok(Effect {
-                before: answered,
+                before: returned,
                 after: None,
                 approximate: None,
             });
@@ -224,11 +225,14 @@ impl DryRunKubernetes {
         {
             return Ok(predict(call, earlier, Approximation::EarlierWrite));
         }
-        let is_generated = match (&before, &answered) {
+        let is_generated = match (&before, &returned) {
             (Some(before), Some(after)) => {
                 request.plural == "services" && allocations(before) != allocations(after)
             }
-            _ => call.is_name_generated() || GENERATING.contains(&request.plural.as_str()),
+            _ => {
+                call.is_name_generated()
+                    || RESOURCES_WITH_GENERATED_FIELDS.contains(&request.plural.as_str())
+            }
         };
         let reasons = [
             (is_unreadable, Approximation::Unreadable),
@@ -240,15 +244,15 @@ impl DryRunKubernetes {
             (is_generated, Approximation::Generated),
         ];
         // An unreadable object counts as updated, and the changed fields are unknown.
-        let unknown = answered
+        let unknown = returned
             .clone()
             .filter(|_| is_unreadable && request.verb != KubernetesVerb::Create);
         Ok(Effect {
             before: before.or(unknown),
-            after: answered,
+            after: returned,
             approximate: reasons
                 .into_iter()
-                .find_map(|(holds, why)| holds.then_some(why)),
+                .find_map(|(holds, approximation)| holds.then_some(approximation)),
         })
     }
 
@@ -330,26 +334,31 @@ impl Sink for DryRunKubernetes {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let call = operation
             .kubernetes()
             .ok_or_else(|| misrouted(operation, SinkName::Kubernetes))?;
         let request = call.request();
         let subresource = request.subresource.as_deref();
         if subresource.is_some_and(|name| !SUBRESOURCES.contains(&name)) {
-            return Unsent(self.journal.clone()).execute(operation, scope).await;
+            return UnsentSink(self.journal.clone())
+                .execute(operation, scope)
+                .await;
         }
         match (request.verb, self.planned(request).await) {
-            (KubernetesVerb::Get, Some(Planned::Deleted)) => Err(deleted(call)),
+            (KubernetesVerb::Get, Some(Planned::Deleted)) => Err(deleted_fault(call)),
             (KubernetesVerb::Get, Some(Planned::Created(object) | Planned::Updated(object)))
                 if subresource.is_none() =>
             {
-                answer(Some(&object), false)
+                response(Some(&object), false)
             }
             (KubernetesVerb::Get | KubernetesVerb::List, _) => {
-                let answer = self.sink.execute(operation, scope).await?;
-                self.learn_secrets(request, answer.query_objects.iter().map(Document::to_value));
-                Ok(answer)
+                let response = self.sink.execute(operation, scope).await?;
+                self.learn_secrets(
+                    request,
+                    response.query_objects.iter().map(Document::to_value),
+                );
+                Ok(response)
             }
             (_, planned) => self.write(operation, call, scope, planned).await,
         }
@@ -404,7 +413,7 @@ fn objects_at<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a 
 }
 
 /// Estimates the effect of a write without the server, so without defaults, validation or field ownership.
-fn predict(call: &KubernetesCall, before: Option<Value>, why: Approximation) -> Effect {
+fn predict(call: &KubernetesCall, before: Option<Value>, approximation: Approximation) -> Effect {
     let after = (call.request().verb != KubernetesVerb::Delete).then(|| {
         let mut object = before
             .clone()
@@ -422,22 +431,22 @@ fn predict(call: &KubernetesCall, before: Option<Value>, why: Approximation) -> 
     Effect {
         before,
         after,
-        approximate: Some(why),
+        approximate: Some(approximation),
     }
 }
 
-fn answer(object: Option<&Value>, changed: bool) -> Result<Answer, Fault> {
+fn response(object: Option<&Value>, changed: bool) -> Result<SinkResponse, Fault> {
     let document = object.map(Document::of).transpose();
     let document =
         document.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
-    Ok(Answer {
+    Ok(SinkResponse {
         query_objects: document.into_iter().collect(),
         changed,
         http_response: None,
     })
 }
 
-fn deleted(call: &KubernetesCall) -> Fault {
+fn deleted_fault(call: &KubernetesCall) -> Fault {
     Fault::new(
         FaultKind::ResourceNotFound,
         format!("{call}: the plan has deleted the object"),

@@ -15,4 +15,4 @@ pub(crate) use self::diff::diff;
 pub(crate) use self::journal::Journal;
 pub(crate) use self::kubernetes::DryRunKubernetes;
 pub(crate) use self::secret_store::SecretOverlay;
-pub(crate) use self::sinks::{Attributed, Unsent};
+pub(crate) use self::sinks::{AttributingSink, UnsentSink};

@@ -10,7 +10,7 @@ use tokio::sync::Mutex;
 
 use super::Journal;
 use super::change::{Approximation, ChangeAction};
-use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, other_version};
+use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, version_conflict};
 
 /// A view of a store with the planned writes applied on top. Secret values are not recorded as changes in the journal.
 pub(crate) struct SecretOverlay {
@@ -79,7 +79,7 @@ impl SecretStore for SecretOverlay {
             None => (0, ChangeAction::Create),
         };
         if stored != version {
-            return Err(other_version(name, version, stored));
+            return Err(version_conflict(name, version, stored));
         }
         let secret = Secret {
             version: version.saturating_add(1),

@@ -5,25 +5,29 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 
 use super::Journal;
 use super::change::{Approximation, ChangeAction};
 use crate::sinks::{Scope, Sink};
 
 /// A sink that records each request without sending it, because even an HTTP `GET` may have side effects.
-pub(crate) struct Unsent(pub(crate) Arc<Journal>);
+pub(crate) struct UnsentSink(pub(crate) Arc<Journal>);
 
 #[async_trait]
-impl Sink for Unsent {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+impl Sink for UnsentSink {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         self.0.record(
             ChangeAction::Send,
             operation.to_string(),
             Vec::new(),
             Some(Approximation::NoDryRun),
         );
-        Ok(Answer::default())
+        Ok(SinkResponse::default())
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -32,18 +36,18 @@ impl Sink for Unsent {
 }
 
 /// A sink wrapper that attributes the next changes in the journal to the current request.
-pub(crate) struct Attributed {
+pub(crate) struct AttributingSink {
     pub(crate) sink: Arc<dyn Sink>,
     pub(crate) journal: Arc<Journal>,
 }
 
 #[async_trait]
-impl Sink for Attributed {
+impl Sink for AttributingSink {
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         self.journal.begin_request(&scope.request_name);
         self.sink.execute(operation, scope).await
     }

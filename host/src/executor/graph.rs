@@ -12,7 +12,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use serde_json::Value;
 
-use super::{Executed, Executor, Sending, StepResult};
+use super::{Executor, PlanOutcome, SendContext, StepResult};
 use crate::objects::{hash, text};
 use crate::readiness::ReadyWhen;
 
@@ -68,13 +68,15 @@ struct GraphStep<'a> {
 
 impl GraphStep<'_> {
     /// Returns an operation that reads the object of a result, or `None` if there is nothing to wait for.
-    fn reading(self, result: &RequestResult) -> Option<Operation> {
+    fn read_operation(self, result: &RequestResult) -> Option<Operation> {
         let Self { graph, index, step } = self;
         match step.request.operation.object_name() {
-            Some(name) => graph.plan.reading(index, name),
+            Some(name) => graph.plan.readiness_read(index, name),
             None => {
-                let object = first(&result.query_objects);
-                graph.plan.reading(index, text(&object, "/metadata/name"))
+                let object = first_object(&result.query_objects);
+                graph
+                    .plan
+                    .readiness_read(index, text(&object, "/metadata/name"))
             }
         }
     }
@@ -95,20 +97,20 @@ impl Executor {
     pub(crate) async fn execute_graph(
         &self,
         graph: GraphPlan<'_>,
-        sending: Sending<'_>,
-    ) -> Executed {
+        sending: SendContext<'_>,
+    ) -> PlanOutcome {
         let mut attempt = Attempt::new(&graph.plan.steps, graph.order);
-        let mut under_way = FuturesUnordered::new();
-        let mut executed = Executed::default();
+        let mut in_flight = FuturesUnordered::new();
+        let mut executed = PlanOutcome::default();
         let mut sent = Vec::new();
         loop {
-            while under_way.len() < sending.width()
+            while in_flight.len() < sending.max_in_flight()
                 && let Some((index, step)) = attempt.next_step()
             {
                 let step = GraphStep { graph, index, step };
-                under_way.push(self.carry_out(step, sending));
+                in_flight.push(self.execute_step(step, sending));
             }
-            let Some(ended) = under_way.next().await else {
+            let Some(ended) = in_flight.next().await else {
                 break;
             };
             let (index, end, settled) = ended;
@@ -120,7 +122,7 @@ impl Executor {
             attempt.end(index, end);
         }
         match attempt.finish(self.clock.now()) {
-            AttemptOutcome::Over(results) => executed.results = results,
+            AttemptOutcome::Finished(results) => executed.results = results,
             AttemptOutcome::Unready(unready) => {
                 sent.sort_unstable_by_key(|(index, _)| *index);
                 (executed.sent, executed.results) = sent.into_iter().unzip();
@@ -131,10 +133,10 @@ impl Executor {
     }
 
     /// Executes one step. Also returns the result of its request, if it was sent.
-    async fn carry_out(
+    async fn execute_step(
         &self,
         step: GraphStep<'_>,
-        sending: Sending<'_>,
+        sending: SendContext<'_>,
     ) -> (usize, StepEnd, Option<StepResult>) {
         let index = step.index;
         match &step.step.action {
@@ -146,7 +148,7 @@ impl Executor {
                 (index, end(result.clone()), None)
             }
             PlannedAction::Await(awaited) => {
-                let end = self.look(step, awaited, sending).await;
+                let end = self.check_readiness(step, awaited, sending).await;
                 (index, end, None)
             }
             PlannedAction::Send(_) | PlannedAction::Refuse(_) => {
@@ -158,14 +160,14 @@ impl Executor {
     }
 
     /// Checks whether the object of a step is ready.
-    async fn look(
+    async fn check_readiness(
         &self,
         step: GraphStep<'_>,
         awaited: &AwaitedStep,
-        sending: Sending<'_>,
+        sending: SendContext<'_>,
     ) -> StepEnd {
         let result = awaited.result.clone();
-        let Some(read) = step.reading(&result) else {
+        let Some(read) = step.read_operation(&result) else {
             return StepEnd::Ready(result);
         };
         let read = sending.run.with_operation(step.step, read);
@@ -182,7 +184,7 @@ impl Executor {
             },
             Some(fault) => failed(result, fault),
             None => {
-                let object = first(&query_objects);
+                let object = first_object(&query_objects);
                 if is_deletion {
                     // An object that is not being deleted is a new object with the same name.
                     return match text(&object, "/metadata/deletionTimestamp") {
@@ -196,14 +198,14 @@ impl Executor {
                     query_objects,
                     ..result
                 };
-                by_health(health, result, awaited.written_status)
+                end_by_health(health, result, awaited.written_status)
             }
         }
     }
 }
 
 /// Returns how a step ends, given the result of its request.
-fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: Sending<'_>) -> StepEnd {
+fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: SendContext<'_>) -> StepEnd {
     let request = &step.step.request;
     let result = settled.result.clone();
     if let Some(fault) = &result.error {
@@ -215,7 +217,7 @@ fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: Sending<'_>) -> St
             _ => StepEnd::Failed(result),
         };
     }
-    let Some(read) = step.reading(&result) else {
+    let Some(read) = step.read_operation(&result) else {
         return StepEnd::Ready(result);
     };
     // Without permission to read the object, the response contains only its identity.
@@ -225,13 +227,13 @@ fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: Sending<'_>) -> St
     if step.deletes_object() {
         return deleted(result);
     }
-    let object = first(&result.query_objects);
+    let object = first_object(&result.query_objects);
     let written_status = settled.changed.then(|| hash(object.get("status")));
     let health = step.health(&object, written_status.is_some());
-    by_health(health, result, written_status)
+    end_by_health(health, result, written_status)
 }
 
-fn by_health(health: Health, result: RequestResult, written_status: Option<u64>) -> StepEnd {
+fn end_by_health(health: Health, result: RequestResult, written_status: Option<u64>) -> StepEnd {
     match health {
         Health::Ready => StepEnd::Ready(result),
         Health::Waiting(reason) => StepEnd::Unready {
@@ -261,7 +263,7 @@ fn failed(result: RequestResult, fault: Fault) -> StepEnd {
     })
 }
 
-fn first(objects: &[Document]) -> Value {
+fn first_object(objects: &[Document]) -> Value {
     let object = objects.first();
     object.map(|object| object.to_value()).unwrap_or_default()
 }

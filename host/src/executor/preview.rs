@@ -4,7 +4,7 @@ use configurator_core::plan::Plan;
 use configurator_core::plan::attempt::{Attempt, AttemptOutcome, StepEnd};
 use configurator_core::result::RequestResult;
 
-use super::{Executor, Sending};
+use super::{Executor, SendContext};
 use crate::dry_run::Journal;
 
 impl Executor {
@@ -12,7 +12,7 @@ impl Executor {
     pub(crate) async fn preview(
         &self,
         plan: &Plan,
-        sending: Sending<'_>,
+        sending: SendContext<'_>,
         journal: &Journal,
     ) -> Vec<RequestResult> {
         let mut plan = plan.clone();
@@ -40,7 +40,7 @@ impl Executor {
             );
         }
         match attempt.finish(self.clock.now()) {
-            AttemptOutcome::Over(results) => results,
+            AttemptOutcome::Finished(results) => results,
             // No step has ended as unready.
             AttemptOutcome::Unready(_) => Vec::new(),
         }

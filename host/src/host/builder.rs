@@ -17,7 +17,6 @@ use configurator_guest::runtime::{GuestError, GuestRuntime};
 use tokio::sync::{Semaphore, watch};
 
 use super::{Host, Shared};
-use crate::answers::{ANSWER_MEMORY, AnswerBudget};
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
 use crate::controller::call_mode::CallMode;
@@ -36,9 +35,10 @@ use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::metrics::Metrics;
-use crate::module_source::{Guarded, ModuleDirectory, ModuleSource, Permitted};
+use crate::module_source::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
 use crate::recording::Recorder;
+use crate::response_budget::{RESPONSE_MEMORY, ResponseBudget};
 use crate::scope::HostScope;
 use crate::seal::{HostKey, StateKey};
 use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
@@ -381,9 +381,9 @@ impl HostBuilder {
         let config_store = self
             .config_store
             .unwrap_or_else(|| Arc::new(EmbeddedConfigStore::memory()));
-        let own_client = cluster::with_retries(&cluster.client);
+        let retrying_client = cluster::with_retries(&cluster.client);
         let config_store = if config_store.is_shared() {
-            Arc::new(ClaimedStore::new(config_store, own_client.clone()))
+            Arc::new(ClaimedStore::new(config_store, retrying_client.clone()))
         } else {
             config_store
         };
@@ -430,9 +430,13 @@ impl HostBuilder {
             None => sinks,
         };
         let answer_memory = self.answer_memory;
-        let answer_memory = answer_memory.unwrap_or_else(|| ANSWER_MEMORY.of(available_memory()));
-        let answers = AnswerBudget::new(answer_memory);
-        let metrics = Arc::new(Metrics::new(guest.clone(), answers.clone(), background));
+        let answer_memory = answer_memory.unwrap_or_else(|| RESPONSE_MEMORY.of(available_memory()));
+        let response_budget = ResponseBudget::new(answer_memory);
+        let metrics = Arc::new(Metrics::new(
+            guest.clone(),
+            response_budget.clone(),
+            background,
+        ));
         let seed = self
             .seed
             .unwrap_or_else(|| getrandom::u64().unwrap_or_default());
@@ -441,7 +445,7 @@ impl HostBuilder {
         let policy = Arc::new(self.policy.unwrap_or_else(Capabilities::everything));
         let unselected = self.unselected.unwrap_or(Unselected::Denied);
         let policies = Policies::new(Ceiling::of_host(policy.clone()), unselected);
-        let sinks = policies.govern(sinks);
+        let sinks = policies.enforce(sinks);
         let tasks = Tasks::default();
         let (publisher, events) = Publisher::new(metrics.clone());
         let declarative = DeclarativeRequests::new(
@@ -450,7 +454,7 @@ impl HostBuilder {
             tasks.clone(),
             publisher.clone(),
             metrics.clone(),
-            answers.clone(),
+            response_budget.clone(),
         );
         let executor = Executor::new(
             sinks.clone(),
@@ -471,10 +475,14 @@ impl HostBuilder {
             return Err(BuildError::Scope);
         }
         let claims = shards.as_ref().map(|shards| {
-            let claims = ClaimClient::new(shards.clone(), own_client.clone(), config_store.clone());
+            let claims = ClaimClient::new(
+                shards.clone(),
+                retrying_client.clone(),
+                config_store.clone(),
+            );
             Arc::new(claims)
         });
-        let requesters = Arc::new(Requesters::new(own_client.clone(), clock.clone()));
+        let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
         let shared = Arc::new(Shared {
             shards,
@@ -482,29 +490,29 @@ impl HostBuilder {
             scope: self.scope,
             state_key,
             flows: watch::Sender::new(None),
-            client: own_client,
+            client: retrying_client,
             config_store,
             secret_store,
             secret_generator: generator,
             partitions,
             guest,
             call_mode: self.call_mode,
-            modules: Arc::new(Permitted {
-                source: Arc::new(Guarded(
+            modules: Arc::new(PolicyCheckedSource {
+                source: Arc::new(PanicGuard(
                     self.modules
                         .unwrap_or_else(|| Arc::new(ModuleDirectory::new("."))),
                 )),
                 policy,
             }),
             executor,
-            answers,
+            response_budget,
             declarative,
             clock,
             policies,
             publisher,
             observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
             recorder: (self.recorder)
-                .map(|recorder| Arc::new(recorder.counting(metrics.recordings_dropped()))),
+                .map(|recorder| Arc::new(recorder.with_drop_counter(metrics.recordings_dropped()))),
             identifies_requests: self.identifies_requests,
             metrics,
             availability,

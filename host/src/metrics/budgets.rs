@@ -8,12 +8,12 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::gauge::ConstGauge;
 
-use crate::answers::AnswerBudget;
+use crate::response_budget::ResponseBudget;
 
 /// The budgets that runs share.
 pub(super) struct Budgets {
     pub(super) guest: GuestRuntime,
-    pub(super) answers: AnswerBudget,
+    pub(super) response_budget: ResponseBudget,
     pub(super) background: Background,
 }
 
@@ -40,12 +40,12 @@ impl Collector for Budgets {
             (
                 "answer_memory_bytes",
                 "Memory of answers to runs, without the reserve.",
-                self.answers.held(),
+                self.response_budget.held(),
             ),
             (
                 "answer_memory_limit_bytes",
                 "Memory that answers may take, with the reserve.",
-                self.answers.limit(),
+                self.response_budget.limit(),
             ),
             (
                 "background_waiting",

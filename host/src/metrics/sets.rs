@@ -29,9 +29,9 @@ pub(crate) struct SetMetrics {
 
 /// Counts an idle set until it is dropped.
 #[derive(Debug)]
-pub(crate) struct CountedIdle(Gauge);
+pub(crate) struct IdleGuard(Gauge);
 
-impl Drop for CountedIdle {
+impl Drop for IdleGuard {
     fn drop(&mut self) {
         self.0.dec();
     }
@@ -144,10 +144,10 @@ impl SetMetrics {
     }
 
     /// Counts a set of which only a summary is in memory.
-    pub(crate) fn idle(&self) -> CountedIdle {
+    pub(crate) fn idle(&self) -> IdleGuard {
         let idle = self.families.idle.get_or_create_owned(&self.configurator);
         idle.inc();
-        CountedIdle(idle)
+        IdleGuard(idle)
     }
 
     /// Counts a change that would have deleted too many members.
@@ -166,7 +166,7 @@ impl SetMetrics {
     }
 
     /// Counts a member that another writer keeps changing.
-    pub(crate) fn fight_began(&self) {
+    pub(crate) fn fight_started(&self) {
         let fights = self.families.fights.get_or_create(&self.configurator);
         fights.inc();
     }

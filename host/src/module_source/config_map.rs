@@ -28,21 +28,22 @@ impl ConfigMaps {
 #[async_trait]
 impl ModuleSource for ConfigMaps {
     async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
-        let Some(place) = &module.config_map else {
+        let Some(location) = &module.config_map else {
             return Err(SourceError::NoSource {
                 known: "configMap".to_owned(),
             });
         };
-        let (namespace, name, key) = (&place.namespace, &place.name, &place.key);
+        let (namespace, name, key) = (&location.namespace, &location.name, &location.key);
         let api: Api<ConfigMap> = Api::namespaced(self.client.clone(), namespace);
         let found = api.get_opt(name).await.map_err(|error| {
-            let error = objects::explained(&error);
+            let error = objects::describe_error(&error);
             SourceError::Unavailable(format!(
                 "the ConfigMap {namespace}/{name} cannot be read: {error}"
             ))
         })?;
-        let refused =
-            |what: String| SourceError::Refused(format!("the ConfigMap {namespace}/{name} {what}"));
+        let refused = |problem: String| {
+            SourceError::Refused(format!("the ConfigMap {namespace}/{name} {problem}"))
+        };
         let found = found.ok_or_else(|| refused("is not there".to_owned()))?;
         let mut data = found.binary_data.unwrap_or_default();
         match data.remove(key) {

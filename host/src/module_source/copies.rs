@@ -15,45 +15,46 @@ use serde::de::DeserializeOwned;
 use super::file_threads::FileThreads;
 
 /// The default size limit for cached modules: 1 GiB.
-pub const DEFAULT_COPIES: u64 = 1 << 30;
+pub const DEFAULT_COPIES_SIZE: u64 = 1 << 30;
 /// The maximum number of records. Each record belongs to one name that modules were fetched by.
 const MAX_RECORDS: usize = 1_000;
 /// The suffix of module files.
-const MODULE: &str = ".wasm";
+const MODULE_SUFFIX: &str = ".wasm";
 /// The suffix of record files.
-const RECORD: &str = ".json";
+const RECORD_SUFFIX: &str = ".json";
 /// The prefix of temporary files that are still being written.
-const ASIDE: &str = ".";
+const TEMPORARY_PREFIX: &str = ".";
 /// The age after which a temporary file counts as abandoned.
-const MAX_WRITING: Duration = Duration::from_secs(3600);
+const MAX_TEMPORARY_AGE: Duration = Duration::from_secs(3600);
 
 /// A folder that caches modules by digest, and records what each name last resolved to.
 ///
 /// The cache verifies a module's digest on every read. Records are trusted, so the folder must belong to the current user and must not be
 /// writable by others. When the cache exceeds its size limit, it evicts the least recently used modules first.
 #[derive(Debug)]
-pub struct Copies {
+pub struct ModuleCopies {
     folder: PathBuf,
     max_size: u64,
     threads: FileThreads,
 }
 
-impl Copies {
+impl ModuleCopies {
     /// Opens the cache in this folder, and creates the folder if it is missing. `max_size` limits the total bytes of modules.
     ///
     /// # Errors
     /// Fails if the folder cannot be created, belongs to another user, or is writable by others.
     pub fn open(folder: impl Into<PathBuf>, max_size: u64) -> io::Result<Self> {
         let folder = folder.into();
-        let named = |error: io::Error| {
+        let with_folder = |error: io::Error| {
             let message = format!("the folder of copies {}: {error}", folder.display());
             io::Error::new(error.kind(), message)
         };
-        let mut made = fs::DirBuilder::new();
-        made.recursive(true).mode(0o700);
-        made.create(&folder).map_err(named)?;
-        let found = fs::symlink_metadata(&folder).map_err(named)?;
-        let refused = |why: &str| named(io::Error::new(ErrorKind::PermissionDenied, why));
+        let mut builder = fs::DirBuilder::new();
+        builder.recursive(true).mode(0o700);
+        builder.create(&folder).map_err(with_folder)?;
+        let found = fs::symlink_metadata(&folder).map_err(with_folder)?;
+        let refused =
+            |reason: &str| with_folder(io::Error::new(ErrorKind::PermissionDenied, reason));
         if !found.is_dir() {
             return Err(refused("it is not a folder"));
         }
@@ -70,7 +71,7 @@ impl Copies {
             max_size,
             threads: FileThreads::default(),
         };
-        copies.sweep().map_err(named)?;
+        copies.sweep().map_err(with_folder)?;
         Ok(copies)
     }
 
@@ -86,28 +87,28 @@ impl Copies {
     /// Returns the module with this digest. Removes the file if it is corrupt.
     #[must_use]
     pub fn get(&self, digest: &str) -> Option<ModuleBytes> {
-        let path = self.path(digest, MODULE)?;
+        let path = self.path(digest, MODULE_SUFFIX)?;
         let bytes = ModuleBytes::from(fs::read(&path).ok()?);
         if bytes.digest().to_string() != digest {
             tracing::warn!(path = %path.display(), "a copy of a module is damaged; it is removed");
             let _ = fs::remove_file(&path);
             return None;
         }
-        used(&path);
+        touch(&path);
         Some(bytes)
     }
 
     /// Stores a module. A failure is only logged, because it does not affect running modules.
     pub fn put(&self, bytes: &ModuleBytes) {
         let digest = bytes.digest().to_string();
-        let Some(path) = self.path(&digest, MODULE) else {
+        let Some(path) = self.path(&digest, MODULE_SUFFIX) else {
             return;
         };
         if path.exists() {
-            return used(&path);
+            return touch(&path);
         }
-        let kept = self.write(&path, bytes).and_then(|()| self.evict(&path));
-        if let Err(error) = kept {
+        let stored = self.write(&path, bytes).and_then(|()| self.evict(&path));
+        if let Err(error) = stored {
             tracing::warn!(path = %path.display(), "cannot store a copy of a module: {error}");
         }
     }
@@ -117,7 +118,7 @@ impl Copies {
     pub fn record<R: DeserializeOwned>(&self, name: &str) -> Option<R> {
         let path = self.record_path(name)?;
         let record = serde_json::from_slice(&fs::read(&path).ok()?).ok()?;
-        used(&path);
+        touch(&path);
         Some(record)
     }
 
@@ -130,43 +131,47 @@ impl Copies {
             return;
         };
         if fs::read(&path).is_ok_and(|old| old == text) {
-            return used(&path);
+            return touch(&path);
         }
-        let kept = self.write(&path, &text).and_then(|()| self.forget());
-        if let Err(error) = kept {
+        let stored = self.write(&path, &text).and_then(|()| self.evict_records());
+        if let Err(error) = stored {
             tracing::warn!(path = %path.display(), "cannot record the source of a copy of a module: {error}");
         }
     }
 
     fn record_path(&self, name: &str) -> Option<PathBuf> {
-        self.path(&Digest::of(name.as_bytes()).to_string(), RECORD)
+        self.path(&Digest::of(name.as_bytes()).to_string(), RECORD_SUFFIX)
     }
 
     /// Returns the file path for a digest. Only well-formed digests are accepted, so the path cannot leave the folder.
-    fn path(&self, digest: &str, ending: &str) -> Option<PathBuf> {
+    fn path(&self, digest: &str, suffix: &str) -> Option<PathBuf> {
         let hex = digest.strip_prefix("sha256:")?;
         let is_hex = hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
-        is_hex.then(|| self.folder.join(format!("sha256-{hex}{ending}")))
+        is_hex.then(|| self.folder.join(format!("sha256-{hex}{suffix}")))
     }
 
     /// Writes a temporary file and renames it, so that readers never see a partial file.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         // Use a random name: hosts that share the folder may be containers with the same process ID.
         let number = getrandom::u64().map_err(io::Error::other)?;
-        let aside = self.folder.join(format!("{ASIDE}{number:016x}"));
-        let written = fs::write(&aside, bytes).and_then(|()| fs::rename(&aside, path));
+        let temporary = self.folder.join(format!("{TEMPORARY_PREFIX}{number:016x}"));
+        let written = fs::write(&temporary, bytes).and_then(|()| fs::rename(&temporary, path));
         if written.is_err() {
-            let _ = fs::remove_file(&aside);
+            let _ = fs::remove_file(&temporary);
         }
         written
     }
 
     /// Removes temporary files left by a crashed host.
     fn sweep(&self) -> io::Result<()> {
-        let oldest = now().checked_sub(MAX_WRITING);
+        let oldest = now().checked_sub(MAX_TEMPORARY_AGE);
         for entry in fs::read_dir(&self.folder)? {
             let entry = entry?;
-            if !entry.file_name().to_string_lossy().starts_with(ASIDE) {
+            if !entry
+                .file_name()
+                .to_string_lossy()
+                .starts_with(TEMPORARY_PREFIX)
+            {
                 continue;
             }
             // Another host may be removing it at the same time.
@@ -182,7 +187,7 @@ impl Copies {
 
     /// Evicts modules until the cache fits its size limit. Never evicts `newest`.
     fn evict(&self, newest: &Path) -> io::Result<()> {
-        let mut files = self.files(MODULE)?;
+        let mut files = self.files(MODULE_SUFFIX)?;
         let mut size: u64 = files.iter().map(|(_, size, _)| size).sum();
         files.sort();
         for (_, bytes, path) in files {
@@ -197,22 +202,22 @@ impl Copies {
         Ok(())
     }
 
-    fn forget(&self) -> io::Result<()> {
-        let mut files = self.files(RECORD)?;
+    fn evict_records(&self) -> io::Result<()> {
+        let mut files = self.files(RECORD_SUFFIX)?;
         files.sort();
-        let beyond = files.len().saturating_sub(MAX_RECORDS);
+        let excess = files.len().saturating_sub(MAX_RECORDS);
         files
             .iter()
-            .take(beyond)
+            .take(excess)
             .try_for_each(|(_, _, path)| fs::remove_file(path))
     }
 
     /// Returns the last-use time, size and path of each file with this suffix.
-    fn files(&self, ending: &str) -> io::Result<Vec<(SystemTime, u64, PathBuf)>> {
+    fn files(&self, suffix: &str) -> io::Result<Vec<(SystemTime, u64, PathBuf)>> {
         let mut files = Vec::new();
         for entry in fs::read_dir(&self.folder)? {
             let entry = entry?;
-            if !entry.file_name().to_string_lossy().ends_with(ending) {
+            if !entry.file_name().to_string_lossy().ends_with(suffix) {
                 continue;
             }
             // Another host may be removing it at the same time.
@@ -225,7 +230,7 @@ impl Copies {
 }
 
 /// Updates a file's last-use time, which determines the eviction order. A failure is ignored.
-fn used(path: &Path) {
+fn touch(path: &Path) {
     if let Ok(file) = fs::File::open(path) {
         let _ = file.set_modified(now());
     }
@@ -252,34 +257,34 @@ mod tests {
     #[test]
     fn a_copy_is_found_by_its_digest() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path().join("a/b"), DEFAULT_COPIES).unwrap();
+        let copies = ModuleCopies::open(folder.path().join("a/b"), DEFAULT_COPIES_SIZE).unwrap();
         assert_eq!(copies.get(&digest(b"one")), None);
         copies.put(&b"one".into());
         copies.put(&b"one".into());
         assert_eq!(copies.get(&digest(b"one")), Some(b"one".into()));
-        for strange in ["", "sha256:", "sha256:../../../etc/passwd", "md5:00"] {
-            assert_eq!(copies.get(strange), None);
+        for invalid in ["", "sha256:", "sha256:../../../etc/passwd", "md5:00"] {
+            assert_eq!(copies.get(invalid), None);
         }
     }
 
     #[test]
-    fn what_is_damaged_is_not_taken() {
+    fn a_damaged_copy_is_removed() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path(), DEFAULT_COPIES).unwrap();
+        let copies = ModuleCopies::open(folder.path(), DEFAULT_COPIES_SIZE).unwrap();
         copies.put(&b"one".into());
-        let path = copies.path(&digest(b"one"), MODULE).unwrap();
+        let path = copies.path(&digest(b"one"), MODULE_SUFFIX).unwrap();
         fs::write(&path, b"two").unwrap();
         assert_eq!(copies.get(&digest(b"one")), None);
         assert!(!path.exists());
     }
 
     #[test]
-    fn what_was_used_least_lately_goes_first() {
+    fn the_least_recently_used_copy_is_evicted_first() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path(), 8).unwrap();
+        let copies = ModuleCopies::open(folder.path(), 8).unwrap();
         for (age, bytes) in [(3, b"aaaa"), (2, b"bbbb")] {
             copies.put(&bytes.into());
-            let path = copies.path(&digest(bytes), MODULE).unwrap();
+            let path = copies.path(&digest(bytes), MODULE_SUFFIX).unwrap();
             self::age(&path, Duration::from_secs(age));
         }
         assert!(copies.get(&digest(b"aaaa")).is_some());
@@ -292,7 +297,7 @@ mod tests {
     #[test]
     fn a_record_is_found_by_its_name() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path(), 0).unwrap();
+        let copies = ModuleCopies::open(folder.path(), 0).unwrap();
         assert_eq!(copies.record::<String>("a"), None);
         copies.put_record("a", &"first");
         copies.put_record("a", &"second");
@@ -307,7 +312,7 @@ mod tests {
     #[test]
     fn a_record_that_is_used_stays() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path(), 0).unwrap();
+        let copies = ModuleCopies::open(folder.path(), 0).unwrap();
         for name in ["read", "written", "old"] {
             copies.put_record(name, &name);
             let path = copies.record_path(name).unwrap();
@@ -324,27 +329,30 @@ mod tests {
     }
 
     #[test]
-    fn what_a_crash_left_is_swept_and_what_is_being_written_stays() {
+    fn only_abandoned_temporary_files_are_removed() {
         let folder = tempfile::tempdir().unwrap();
-        let [left, now] = ["left", "now"].map(|name| folder.path().join(format!("{ASIDE}{name}")));
-        for path in [&left, &now] {
+        let [abandoned, now] =
+            ["left", "now"].map(|name| folder.path().join(format!("{TEMPORARY_PREFIX}{name}")));
+        for path in [&abandoned, &now] {
             fs::write(path, b"half").unwrap();
         }
-        age(&left, MAX_WRITING * 2);
-        Copies::open(folder.path(), 0).unwrap();
-        assert_eq!((left.exists(), now.exists()), (false, true));
+        age(&abandoned, MAX_TEMPORARY_AGE * 2);
+        ModuleCopies::open(folder.path(), 0).unwrap();
+        assert_eq!((abandoned.exists(), now.exists()), (false, true));
     }
 
     #[test]
     fn a_folder_that_others_may_write_to_is_not_used() {
         let folder = tempfile::tempdir().unwrap();
         fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o770)).unwrap();
-        let error = Copies::open(folder.path(), 0).unwrap_err().to_string();
+        let error = ModuleCopies::open(folder.path(), 0)
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("others may write to it"), "{error}");
         let link = folder.path().join("link");
         fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o700)).unwrap();
         std::os::unix::fs::symlink(folder.path(), &link).unwrap();
-        let error = Copies::open(&link, 0).unwrap_err().to_string();
+        let error = ModuleCopies::open(&link, 0).unwrap_err().to_string();
         assert!(error.contains("it is not a folder"), "{error}");
     }
 }

@@ -11,7 +11,7 @@ use configurator_guest::bytes::ModuleBytes;
 use rustix::fs::OFlags;
 
 use super::file_threads::FileThreads;
-use super::{Fetched, MAX_MODULE, ModulePolicies, ModuleSource, SourceError};
+use super::{Fetched, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ModuleSpec;
 
 /// A source that reads modules from files under a list of directories. A name cannot escape these directories.
@@ -41,7 +41,7 @@ impl ModuleDirectory {
 
     /// Sets how often the host polls for changed modules.
     #[must_use]
-    pub fn every(mut self, interval: Duration) -> Self {
+    pub fn poll_interval(mut self, interval: Duration) -> Self {
         self.interval = interval;
         self
     }
@@ -72,8 +72,8 @@ impl ModuleSource for ModuleDirectory {
     async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
         let mut missing = no_file();
         for path in self.candidates(module)? {
-            let at = path.clone();
-            let read = self.threads.run(move || read(&at)).await;
+            let owned_path = path.clone();
+            let read = self.threads.run(move || read(&owned_path)).await;
             let read = read.unwrap_or_else(|error| {
                 let (path, source) = (path.clone(), std::io::Error::other(error));
                 Err(SourceError::Io { path, source })
@@ -95,16 +95,19 @@ impl ModuleSource for ModuleDirectory {
         _: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
         for path in self.candidates(module)? {
-            let at = path.clone();
-            let metadata = self.threads.run(move || std::fs::metadata(at)).await;
+            let owned_path = path.clone();
+            let metadata = self
+                .threads
+                .run(move || std::fs::metadata(owned_path))
+                .await;
             let Ok(Ok(metadata)) = metadata else {
                 continue;
             };
-            let written = metadata.modified().ok();
-            let written = written.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-            let written = written.unwrap_or_default().as_nanos();
+            let modified = metadata.modified().ok();
+            let modified = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+            let modified = modified.unwrap_or_default().as_nanos();
             let (path, size) = (path.display(), metadata.len());
-            return Ok(Some(format!("{path} {size} {written}")));
+            return Ok(Some(format!("{path} {size} {modified}")));
         }
         Ok(Some("missing".to_owned()))
     }
@@ -126,25 +129,25 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     let file = file.map_err(io)?;
     let found = file.metadata().map_err(io)?;
     if !found.is_file() {
-        let what = if found.is_dir() {
+        let reason = if found.is_dir() {
             "it is a folder"
         } else {
             "it is a pipe or a device, not a file"
         };
-        return Err(io(std::io::Error::other(what)));
+        return Err(io(std::io::Error::other(reason)));
     }
     let too_large = |size: u64| SourceError::TooLarge {
         name: path.display().to_string(),
         size,
     };
-    if found.len() > MAX_MODULE {
+    if found.len() > MAX_MODULE_SIZE {
         return Err(too_large(found.len()));
     }
     // The file may grow while it is read.
     let mut bytes = Vec::new();
-    let read = file.take(MAX_MODULE + 1).read_to_end(&mut bytes);
+    let read = file.take(MAX_MODULE_SIZE + 1).read_to_end(&mut bytes);
     match read.map_err(io)? as u64 {
-        ..=MAX_MODULE => Ok(ModuleBytes::from(bytes)),
+        ..=MAX_MODULE_SIZE => Ok(ModuleBytes::from(bytes)),
         size => Err(too_large(size)),
     }
 }
@@ -170,18 +173,18 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_file_is_read_and_no_further_than_a_module_may_go() {
+    async fn only_regular_files_within_the_size_limit_are_read() {
         let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
-        std::fs::write(at("module.wasm"), b"bytes").unwrap();
+        let path_of = |name: &str| folder.path().join(name);
+        std::fs::write(path_of("module.wasm"), b"bytes").unwrap();
         check(folder.path(), "module.wasm", "5 bytes").await;
-        let pipe = at("pipe.wasm");
+        let pipe = path_of("pipe.wasm");
         mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
         check(folder.path(), "pipe.wasm", "it is a pipe or a device").await;
-        std::fs::create_dir(at("folder.wasm")).unwrap();
+        std::fs::create_dir(path_of("folder.wasm")).unwrap();
         check(folder.path(), "folder.wasm", "it is a folder").await;
-        let large = std::fs::File::create(at("large.wasm")).unwrap();
-        large.set_len(MAX_MODULE + 1).unwrap();
+        let large = std::fs::File::create(path_of("large.wasm")).unwrap();
+        large.set_len(MAX_MODULE_SIZE + 1).unwrap();
         check(
             folder.path(),
             "large.wasm",

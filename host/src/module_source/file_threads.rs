@@ -31,10 +31,10 @@ impl FileThreads {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, JoinError> {
         // The semaphore is never closed.
-        let turn = self.0.clone().acquire_owned().await;
+        let permit = self.0.clone().acquire_owned().await;
         // The permit is held until the work ends, even if the caller stops waiting.
         let work = move || {
-            let _turn = turn;
+            let _permit = permit;
             work()
         };
         tokio::task::spawn_blocking(work).await
@@ -53,27 +53,27 @@ mod tests {
     #[tokio::test]
     async fn the_thread_limit_holds_even_for_abandoned_work() {
         let threads = FileThreads::default();
-        let (begun, began) = mpsc::channel();
-        let (go_on, held) = mpsc::channel::<()>();
-        let held = Arc::new(std::sync::Mutex::new(held));
-        let works = (0..=THREADS).map(|number| {
-            let (begun, held) = (begun.clone(), held.clone());
+        let (started_sender, started) = mpsc::channel();
+        let (release, released) = mpsc::channel::<()>();
+        let released = Arc::new(std::sync::Mutex::new(released));
+        let jobs = (0..=THREADS).map(|number| {
+            let (started_sender, released) = (started_sender.clone(), released.clone());
             threads.run(move || {
-                begun.send(number).unwrap();
-                held.lock().unwrap().recv().unwrap();
+                started_sender.send(number).unwrap();
+                released.lock().unwrap().recv().unwrap();
             })
         });
-        let mut works = Box::pin(join_all(works));
-        assert!((&mut works).now_or_never().is_none());
+        let mut jobs = Box::pin(join_all(jobs));
+        assert!((&mut jobs).now_or_never().is_none());
         for _ in 0..THREADS {
-            began.recv().unwrap();
+            started.recv().unwrap();
         }
-        drop(works);
+        drop(jobs);
         let next = threads.run(|| ());
         tokio::pin!(next);
         assert!((&mut next).now_or_never().is_none());
         for _ in 0..THREADS {
-            go_on.send(()).unwrap();
+            release.send(()).unwrap();
         }
         next.await.unwrap();
     }

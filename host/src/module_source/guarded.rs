@@ -11,13 +11,13 @@ use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ModuleSpec;
 
 /// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's reconciler.
-pub(crate) struct Guarded(pub(crate) Arc<dyn ModuleSource>);
+pub(crate) struct PanicGuard(pub(crate) Arc<dyn ModuleSource>);
 
-async fn guarded<T>(
-    asked: impl Future<Output = Result<T, SourceError>> + Send,
+async fn catch_panic<T>(
+    request: impl Future<Output = Result<T, SourceError>> + Send,
 ) -> Result<T, SourceError> {
-    let answered = AssertUnwindSafe(asked).catch_unwind().await;
-    answered.unwrap_or_else(|_| {
+    let result = AssertUnwindSafe(request).catch_unwind().await;
+    result.unwrap_or_else(|_| {
         // A panic message may contain anything, so it is left out. It appears on the host's standard error.
         Err(SourceError::Unavailable(
             "the source of the module has panicked, which is a bug: see the host's standard error for the location"
@@ -27,13 +27,13 @@ async fn guarded<T>(
 }
 
 #[async_trait]
-impl ModuleSource for Guarded {
+impl ModuleSource for PanicGuard {
     async fn fetch(
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
     ) -> Result<Fetched, SourceError> {
-        guarded(self.0.fetch(module, policies)).await
+        catch_panic(self.0.fetch(module, policies)).await
     }
 
     async fn version(
@@ -41,7 +41,7 @@ impl ModuleSource for Guarded {
         module: &ModuleSpec,
         policies: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
-        guarded(self.0.version(module, policies)).await
+        catch_panic(self.0.version(module, policies)).await
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {
@@ -78,12 +78,12 @@ mod tests {
 
     #[tokio::test]
     async fn a_source_that_panics_is_unavailable() {
-        let source = Guarded(Arc::new(Broken));
+        let source = PanicGuard(Arc::new(Broken));
         let module = ModuleSpec::default();
         let policies = ModulePolicies::default();
         let fetched = source.fetch(&module, &policies).await.unwrap_err();
-        let asked = source.version(&module, &policies).await.unwrap_err();
-        for error in [fetched, asked] {
+        let polled = source.version(&module, &policies).await.unwrap_err();
+        for error in [fetched, polled] {
             assert!(matches!(error, SourceError::Unavailable(_)));
             assert!(!error.to_string().contains("s3cret"), "{error}");
         }

@@ -18,16 +18,16 @@ use async_trait::async_trait;
 use configurator_guest::bytes::ModuleBytes;
 
 pub use self::config_map::ConfigMaps;
-pub use self::copies::{Copies, DEFAULT_COPIES};
+pub use self::copies::{DEFAULT_COPIES_SIZE, ModuleCopies};
 pub use self::directory::ModuleDirectory;
-pub(crate) use self::guarded::Guarded;
-pub(crate) use self::permitted::Permitted;
+pub(crate) use self::guarded::PanicGuard;
+pub(crate) use self::permitted::PolicyCheckedSource;
 pub use self::policy::{ModulePolicies, ModulePolicy, PolicyError, PolicyOwner};
 pub use self::sources::ModuleSources;
 use crate::resource::ModuleSpec;
 
 /// The largest module that is read, in bytes.
-pub const MAX_MODULE: u64 = 128 << 20;
+pub const MAX_MODULE_SIZE: u64 = 128 << 20;
 
 /// A module fetched from its source.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub struct Fetched {
     /// The component.
     pub bytes: ModuleBytes,
     /// The reason why the source was unavailable, if the module is a cached copy that may be outdated.
-    pub copied: Option<String>,
+    pub stale_reason: Option<String>,
 }
 
 impl From<ModuleBytes> for Fetched {
@@ -43,7 +43,7 @@ impl From<ModuleBytes> for Fetched {
     fn from(bytes: ModuleBytes) -> Self {
         Self {
             bytes,
-            copied: None,
+            stale_reason: None,
         }
     }
 }
@@ -112,7 +112,7 @@ pub enum SourceError {
         source: std::io::Error,
     },
     /// The module is too large.
-    #[error("the module {name} has {size} bytes; {MAX_MODULE} are allowed")]
+    #[error("the module {name} has {size} bytes; {MAX_MODULE_SIZE} are allowed")]
     TooLarge {
         /// The path or other location of the module.
         name: String,

@@ -11,12 +11,12 @@ use crate::resource::ModuleSpec;
 
 /// Checks the objects that a module's source refers to against the host's policy. The author of a Configurator has no permissions of their
 /// own in the namespaces that `configMap` and `pullSecret` name.
-pub(crate) struct Permitted {
+pub(crate) struct PolicyCheckedSource {
     pub(crate) source: Arc<dyn ModuleSource>,
     pub(crate) policy: Arc<Capabilities>,
 }
 
-impl Permitted {
+impl PolicyCheckedSource {
     fn check(&self, module: &ModuleSpec) -> Result<(), SourceError> {
         for (field, plural, object) in module.references() {
             self.policy
@@ -31,7 +31,7 @@ impl Permitted {
 }
 
 #[async_trait]
-impl ModuleSource for Permitted {
+impl ModuleSource for PolicyCheckedSource {
     async fn fetch(
         &self,
         module: &ModuleSpec,
@@ -64,10 +64,10 @@ mod tests {
 
     use super::*;
 
-    struct Any;
+    struct StubSource;
 
     #[async_trait]
-    impl ModuleSource for Any {
+    impl ModuleSource for StubSource {
         async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
             Ok(Vec::new().into())
         }
@@ -75,7 +75,7 @@ mod tests {
 
     /// Checks each module under a policy that allows reading Secrets and ConfigMaps in `modules`.
     #[tokio::test]
-    async fn a_module_names_no_object_that_the_policy_does_not_let_be_read() {
+    async fn a_module_may_refer_only_to_objects_that_the_policy_allows_reading() {
         let rule = KubernetesRule {
             api_groups: vec![String::new()],
             resources: vec!["configmaps".into(), "secrets".into()],
@@ -83,8 +83,8 @@ mod tests {
             verbs: vec![KubernetesVerb::Get],
             ..KubernetesRule::of_any_object()
         };
-        let source = Permitted {
-            source: Arc::new(Any),
+        let source = PolicyCheckedSource {
+            source: Arc::new(StubSource),
             policy: Arc::new(Capabilities {
                 kubernetes: vec![rule],
                 ..Capabilities::default()
@@ -102,11 +102,11 @@ mod tests {
             json!({"file": "m.wasm"}),
         ] {
             let module: ModuleSpec = serde_json::from_value(module).unwrap();
-            for asked in [
+            for result in [
                 source.fetch(&module, &policies).await.map(drop),
                 source.version(&module, &policies).await.map(drop),
             ] {
-                text += &asked.map_or_else(|error| error.to_string(), |()| "allowed".to_owned());
+                text += &result.map_or_else(|error| error.to_string(), |()| "allowed".to_owned());
                 text += "\n";
             }
         }

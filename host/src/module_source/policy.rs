@@ -68,12 +68,12 @@ pub enum PolicyError {
         missing: String,
     },
     /// The module has no signature from a listed signer.
-    #[error("{policy} requires modules to be signed by one of modules.signers: {why}")]
+    #[error("{policy} requires modules to be signed by one of modules.signers: {reason}")]
     Unsigned {
         /// The policy that was violated.
         policy: PolicyOwner,
         /// The details of the missing signature.
-        why: String,
+        reason: String,
     },
 }
 
@@ -117,8 +117,8 @@ impl ModulePolicy {
         };
         // Match whole path segments, not just a string prefix.
         let allows = |pattern: &String| match pattern.strip_suffix("/*") {
-            Some(above) => repository
-                .strip_prefix(above)
+            Some(prefix) => repository
+                .strip_prefix(prefix)
                 .is_some_and(|rest| rest.starts_with('/')),
             None => repository == pattern,
         };
@@ -143,10 +143,10 @@ impl ModulePolicy {
     }
 
     /// Creates the error for a module without a valid signature.
-    pub(crate) fn unsigned(&self, why: impl Into<String>) -> PolicyError {
+    pub(crate) fn unsigned(&self, reason: impl Into<String>) -> PolicyError {
         PolicyError::Unsigned {
             policy: self.owner.clone(),
-            why: why.into(),
+            reason: reason.into(),
         }
     }
 
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_allows_what_it_names_and_what_is_below() {
+    fn a_list_allows_exact_repositories_and_wildcard_paths() {
         let list: Option<&[&str]> = Some(&["ghcr.io/team/*", "example.com/one"]);
         check(list, "ghcr.io/team/greeter", expect!["allowed"]);
         check(list, "ghcr.io/team/deep/greeter", expect!["allowed"]);

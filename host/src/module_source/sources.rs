@@ -9,7 +9,7 @@ use configurator_guest::bytes::ModuleBytes;
 #[cfg(feature = "oci")]
 use super::oci::Registries;
 use super::{
-    ConfigMaps, Copies, Fetched, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
+    ConfigMaps, Fetched, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
     SourceError,
 };
 use crate::resource::ModuleSpec;
@@ -24,7 +24,7 @@ pub struct ModuleSources {
     config_maps: Option<ConfigMaps>,
     #[cfg(feature = "oci")]
     registries: Option<Registries>,
-    copies: Option<Arc<Copies>>,
+    copies: Option<Arc<ModuleCopies>>,
     policy: Arc<ModulePolicy>,
 }
 
@@ -59,7 +59,7 @@ impl ModuleSources {
 
     /// Sets the cache for fetched modules.
     #[must_use]
-    pub fn copies(mut self, copies: Arc<Copies>) -> Self {
+    pub fn copies(mut self, copies: Arc<ModuleCopies>) -> Self {
         self.copies = Some(copies);
         self
     }
@@ -102,13 +102,13 @@ impl ModuleSources {
     }
 
     /// Caches a module that came from this kind of source.
-    async fn keep(&self, kind: &'static str, bytes: ModuleBytes) {
+    async fn store(&self, kind: &'static str, bytes: ModuleBytes) {
         if let Some(copies) = self.copies.clone() {
-            let keep = move |copies: &Copies| {
+            let store = move |copies: &ModuleCopies| {
                 copies.put(&bytes);
                 copies.put_record(&origin(kind, &bytes.digest().to_string()), &kind);
             };
-            copies.on_thread(keep).await;
+            copies.on_thread(store).await;
         }
     }
 
@@ -116,7 +116,7 @@ impl ModuleSources {
     async fn copy(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let digest = digest.to_owned();
-        let find = move |copies: &Copies| {
+        let find = move |copies: &ModuleCopies| {
             copies.record::<String>(&origin(kind, &digest))?;
             copies.get(&digest)
         };
@@ -143,16 +143,16 @@ impl ModuleSource for ModuleSources {
         }
         policies.and(&self.policy).check_unsigned(module)?;
         let fetched = source.fetch(module, policies).await;
-        let has =
+        let has_digest =
             |fetched: &Fetched, digest: &String| fetched.bytes.digest().to_string() == *digest;
         let digest = match (&fetched, &module.digest) {
             (Err(SourceError::Policy(_) | SourceError::Outside { .. }), _) | (Err(_), None) => {
                 return fetched;
             }
-            (Ok(fetched), Some(digest)) if !has(fetched, digest) => digest,
+            (Ok(fetched), Some(digest)) if !has_digest(fetched, digest) => digest,
             (Err(_), Some(digest)) => digest,
             (Ok(found), _) => {
-                self.keep(kind, found.bytes.clone()).await;
+                self.store(kind, found.bytes.clone()).await;
                 return fetched;
             }
         };
@@ -181,9 +181,9 @@ impl ModuleSource for ModuleSources {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::module_source::DEFAULT_COPIES;
+    use crate::module_source::DEFAULT_COPIES_SIZE;
 
-    fn named(file: &str, bytes: &[u8]) -> ModuleSpec {
+    fn pinned_file(file: &str, bytes: &[u8]) -> ModuleSpec {
         ModuleSpec {
             file: Some(file.to_owned()),
             digest: Some(ModuleBytes::from(bytes).digest().to_string()),
@@ -192,9 +192,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_file_was_is_found_again_and_nothing_else() {
+    async fn a_pinned_file_is_served_only_from_copies_of_files() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path().join("copies"), DEFAULT_COPIES).unwrap();
+        let copies = ModuleCopies::open(folder.path().join("copies"), DEFAULT_COPIES_SIZE).unwrap();
         let copies = Arc::new(copies);
         let policies = ModulePolicies::default();
         let sources = ModuleSources::new()
@@ -203,7 +203,7 @@ mod tests {
         let file = folder.path().join("a.wasm");
         std::fs::write(&file, b"one").unwrap();
         let fetched = sources
-            .fetch(&named("a.wasm", b"one"), &policies)
+            .fetch(&pinned_file("a.wasm", b"one"), &policies)
             .await
             .unwrap();
         assert_eq!(*fetched.bytes, *b"one");
@@ -212,7 +212,7 @@ mod tests {
         std::fs::write(&file, b"two").unwrap();
         for name in ["a.wasm", "b.wasm"] {
             let fetched = sources
-                .fetch(&named(name, b"one"), &policies)
+                .fetch(&pinned_file(name, b"one"), &policies)
                 .await
                 .unwrap();
             assert_eq!(*fetched.bytes, *b"one");
@@ -220,11 +220,13 @@ mod tests {
         // A cached module that never was a file came from a source with other rules.
         copies.put(&b"three".into());
         let fetched = sources
-            .fetch(&named("a.wasm", b"three"), &policies)
+            .fetch(&pinned_file("a.wasm", b"three"), &policies)
             .await
             .unwrap();
         assert_eq!(*fetched.bytes, *b"two");
-        let missing = sources.fetch(&named("b.wasm", b"three"), &policies).await;
+        let missing = sources
+            .fetch(&pinned_file("b.wasm", b"three"), &policies)
+            .await;
         assert!(matches!(missing, Err(SourceError::Io { .. })));
     }
 }

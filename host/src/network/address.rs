@@ -87,9 +87,9 @@ impl AddressClass {
         let mut special = SPECIAL_V6.iter();
         let found = special.find(|(network, _)| network.contains(&address));
         match found {
-            Some((_, Inside::Class(class))) => *class,
-            Some((_, Inside::V4)) => Self::of_v4(last_v4(address)),
-            Some((_, Inside::ObsoleteV4)) => match Self::of_v4(last_v4(address)) {
+            Some((_, V6Rule::Class(class))) => *class,
+            Some((_, V6Rule::V4)) => Self::of_v4(last_v4(address)),
+            Some((_, V6Rule::ObsoleteV4)) => match Self::of_v4(last_v4(address)) {
                 Self::Public => Self::Reserved,
                 class => class,
             },
@@ -107,7 +107,7 @@ impl fmt::Display for AddressClass {
 }
 
 /// The rule that determines the class of an IPv6 address.
-enum Inside {
+enum V6Rule {
     /// The network determines the class.
     Class(AddressClass),
     /// The IPv4 address in the last 32 bits determines the class.
@@ -156,78 +156,78 @@ const SPECIAL_V4: [(Ipv4Net, AddressClass); 19] = [
 
 /// The IPv6 networks that are not public or that embed IPv4 addresses. The first match wins.
 /// <https://www.iana.org/assignments/iana-ipv6-special-registry>
-const SPECIAL_V6: [(Ipv6Net, Inside); 20] = [
-    (v6([0; 8], 128), Inside::Class(AddressClass::Unspecified)),
+const SPECIAL_V6: [(Ipv6Net, V6Rule); 20] = [
+    (v6([0; 8], 128), V6Rule::Class(AddressClass::Unspecified)),
     (
         v6([0, 0, 0, 0, 0, 0, 0, 1], 128),
-        Inside::Class(AddressClass::Loopback),
+        V6Rule::Class(AddressClass::Loopback),
     ),
     // IPv4-mapped, IPv4-translated and IPv4-compatible.
-    (v6([0, 0, 0, 0, 0, 0xffff, 0, 0], 96), Inside::V4),
-    (v6([0, 0, 0, 0, 0xffff, 0, 0, 0], 96), Inside::ObsoleteV4),
-    (v6([0; 8], 96), Inside::ObsoleteV4),
+    (v6([0, 0, 0, 0, 0, 0xffff, 0, 0], 96), V6Rule::V4),
+    (v6([0, 0, 0, 0, 0xffff, 0, 0, 0], 96), V6Rule::ObsoleteV4),
+    (v6([0; 8], 96), V6Rule::ObsoleteV4),
     // NAT64: the well-known prefix, and the local-use prefix, in which the position of the IPv4 address varies.
-    (v6([0x64, 0xff9b, 0, 0, 0, 0, 0, 0], 96), Inside::V4),
+    (v6([0x64, 0xff9b, 0, 0, 0, 0, 0, 0], 96), V6Rule::V4),
     (
         v6([0x64, 0xff9b, 1, 0, 0, 0, 0, 0], 48),
-        Inside::Class(AddressClass::Tunnel),
+        V6Rule::Class(AddressClass::Tunnel),
     ),
     // The discard prefix and the dummy prefix.
     (
         v6([0x100, 0, 0, 0, 0, 0, 0, 0], 63),
-        Inside::Class(AddressClass::Reserved),
+        V6Rule::Class(AddressClass::Reserved),
     ),
     // Teredo, and the other protocol assignments: benchmarks, ORCHID.
     (
         v6([0x2001, 0, 0, 0, 0, 0, 0, 0], 32),
-        Inside::Class(AddressClass::Tunnel),
+        V6Rule::Class(AddressClass::Tunnel),
     ),
     (
         v6([0x2001, 0, 0, 0, 0, 0, 0, 0], 23),
-        Inside::Class(AddressClass::Reserved),
+        V6Rule::Class(AddressClass::Reserved),
     ),
     // Documentation.
     (
         v6([0x2001, 0xdb8, 0, 0, 0, 0, 0, 0], 32),
-        Inside::Class(AddressClass::Reserved),
+        V6Rule::Class(AddressClass::Reserved),
     ),
     (
         v6([0x3fff, 0, 0, 0, 0, 0, 0, 0], 20),
-        Inside::Class(AddressClass::Reserved),
+        V6Rule::Class(AddressClass::Reserved),
     ),
     // 6to4.
     (
         v6([0x2002, 0, 0, 0, 0, 0, 0, 0], 16),
-        Inside::Class(AddressClass::Tunnel),
+        V6Rule::Class(AddressClass::Tunnel),
     ),
     // AWS, Google Cloud, Oracle Cloud, Scaleway.
     (
         v6([0xfd00, 0xec2, 0, 0, 0, 0, 0, 0], 32),
-        Inside::Class(AddressClass::Metadata),
+        V6Rule::Class(AddressClass::Metadata),
     ),
     (
         v6([0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254], 128),
-        Inside::Class(AddressClass::Metadata),
+        V6Rule::Class(AddressClass::Metadata),
     ),
     (
         v6([0xfd00, 0xc1, 0, 0, 0, 0, 0xa9fe, 0xa9fe], 128),
-        Inside::Class(AddressClass::Metadata),
+        V6Rule::Class(AddressClass::Metadata),
     ),
     (
         v6([0xfd00, 0x42, 0, 0, 0, 0, 0, 0x42], 128),
-        Inside::Class(AddressClass::Metadata),
+        V6Rule::Class(AddressClass::Metadata),
     ),
     (
         v6([0xfc00, 0, 0, 0, 0, 0, 0, 0], 7),
-        Inside::Class(AddressClass::Private),
+        V6Rule::Class(AddressClass::Private),
     ),
     (
         v6([0xfe80, 0, 0, 0, 0, 0, 0, 0], 10),
-        Inside::Class(AddressClass::LinkLocal),
+        V6Rule::Class(AddressClass::LinkLocal),
     ),
     (
         v6([0xff00, 0, 0, 0, 0, 0, 0, 0], 8),
-        Inside::Class(AddressClass::Multicast),
+        V6Rule::Class(AddressClass::Multicast),
     ),
 ];
 
@@ -451,8 +451,8 @@ mod tests {
     #[test]
     fn loopback_metadata_and_tunnels_need_an_exact_address() {
         use AddressClass::{Private, Public, Reserved, Shared};
-        let loose = [Public, Private, Shared, Reserved];
-        assert!(loose.iter().all(|class| !class.needs_exact_address()));
+        let classes = [Public, Private, Shared, Reserved];
+        assert!(classes.iter().all(|class| !class.needs_exact_address()));
         for address in ["127.0.0.1", "::1", "169.254.169.254", "2002::", "0.0.0.0"] {
             let class = AddressClass::of(address.parse().unwrap());
             assert!(class.needs_exact_address(), "{address}");

@@ -15,11 +15,11 @@ use rustls_platform_verifier::Verifier;
 use tokio::time::Instant;
 
 use super::address::AddressClass;
-use super::names::{NameResolver, SystemNames};
+use super::names::{NameResolver, SystemResolver};
 use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, Reach};
 
 /// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
-const PING: Duration = Duration::from_secs(4);
+const PING_INTERVAL: Duration = Duration::from_secs(4);
 
 /// Clients by trust domain and server.
 ///
@@ -74,13 +74,13 @@ pub(crate) enum NetworkError {
 
 struct Pools {
     domains: HashMap<String, Domain>,
-    swept: Instant,
+    swept_at: Instant,
 }
 
 /// The clients of one trust domain, the most recently used last.
 struct Domain {
     clients: Vec<(String, Client)>,
-    used: Instant,
+    used_at: Instant,
 }
 
 impl Default for ClientOptions {
@@ -88,7 +88,7 @@ impl Default for ClientOptions {
         Self {
             reach: Reach::default(),
             setting: "",
-            names: Arc::new(SystemNames),
+            names: Arc::new(SystemResolver),
             authorities: Vec::new(),
             servers: DEFAULT_SERVERS,
             idle_connections: DEFAULT_IDLE_CONNECTIONS,
@@ -100,7 +100,7 @@ impl Default for ClientOptions {
 
 impl NetworkError {
     /// Finds the network error among the causes of a client error.
-    pub fn within(error: &reqwest::Error) -> Option<&Self> {
+    pub fn find_in(error: &reqwest::Error) -> Option<&Self> {
         let mut cause = error.source();
         while let Some(current) = cause {
             if let Some(found) = current.downcast_ref() {
@@ -132,7 +132,7 @@ impl Clients {
             tls: Mutex::default(),
             pools: Mutex::new(Pools {
                 domains: HashMap::new(),
-                swept: Instant::now(),
+                swept_at: Instant::now(),
             }),
         }
     }
@@ -141,7 +141,7 @@ impl Clients {
     ///
     /// # Errors
     /// Fails if the URL contains a forbidden address, or TLS cannot be set up. A host name is checked later, on connecting. If that check
-    /// fails, the request fails, and [`NetworkError::within`] returns the reason.
+    /// fails, the request fails, and [`NetworkError::find_in`] returns the reason.
     pub fn client(&self, domain: &str, url: &Url) -> Result<Client, NetworkError> {
         let guard = Guard {
             options: self.options.clone(),
@@ -157,21 +157,24 @@ impl Clients {
         let server = url.origin().ascii_serialization();
         let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
         pools.sweep(self.options.idle_timeout);
-        let known = pools.domains.entry(domain.to_owned());
-        let known = known.or_insert_with(|| Domain {
+        let domain_pool = pools.domains.entry(domain.to_owned());
+        let domain_pool = domain_pool.or_insert_with(|| Domain {
             clients: Vec::new(),
-            used: Instant::now(),
+            used_at: Instant::now(),
         });
-        known.used = Instant::now();
-        let found = known.clients.iter().position(|(name, _)| *name == server);
+        domain_pool.used_at = Instant::now();
+        let found = domain_pool
+            .clients
+            .iter()
+            .position(|(name, _)| *name == server);
         let entry = match found {
-            Some(position) => known.clients.remove(position),
+            Some(position) => domain_pool.clients.remove(position),
             None => (server, self.build(guard)?),
         };
         let client = entry.1.clone();
-        known.clients.push(entry);
-        if known.clients.len() > self.options.servers {
-            known.clients.remove(0);
+        domain_pool.clients.push(entry);
+        if domain_pool.clients.len() > self.options.servers {
+            domain_pool.clients.remove(0);
         }
         Ok(client)
     }
@@ -183,8 +186,8 @@ impl Clients {
             .referer(false)
             .pool_idle_timeout(self.options.idle_timeout)
             .pool_max_idle_per_host(self.options.idle_connections)
-            .http2_keep_alive_interval(PING)
-            .http2_keep_alive_timeout(PING);
+            .http2_keep_alive_interval(PING_INTERVAL)
+            .http2_keep_alive_timeout(PING_INTERVAL);
         let builder = match self.options.reach {
             Reach::Public(_) => builder.no_proxy().dns_resolver(guard),
             Reach::Anywhere => builder,
@@ -194,9 +197,9 @@ impl Clients {
     }
 
     fn tls(&self) -> Result<ClientConfig, NetworkError> {
-        let mut known = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = &*known {
-            return Ok(known.clone());
+        let mut cached = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cached) = &*cached {
+            return Ok(cached.clone());
         }
         let provider = CryptoProvider::get_default().cloned();
         let provider =
@@ -212,7 +215,7 @@ impl Clients {
             .with_custom_certificate_verifier(verifier)
             .with_no_client_auth();
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        *known = Some(config.clone());
+        *cached = Some(config.clone());
         Ok(config)
     }
 }
@@ -220,10 +223,10 @@ impl Clients {
 impl Pools {
     /// Drops the clients of domains that have been unused for so long that no idle connection remains.
     fn sweep(&mut self, idle: Duration) {
-        if self.swept.elapsed() > idle {
+        if self.swept_at.elapsed() > idle {
             self.domains
-                .retain(|_, domain| domain.used.elapsed() <= idle);
-            self.swept = Instant::now();
+                .retain(|_, domain| domain.used_at.elapsed() <= idle);
+            self.swept_at = Instant::now();
         }
     }
 }
@@ -303,9 +306,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn clients_are_kept_for_the_last_servers_and_as_long_as_they_have_connections() {
         let clients = Clients::new(ClientOptions::default());
-        let kept = || {
+        let pooled = || {
             let pools = clients.pools.lock().unwrap();
-            let mut kept: Vec<(String, Vec<String>)> = pools
+            let mut pooled: Vec<(String, Vec<String>)> = pools
                 .domains
                 .iter()
                 .map(|(name, domain)| {
@@ -313,26 +316,26 @@ mod tests {
                     (name.clone(), servers.collect())
                 })
                 .collect();
-            kept.sort();
-            kept
+            pooled.sort();
+            pooled
         };
-        let ask = |domain: &str, url: &str| {
+        let connect = |domain: &str, url: &str| {
             clients.client(domain, &url.parse().unwrap()).unwrap();
         };
         for number in 0..=DEFAULT_SERVERS {
-            ask("a", &format!("https://s{number}.example.com/"));
+            connect("a", &format!("https://s{number}.example.com/"));
         }
-        ask("a", "https://s1.example.com/other");
-        let [(_, servers)] = &*kept() else {
-            panic!("{:?}", kept());
+        connect("a", "https://s1.example.com/other");
+        let [(_, servers)] = &*pooled() else {
+            panic!("{:?}", pooled());
         };
         assert_eq!(servers.len(), DEFAULT_SERVERS);
         assert_eq!(servers.last().unwrap(), "https://s1.example.com");
         assert!(!servers.contains(&"https://s0.example.com".to_owned()));
 
         tokio::time::advance(DEFAULT_IDLE_TIMEOUT * 2).await;
-        ask("b", "https://example.com/");
+        connect("b", "https://example.com/");
         let only = ("b".to_owned(), vec!["https://example.com".to_owned()]);
-        assert_eq!(kept(), [only]);
+        assert_eq!(pooled(), [only]);
     }
 }

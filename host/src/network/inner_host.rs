@@ -62,12 +62,12 @@ impl InnerHost {
             && self
                 .addresses
                 .iter()
-                .any(|addresses| addresses.include(address.to_canonical(), class))
+                .any(|addresses| addresses.contains(address.to_canonical(), class))
     }
 }
 
 impl Addresses {
-    fn include(&self, address: IpAddr, class: AddressClass) -> bool {
+    fn contains(&self, address: IpAddr, class: AddressClass) -> bool {
         match self {
             Self::Class(included) => *included == class,
             Self::Network(network) => !class.needs_exact_address() && network.contains(&address),
@@ -120,7 +120,7 @@ impl FromStr for InnerHost {
     type Err = InnerHostError;
 
     fn from_str(text: &str) -> Result<Self, InnerHostError> {
-        let wrong = |reason: String| InnerHostError {
+        let invalid = |reason: String| InnerHostError {
             text: text.to_owned(),
             reason,
         };
@@ -128,19 +128,21 @@ impl FromStr for InnerHost {
             Some((host, addresses)) => (host, Some(addresses)),
             None => (text, None),
         };
-        let (pattern, own) = pattern(host.trim()).map_err(wrong)?;
+        let (pattern, literal) = pattern(host.trim()).map_err(invalid)?;
         let addresses = match addresses {
-            None => vec![own.map_or(Addresses::Class(AddressClass::Private), |own| {
-                Addresses::Exact(own.to_canonical())
-            })],
+            None => vec![
+                literal.map_or(Addresses::Class(AddressClass::Private), |literal| {
+                    Addresses::Exact(literal.to_canonical())
+                }),
+            ],
             Some(addresses) => addresses
                 .split_whitespace()
                 .map(Addresses::parse)
                 .collect::<Result<_, _>>()
-                .map_err(wrong)?,
+                .map_err(invalid)?,
         };
         if addresses.is_empty() {
-            return Err(wrong("no addresses follow `=`".to_owned()));
+            return Err(invalid("no addresses follow `=`".to_owned()));
         }
         Ok(Self { pattern, addresses })
     }
@@ -204,14 +206,14 @@ mod tests {
     use super::*;
 
     fn check(text: &str, expected: Expect) {
-        let shown = match text.parse::<InnerHost>() {
+        let actual = match text.parse::<InnerHost>() {
             Ok(host) => {
                 assert_eq!(host.to_string().parse().as_ref(), Ok(&host));
                 host.to_string()
             }
             Err(error) => error.to_string(),
         };
-        expected.assert_eq(&shown);
+        expected.assert_eq(&actual);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use std::time::Duration;
 pub use self::address::AddressClass;
 pub(crate) use self::clients::{ClientOptions, Clients, NetworkError, authority};
 pub use self::inner_host::{InnerHost, InnerHostError};
-pub use self::names::{NameResolver, SystemNames};
+pub use self::names::{NameResolver, SystemResolver};
 
 /// The default number of servers with pooled connections per trust domain.
 pub const DEFAULT_SERVERS: usize = 16;

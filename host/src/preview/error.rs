@@ -14,7 +14,7 @@ pub enum PreviewError {
     #[error("a manifest is malformed: {0}")]
     Manifest(#[from] serde_json::Error),
     /// The API refused a request or is unavailable.
-    #[error("{}", objects::explained(.0))]
+    #[error("{}", objects::describe_error(.0))]
     Api(#[from] kube::Error),
     /// A store is unavailable.
     #[error("{0}")]

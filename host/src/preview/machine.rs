@@ -6,7 +6,7 @@ use std::sync::Arc;
 use configurator_core::handler::{Outcome, WatchEvent};
 use configurator_core::machine::action::{Action, Entry, Notice, Role};
 use configurator_core::machine::apply::{apply, deadline};
-use configurator_core::machine::event::{End, Event};
+use configurator_core::machine::event::{EntryResult, Event};
 use configurator_core::machine::phase::{Machine, PhaseKind, When};
 use configurator_core::machine::state::State;
 use configurator_core::result::ResultEntry;
@@ -17,7 +17,7 @@ use super::Approximation;
 use super::owners::Owner;
 use super::runner::{Halt, Runner};
 use crate::controller::missing_handler;
-use crate::controller::state_store::{Found, StateStore};
+use crate::controller::state_store::{LoadedState, StateStore};
 use crate::watched::is_marked_cancelled;
 
 /// The maximum number of events in one preview. A handler that polls would otherwise loop, because it never sees the effect of its writes.
@@ -42,7 +42,7 @@ pub(super) async fn preview(
     owner: &Owner,
     mut start: RunStart,
 ) -> Result<(), Halt> {
-    let (resource, key) = (runner.previewed.resource.clone(), runner.key.clone());
+    let (resource, key) = (runner.loaded.resource.clone(), runner.key.clone());
     let Some(store) = StateStore::new(
         runner.client.clone(),
         resource,
@@ -57,14 +57,18 @@ pub(super) async fn preview(
         .await
         .map_err(Halt::of)?
     {
-        Found::Gone => State::default(),
-        Found::Untrusted(_, why) => {
-            return Err(Halt::of(format!("the stored state is not trusted: {why}")));
+        LoadedState::Gone => State::default(),
+        LoadedState::Untrusted(_, reason) => {
+            return Err(Halt::of(format!(
+                "the stored state is not trusted: {reason}"
+            )));
         }
-        Found::State(mut held, state) => {
-            held.object = owner.object.clone();
+        LoadedState::State(mut handle, state) => {
+            handle.object = owner.object.clone();
             for member in &mut start.members {
-                member.object = store.shown(&held, &start.configurator).map_err(Halt::of)?;
+                member.object = store
+                    .handler_view(&handle, &start.configurator)
+                    .map_err(Halt::of)?;
             }
             *state
         }
@@ -91,7 +95,7 @@ impl MachinePreview<'_> {
         let now = self.runner.shared.clock.now();
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
-            is_cancelled: is_marked_cancelled(self.owner.object.get("metadata")),
+            is_canceled: is_marked_cancelled(self.owner.object.get("metadata")),
         };
         let mut events = VecDeque::from([Event::Recovered, observed]);
         for _ in 0..MAX_EVENTS {
@@ -136,7 +140,7 @@ impl MachinePreview<'_> {
             }
             Action::Notify(Notice::PhaseEntered { from, .. }) => {
                 if let Some(tree) = self.machine.tree(&from) {
-                    self.previous = tree.last();
+                    self.previous = tree.last_leaves();
                 }
             }
             Action::Abandon { .. } | Action::Persist | Action::Notify(_) => {}
@@ -151,7 +155,7 @@ impl MachinePreview<'_> {
         }
         let tree = self.machine.tree_of(&self.state.phase, self.state.root());
         let before = tree
-            .and_then(|tree| tree.before(&path, Vec::new()))
+            .and_then(|tree| tree.predecessors(&path, Vec::new()))
             .filter(|paths| !paths.is_empty());
         let results = before
             .as_ref()
@@ -176,7 +180,7 @@ impl MachinePreview<'_> {
         Ok(match checks.get(index).map(|check| &check.when) {
             None => false,
             Some(When::Expression(text)) => Condition::compile(text)
-                .is_ok_and(|condition| condition.holds(&self.owner.object) == Ok(true)),
+                .is_ok_and(|condition| condition.evaluate(&self.owner.object) == Ok(true)),
             Some(When::Handler(handler)) => {
                 let entry = Entry::of_phase(
                     Role::Check,
@@ -185,12 +189,12 @@ impl MachinePreview<'_> {
                     self.state.visit,
                     handler.as_str().into(),
                 );
-                matches!(self.call(entry, Vec::new()).await?, (End::Output(output), _) if output.outcome == Outcome::Done)
+                matches!(self.call(entry, Vec::new()).await?, (EntryResult::Output(output), _) if output.outcome == Outcome::Done)
             }
         })
     }
 
-    async fn call(&self, entry: Entry, results: Results) -> Result<(End, Results), Halt> {
+    async fn call(&self, entry: Entry, results: Results) -> Result<(EntryResult, Results), Halt> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
             return Err(Halt::of(message));
         }
@@ -202,7 +206,7 @@ impl MachinePreview<'_> {
             self.runner.shared.clock.now(),
         );
         self.runner.drive(&mut run, step, self.owner).await?;
-        run.take_end()
+        run.take_entry_result()
             .ok_or_else(|| Halt::of("the handler has no outcome"))
     }
 }

@@ -21,11 +21,11 @@ use kube::api::ListParams;
 use tokio::sync::Mutex;
 
 pub use self::error::PreviewError;
-use self::owners::{Owner, Owners};
+use self::owners::{Owner, OwnerFinder};
 pub use self::report::{OwnerPreview, Preview};
 pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use self::runner::Runner;
-use crate::controller::reconciler::preview::{Previewed, load};
+use crate::controller::reconciler::preview::{PreviewConfigurator, load};
 pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::host::Shared;
 use crate::impersonation::{acting_as, acting_as_user};
@@ -40,14 +40,14 @@ const CONCURRENCY: usize = 4;
 #[derive(Clone)]
 pub struct Previewer {
     shared: Weak<Shared>,
-    turn: Arc<Mutex<()>>,
+    lock: Arc<Mutex<()>>,
 }
 
 impl Previewer {
     pub(crate) fn new(shared: &Arc<Shared>) -> Self {
         Self {
             shared: Arc::downgrade(shared),
-            turn: Arc::default(),
+            lock: Arc::default(),
         }
     }
 
@@ -56,7 +56,7 @@ impl Previewer {
     /// # Errors
     /// Fails if the Configurator or a named owner cannot be loaded, or the deadline passes.
     pub async fn plan(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
-        self.answer(request, false).await
+        self.handle(request, false).await
     }
 
     /// Like [`plan`](Self::plan), for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the owner
@@ -65,21 +65,21 @@ impl Previewer {
     /// # Errors
     /// Fails in the same cases as `plan`, or if the owner cannot be annotated.
     pub async fn undo(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
-        self.answer(request, true).await
+        self.handle(request, true).await
     }
 
-    async fn answer(
+    async fn handle(
         &self,
         request: PreviewRequest,
         executes: bool,
     ) -> Result<Preview, PreviewError> {
         let shared = self.shared.upgrade().ok_or(PreviewError::Stopped)?;
         let seconds = request.timeout_seconds;
-        let working = Box::pin(async {
-            let _turn = self.turn.lock().await;
+        let work = Box::pin(async {
+            let _guard = self.lock.lock().await;
             preview(&shared, request, executes).await
         });
-        tokio::time::timeout(Duration::from_secs(seconds), working)
+        tokio::time::timeout(Duration::from_secs(seconds), work)
             .await
             .map_err(|_| PreviewError::Timeout(seconds))?
     }
@@ -91,18 +91,15 @@ async fn preview(
     executes: bool,
 ) -> Result<Preview, PreviewError> {
     let (declared, stored) = declaration(&shared.client, &request).await?;
-    let previewed = load(shared, &declared, &stored, request.module.map(Into::into))
+    let loaded = load(shared, &declared, &stored, request.module.map(Into::into))
         .await
         .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
     let client = match request.user {
         Some(user) => acting_as_user(&shared.client, user, request.groups),
-        None => acting_as(
-            &shared.client,
-            previewed.configurator.service_account.as_ref(),
-        ),
+        None => acting_as(&shared.client, loaded.configurator.service_account.as_ref()),
     };
-    let finder = Owners {
-        previewed: &previewed,
+    let finder = OwnerFinder {
+        loaded: &loaded,
         client: &client,
         now: shared.clock.now(),
         is_restarted: request.declaration.is_some(),
@@ -114,19 +111,12 @@ async fn preview(
     if is_truncated {
         owners.truncate(request.limit);
     }
-    let previews = owners.into_iter().map(|owner| {
-        preview_owner(
-            shared,
-            &previewed,
-            &client,
-            owner,
-            &request.subject,
-            executes,
-        )
-    });
+    let previews = owners
+        .into_iter()
+        .map(|owner| preview_owner(shared, &loaded, &client, owner, &request.subject, executes));
     Ok(Preview {
-        module: previewed.module.digest().to_owned(),
-        kind: previewed.resource.kind.clone(),
+        module: loaded.module.digest().to_owned(),
+        kind: loaded.resource.kind.clone(),
         owners: stream::iter(previews)
             .buffered(CONCURRENCY)
             .try_collect()
@@ -137,13 +127,13 @@ async fn preview(
 
 async fn preview_owner(
     shared: &Shared,
-    previewed: &Previewed,
+    loaded: &PreviewConfigurator,
     client: &Client,
     owner: Owner,
     subject: &Subject,
     executes: bool,
 ) -> Result<OwnerPreview, PreviewError> {
-    let runner = Runner::new(shared, previewed, client);
+    let runner = Runner::new(shared, loaded, client);
     let annotation = match subject {
         Subject::Undone { to, .. } => Some(undo::request(&runner, &owner, *to).await?),
         Subject::Released(_) => None,
@@ -151,7 +141,7 @@ async fn preview_owner(
     };
     let preview = undo::preview(&runner, &owner, annotation.as_ref()).await?;
     if executes && preview.errors.is_empty() {
-        undo::annotate(client, &previewed.resource, &owner, annotation.as_ref()).await?;
+        undo::annotate(client, &loaded.resource, &owner, annotation.as_ref()).await?;
     }
     Ok(preview)
 }
@@ -165,9 +155,9 @@ async fn declaration(
     let key = &request.configurator;
     let kind = resource::kind_of(key);
     // The host can list Configurators but might not have permission to get one.
-    let named = ListParams::default().fields(&format!("metadata.name={}", key.name));
-    let stored = objects::of(client.clone(), &kind, &key.namespace)
-        .list(&named)
+    let params = ListParams::default().fields(&format!("metadata.name={}", key.name));
+    let stored = objects::api_for(client.clone(), &kind, &key.namespace)
+        .list(&params)
         .await?
         .items
         .pop();

@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::{PreviewError, Subject};
-use crate::controller::reconciler::preview::Previewed;
+use crate::controller::reconciler::preview::PreviewConfigurator;
 use crate::dry_run::dry_run_client;
 use crate::objects::{self, key_of, text};
 
@@ -50,30 +50,30 @@ impl Owner {
     }
 }
 
-pub(super) struct Owners<'a> {
-    pub(super) previewed: &'a Previewed,
+pub(super) struct OwnerFinder<'a> {
+    pub(super) loaded: &'a PreviewConfigurator,
     pub(super) client: &'a Client,
     pub(super) now: Timestamp,
     /// True if the declaration changed. Handlers then see every object as added.
     pub(super) is_restarted: bool,
 }
 
-impl Owners<'_> {
+impl OwnerFinder<'_> {
     /// Returns the owners. Stops listing after `limit` owners.
     pub(super) async fn find(
         &self,
         subject: &Subject,
-        enough: usize,
+        limit: usize,
     ) -> Result<Vec<Owner>, PreviewError> {
         let mut owners = Vec::new();
         match subject {
-            Subject::All => return self.all(enough).await,
+            Subject::All => return self.all(limit).await,
             Subject::Undone { owner, .. } | Subject::Released(owner) => {
-                owners.push(self.named(owner).await?)
+                owners.push(self.get_by_name(owner).await?)
             }
             Subject::Stored(keys) => {
                 for key in keys {
-                    owners.push(self.named(key).await?);
+                    owners.push(self.get_by_name(key).await?);
                 }
             }
             Subject::Applied(manifests) => {
@@ -83,7 +83,7 @@ impl Owners<'_> {
             }
             Subject::Deleted(keys) => {
                 for key in keys {
-                    let mut owner = self.named(key).await?;
+                    let mut owner = self.get_by_name(key).await?;
                     json_patch::merge(
                         &mut owner.object,
                         &json!({"metadata": {"deletionTimestamp": self.now.to_string()}}),
@@ -98,9 +98,9 @@ impl Owners<'_> {
         Ok(owners)
     }
 
-    async fn all(&self, enough: usize) -> Result<Vec<Owner>, PreviewError> {
-        let watch = &self.previewed.configurator.watch;
-        let namespaces = match self.previewed.is_namespaced && !watch.namespaces.is_empty() {
+    async fn all(&self, limit: usize) -> Result<Vec<Owner>, PreviewError> {
+        let watch = &self.loaded.configurator.watch;
+        let namespaces = match self.loaded.is_namespaced && !watch.namespaces.is_empty() {
             true => watch.namespaces.clone(),
             false => vec![String::new()],
         };
@@ -112,7 +112,7 @@ impl Owners<'_> {
                     .fields(&watch.field_selector)
                     .limit(PAGE_SIZE),
             );
-            while let Some(params) = next.filter(|_| owners.len() < enough) {
+            while let Some(params) = next.filter(|_| owners.len() < limit) {
                 let page = self.api(&namespace).list(&params).await?;
                 next = objects::next_page(params, &page.metadata);
                 owners.extend(
@@ -125,20 +125,20 @@ impl Owners<'_> {
         Ok(owners)
     }
 
-    async fn named(&self, key: &ObjectRef) -> Result<Owner, PreviewError> {
+    async fn get_by_name(&self, key: &ObjectRef) -> Result<Owner, PreviewError> {
         let key = self.resolve(key);
         let found = self
-            .get(&key, &self.previewed.configurator.watch.field_selector)
+            .get(&key, &self.loaded.configurator.watch.field_selector)
             .await?;
         let found = found
             .filter(|object| self.selects(object))
-            .ok_or_else(|| self.unwatched(&key))?;
+            .ok_or_else(|| self.unwatched_error(&key))?;
         Ok(self.owner(found, Origin::Stored))
     }
 
     /// Returns the object as `kubectl apply` would leave it.
     async fn applied(&self, manifest: &Value) -> Result<Owner, PreviewError> {
-        let resource = &self.previewed.resource;
+        let resource = &self.loaded.resource;
         let (api_version, kind) = (text(manifest, "/apiVersion"), text(manifest, "/kind"));
         if api_version != resource.api_version || kind != resource.kind {
             return Err(PreviewError::Invalid(format!(
@@ -150,11 +150,11 @@ impl Owners<'_> {
         let stored = self.get(&key, "").await?;
         let (mut params, patch) = patch_for(stored.as_ref(), manifest);
         params.field_validation = Some(ValidationDirective::Strict);
-        let api = objects::of(dry_run_client(self.client), resource, &key.namespace);
+        let api = objects::api_for(dry_run_client(self.client), resource, &key.namespace);
         // For built-in kinds, kubectl merges lists, but a merge patch replaces them.
         let is_strategic = matches!(patch, Patch::Merge(_))
             && (!resource.group.contains('.') || resource.group.ends_with(".k8s.io"));
-        let is_exact = !is_strategic && self.previewed.configurator.watch.field_selector.is_empty();
+        let is_exact = !is_strategic && self.loaded.configurator.watch.field_selector.is_empty();
         let (object, origin) = match (api.patch(&key.name, &params, &patch).await, &patch) {
             (Ok(object), _) if is_exact => (object, Origin::Changed),
             (Ok(object), _) => (object, Origin::Unchecked),
@@ -176,7 +176,7 @@ impl Owners<'_> {
                 replaced: stored.as_ref().map(|stored| json!(stored)),
                 ..self.owner(object, stored.as_ref().map_or(Origin::New, |_| origin))
             }),
-            false => Err(self.unwatched(&key)),
+            false => Err(self.unwatched_error(&key)),
         }
     }
 
@@ -192,12 +192,12 @@ impl Owners<'_> {
     }
 
     fn selects(&self, object: &DynamicObject) -> bool {
-        let Previewed {
+        let PreviewConfigurator {
             configurator,
             namespaces,
             labels,
             ..
-        } = self.previewed;
+        } = self.loaded;
         let (watch, namespace) = (&configurator.watch, key_of(object).namespace);
         let is_in_scope = (watch.namespaces.is_empty() || watch.namespaces.contains(&namespace))
             && !watch.excludes(&namespace)
@@ -208,7 +208,7 @@ impl Owners<'_> {
     }
 
     fn owner(&self, mut object: DynamicObject, origin: Origin) -> Owner {
-        let resource = &self.previewed.resource;
+        let resource = &self.loaded.resource;
         object.types = Some(TypeMeta {
             api_version: resource.api_version.clone(),
             kind: resource.kind.clone(),
@@ -229,9 +229,9 @@ impl Owners<'_> {
     fn resolve(&self, key: &ObjectRef) -> ObjectRef {
         let namespace = match (
             key.namespace.as_str(),
-            self.previewed.configurator.key.namespace.as_str(),
+            self.loaded.configurator.key.namespace.as_str(),
         ) {
-            _ if !self.previewed.is_namespaced => "",
+            _ if !self.loaded.is_namespaced => "",
             ("", "") => "default",
             ("", namespace) | (namespace, _) => namespace,
         };
@@ -241,15 +241,15 @@ impl Owners<'_> {
         }
     }
 
-    fn unwatched(&self, key: &ObjectRef) -> PreviewError {
+    fn unwatched_error(&self, key: &ObjectRef) -> PreviewError {
         PreviewError::Invalid(format!(
             "spec.watch selects no {} {key}; check its name, namespace and labels",
-            self.previewed.resource.kind
+            self.loaded.resource.kind
         ))
     }
 
     fn api(&self, namespace: &str) -> Api<DynamicObject> {
-        objects::of(self.client.clone(), &self.previewed.resource, namespace)
+        objects::api_for(self.client.clone(), &self.loaded.resource, namespace)
     }
 }
 

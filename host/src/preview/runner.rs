@@ -6,7 +6,7 @@ use configurator_background::work::Background;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEvent};
 use configurator_core::plan::Failure;
-use configurator_core::retry::Tries;
+use configurator_core::retry::Attempts;
 use configurator_core::run::{Call, Chain, Finish, Member, Pause, Run, RunStart, Step};
 use configurator_guest::log::no_log;
 use kube::Client;
@@ -15,19 +15,19 @@ use tokio::sync::mpsc;
 
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
-use crate::answers::PausedAnswers;
 use crate::controller::call_mode::CallMode;
 use crate::controller::finalizer::finalizer_name;
-use crate::controller::reconciler::preview::Previewed;
+use crate::controller::reconciler::preview::PreviewConfigurator;
 use crate::declarative::DeclarativeRequests;
 use crate::dry_run::{
-    Attributed, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, Unsent, diff,
+    AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, UnsentSink, diff,
     dry_run_client,
 };
 use crate::events::{HostEvent, Publisher};
-use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, Sending};
+use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::host::Shared;
 use crate::metrics::Metrics;
+use crate::response_budget::PausedResponses;
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
@@ -39,7 +39,7 @@ use crate::watched::LazyObject;
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
 pub(super) struct Runner<'a> {
     pub(super) shared: &'a Shared,
-    pub(super) previewed: &'a Previewed,
+    pub(super) loaded: &'a PreviewConfigurator,
     pub(super) journal: Arc<Journal>,
     pub(super) client: Client,
     pub(super) config: Arc<ConfigOverlay>,
@@ -66,8 +66,12 @@ impl Halt {
 }
 
 impl<'a> Runner<'a> {
-    pub(super) fn new(shared: &'a Shared, previewed: &'a Previewed, client: &Client) -> Self {
-        let configurator = &previewed.configurator;
+    pub(super) fn new(
+        shared: &'a Shared,
+        loaded: &'a PreviewConfigurator,
+        client: &Client,
+    ) -> Self {
+        let configurator = &loaded.configurator;
         let journal = Arc::<Journal>::default();
         let kubernetes = Arc::new(DryRunKubernetes::new(client, journal.clone()));
         let config = Arc::new(ConfigOverlay::new(
@@ -87,16 +91,16 @@ impl<'a> Runner<'a> {
                 SecretstoreSink::new(secrets.clone(), shared.secret_generator.clone())
                     .partitions(shared.partitions.clone()),
             ),
-            http: Arc::new(Unsent(journal.clone())),
-            extension: Arc::new(Unsent(journal.clone())),
+            http: Arc::new(UnsentSink(journal.clone())),
+            extension: Arc::new(UnsentSink(journal.clone())),
         };
-        let sinks = shared.policies.govern(sinks.wrap(|sink| Attributed {
+        let sinks = shared.policies.enforce(sinks.wrap(|sink| AttributingSink {
             sink,
             journal: journal.clone(),
         }));
         let metrics = Arc::new(Metrics::new(
             shared.guest.clone(),
-            shared.answers.clone(),
+            shared.response_budget.clone(),
             Background::inline(),
         ));
         let (publisher, events) = Publisher::new(metrics.clone());
@@ -106,9 +110,9 @@ impl<'a> Runner<'a> {
             Tasks::default(),
             publisher.clone(),
             metrics.clone(),
-            shared.answers.clone(),
+            shared.response_budget.clone(),
         );
-        let key = Arc::new(shared.state_key.over(secrets.clone()));
+        let key = Arc::new(shared.state_key.with_store(secrets.clone()));
         let host_client = dry_run_client(&shared.client);
         let inventories = InventoryStore::new(
             host_client.clone(),
@@ -133,7 +137,7 @@ impl<'a> Runner<'a> {
             executor: Executor::new(sinks, shared.clock.clone(), declarative, metrics.clone()),
             client: dry_run_client(client),
             shared,
-            previewed,
+            loaded,
             journal,
             config,
             key,
@@ -163,17 +167,17 @@ impl<'a> Runner<'a> {
     }
 
     async fn try_run(&self, owner: &Owner) -> Result<(), Halt> {
-        let Previewed {
+        let PreviewConfigurator {
             configurator,
             resource,
             ..
-        } = self.previewed;
+        } = self.loaded;
         self.journal.learn(|redactor| {
             redactor.learn(
                 configurator
                     .secrets
                     .iter()
-                    .chain(&self.previewed.replaced_secrets),
+                    .chain(&self.loaded.replaced_secrets),
             );
             if resource.group.is_empty() && resource.plural == "secrets" {
                 for secret in owner.replaced.iter().chain([&owner.object]) {
@@ -181,7 +185,7 @@ impl<'a> Runner<'a> {
                 }
             }
         });
-        if self.previewed.has_other_module {
+        if self.loaded.has_other_module {
             self.journal.approximate_from_now(Approximation::Module);
         }
         let start = self.start(owner)?;
@@ -215,12 +219,12 @@ impl<'a> Runner<'a> {
     }
 
     fn start(&self, owner: &Owner) -> Result<RunStart, Halt> {
-        let Previewed {
+        let PreviewConfigurator {
             configurator,
             ceiling,
             module,
             ..
-        } = self.previewed;
+        } = self.loaded;
         let watched: LazyObject =
             serde_json::from_str(&owner.object.to_string()).map_err(Halt::of)?;
         let observed = watched
@@ -244,7 +248,7 @@ impl<'a> Runner<'a> {
             ceiling: ceiling.clone(),
             members: vec![member],
             chain,
-            tries: Tries::default(),
+            attempts: Attempts::default(),
             module: module.clone(),
         })
     }
@@ -256,8 +260,12 @@ impl<'a> Runner<'a> {
         mut step: Step,
         owner: &Owner,
     ) -> Result<(), Halt> {
-        let Shared { clock, answers, .. } = self.shared;
-        let answers = answers.resume(PausedAnswers::default());
+        let Shared {
+            clock,
+            response_budget: answers,
+            ..
+        } = self.shared;
+        let responses = answers.resume(PausedResponses::default());
         let yields = matches!(self.shared.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {
@@ -266,7 +274,7 @@ impl<'a> Runner<'a> {
                 run,
                 sets: &self.sets,
                 executor: &self.executor,
-                answers: &answers,
+                responses: &responses,
                 permit: None,
                 metrics: &self.metrics,
                 clock,
@@ -274,7 +282,7 @@ impl<'a> Runner<'a> {
                 redactor: &redactor,
                 yields,
                 client: &self.client,
-                resource: &self.previewed.resource,
+                resource: &self.loaded.resource,
                 is_canary: false,
                 is_new: false,
                 journal: Some(&self.journal),
@@ -283,10 +291,10 @@ impl<'a> Runner<'a> {
                 Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
                 Step::Execute(plan) => {
                     ReadyConditions::of(&plan).map_err(Halt::of)?;
-                    let sending = Sending {
+                    let sending = SendContext {
                         run,
                         keys: &IdempotencyKeys::new(),
-                        answers: &answers,
+                        responses: &responses,
                         redactor: &redactor,
                         permit: None,
                         suspects: None,
@@ -305,14 +313,14 @@ impl<'a> Runner<'a> {
                     let outcome = set_run.reconcile(&request, None).await;
                     run.on_set(outcome, clock.now())
                 }
-                Step::Dismantle => {
+                Step::DeleteMembers => {
                     let outcome = set_run.dismantle().await;
                     run.on_set(outcome, clock.now())
                 }
                 Step::Pause(Pause::Members { .. } | Pause::Unready { .. }) => {
                     return Err(Halt::Stopped);
                 }
-                Step::Finish(Finish::Succeeded | Finish::Rest { .. }) => {
+                Step::Finish(Finish::Succeeded | Finish::Idle { .. }) => {
                     break run.take_departed().pop().map(|departed| departed.failure);
                 }
                 Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
@@ -382,7 +390,7 @@ impl<'a> Runner<'a> {
                 )
             };
             self.journal
-                .because(format!("phase {:?}", run.phase()), recording)
+                .with_reason(format!("phase {:?}", run.phase()), recording)
                 .await;
         }
     }

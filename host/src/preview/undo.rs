@@ -25,16 +25,16 @@ pub(super) async fn request(
     owner: &Owner,
     to: Option<u64>,
 ) -> Result<SignedUndo, PreviewError> {
-    let configurator = &runner.previewed.configurator;
+    let configurator = &runner.loaded.configurator;
     if configurator.undo().is_none() {
         return Err(PreviewError::Invalid(format!(
             "{} keeps no earlier revisions; set spec.sets.undo",
             configurator.key
         )));
     }
-    let mut seen = json!({"metadata": {"annotations": {marks::UNDO: "1"}}});
-    configurator.watch.fields.apply(&mut seen);
-    if marks::annotation(&seen, marks::UNDO).is_none() {
+    let mut probe = json!({"metadata": {"annotations": {marks::UNDO: "1"}}});
+    configurator.watch.fields.apply(&mut probe);
+    if marks::annotation(&probe, marks::UNDO).is_none() {
         return Err(PreviewError::Invalid(format!(
             "{} cannot see a request to undo; add .metadata.annotations to spec.watch.fields",
             configurator.key
@@ -76,7 +76,7 @@ pub(super) async fn preview(
     let mut preview = runner.run(&annotated).await;
     let history = runner
         .sets
-        .history(&runner.previewed.configurator, owner.uid())
+        .history(&runner.loaded.configurator, owner.uid())
         .await?
         .history;
     let Some(signed) = undo else {
@@ -123,7 +123,7 @@ pub(super) async fn annotate(
         field_manager: Some("configurator-undo".to_owned()),
         ..PatchParams::default()
     };
-    objects::of(client.clone(), resource, &key.namespace)
+    objects::api_for(client.clone(), resource, &key.namespace)
         .patch(&key.name, &params, &Patch::Merge(patch(owner, undo)))
         .await?;
     Ok(())

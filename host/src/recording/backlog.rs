@@ -18,7 +18,7 @@ pub struct Backlog(Mutex<Writes>);
 struct Writes {
     modules: Vec<Write>,
     runs: VecDeque<Write>,
-    displaced: usize,
+    evicted: usize,
 }
 
 impl Backlog {
@@ -32,7 +32,7 @@ impl Backlog {
         writes.runs.push_back(write);
         if writes.runs.len() > MAX_RUNS {
             writes.runs.pop_front();
-            writes.displaced += 1;
+            writes.evicted += 1;
         }
     }
 
@@ -42,6 +42,6 @@ impl Backlog {
         for write in writes.modules.into_iter().chain(writes.runs) {
             write.await;
         }
-        writes.displaced
+        writes.evicted
     }
 }

@@ -14,8 +14,8 @@ use futures::FutureExt as _;
 
 use super::parts::{self, Part};
 use super::recorder::Recorder;
-use super::stand_in::{Replacer, StandIns, Unreplaced};
-use super::{RecordedCall, Recording, kept};
+use super::stand_in::{ReplaceError, Replacer, StandIns};
+use super::{RecordedCall, Recording, recorded_form};
 use crate::controller::call_mode::CallMode;
 
 /// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
@@ -27,10 +27,10 @@ pub(crate) struct RecordingInProgress<M> {
     recorder: Arc<Recorder>,
     stand_ins: StandIns,
     recording: Recording,
-    calls: Vec<MadeCall<M>>,
+    calls: Vec<OriginalCall<M>>,
 }
 
-struct MadeCall<M> {
+struct OriginalCall<M> {
     handler: String,
     module: M,
     digest: Option<String>,
@@ -50,8 +50,8 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     }
 
     /// Collects the secrets in earlier responses from the secret store.
-    pub(crate) fn learn<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
-        self.stand_ins.learn_answers(answers);
+    pub(crate) fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
+        self.stand_ins.learn_responses(responses);
     }
 
     /// Returns whether the recording cannot hold another call.
@@ -60,7 +60,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     }
 
     /// Adds a call. `digest` is set if its module is one of `spec.modules`.
-    pub(crate) fn call(
+    pub(crate) fn add_call(
         &mut self,
         handler: &str,
         module: &M,
@@ -68,7 +68,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         input: &Arc<HandlerInput>,
         result: &Result<HandlerOutput, CallFault>,
     ) {
-        self.calls.push(MadeCall {
+        self.calls.push(OriginalCall {
             handler: handler.to_owned(),
             module: module.clone(),
             digest: digest.map(str::to_owned),
@@ -87,7 +87,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
 
     /// Ends the recording and replaces all secrets with stand-ins. Returns `None` if the run called no handler, or if a secret cannot be
     /// replaced.
-    pub(crate) async fn end(self, end: &str) -> Option<Ended<M>> {
+    pub(crate) async fn end(self, end: &str) -> Option<EndedRecording<M>> {
         if self.calls.is_empty() {
             return None;
         }
@@ -97,8 +97,8 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         );
         let end = end.to_owned();
         // Parsing and serializing the documents would block the runtime.
-        let cleaned = tokio::task::spawn_blocking(move || self.clean(end));
-        match cleaned.await.unwrap_or(Err(Unreplaced)) {
+        let cleaned = tokio::task::spawn_blocking(move || self.replace_secrets(end));
+        match cleaned.await.unwrap_or(Err(ReplaceError)) {
             Ok(ended) => Some(ended),
             Err(error) => {
                 tracing::warn!(%configurator, run, "a run is not recorded: {error}");
@@ -107,7 +107,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
-    fn clean(mut self, end: String) -> Result<Ended<M>, Unreplaced> {
+    fn replace_secrets(mut self, end: String) -> Result<EndedRecording<M>, ReplaceError> {
         let mut inputs = Vec::new();
         for call in &mut self.calls {
             let mut input = HandlerInput::clone(&call.input);
@@ -119,25 +119,25 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             parts.for_each(|part| self.stand_ins.learn(&part));
             inputs.push(input);
         }
-        let replacer = self.stand_ins.ready()?;
+        let replacer = self.stand_ins.into_replacer()?;
         let mut waiting = VecDeque::new();
         let mut recording = self.recording;
-        for (number, (mut call, mut input)) in self.calls.into_iter().zip(inputs).enumerate() {
+        for (index, (mut call, mut input)) in self.calls.into_iter().zip(inputs).enumerate() {
             for part in parts::of_input(&mut input) {
                 replacer.replace(part)?;
             }
             for part in parts::of_results(&mut call.results) {
                 replacer.replace(part)?;
             }
-            let has_stand_ins = remade_editor(&recording.calls, &input).is_some()
+            let has_stand_ins = repeated_editor(&recording.calls, &input).is_some()
                 || input != *call.input
                 || is_in_result(&replacer, &mut call.result);
             let result = match has_stand_ins {
-                false => kept(call.result),
+                false => recorded_form(call.result),
                 true => {
                     // Change the seed, so that a replay cannot reproduce the handler's random values.
                     input.context.seed = replacer.seed(input.context.seed);
-                    waiting.push_back((number, call.module));
+                    waiting.push_back((index, call.module));
                     Err(CallFault::Host {
                         message: "the host could not repeat the call".into(),
                     })
@@ -153,7 +153,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             });
         }
         recording.end = end;
-        Ok(Ended {
+        Ok(EndedRecording {
             recorder: self.recorder,
             replacer,
             recording,
@@ -180,8 +180,8 @@ impl RecordingInProgress<Arc<Module>> {
         let Some(mut ended) = self.end(end).await else {
             return;
         };
-        while let Some(Again {
-            number,
+        while let Some(RepeatCall {
+            index: number,
             handler,
             module,
             input,
@@ -193,15 +193,15 @@ impl RecordingInProgress<Arc<Module>> {
                     guest.call_blocking(&module, &handler, &input, &limits, no_log())
                 }
             };
-            ended.made(number, report.result);
+            ended.set_result(number, report.result);
         }
-        ended.keep().await;
+        ended.save().await;
     }
 }
 
 /// Returns the previous call if it is repeated with stand-ins and this input contains its plan. That plan may hold values derived from a
 /// secret, which no search finds, so the recording rebuilds it.
-fn remade_editor<'a>(
+fn repeated_editor<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,
 ) -> Option<&'a RecordedCall> {
@@ -216,16 +216,16 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
     if let Ok(output) = result {
         let mut parts = parts::of_output(output).into_iter();
         // Check bodies directly, because JSON encodes binary bodies as numbers.
-        if parts.any(|part| matches!(part, Part::Body(body) if replacer.is_in(&body))) {
+        if parts.any(|part| matches!(part, Part::Body(body) if replacer.has_secret(&body))) {
             return true;
         }
     }
-    serde_json::to_value(result).map_or(true, |value| replacer.is_in_value(&value))
+    serde_json::to_value(result).map_or(true, |value| replacer.has_secret_in_value(&value))
 }
 
 /// A recording that has ended. Calls that involved secrets must be repeated with stand-ins. The recording keeps the repeated calls, which
 /// are as valid as any other and do not depend on the secrets.
-pub(crate) struct Ended<M> {
+pub(crate) struct EndedRecording<M> {
     recorder: Arc<Recorder>,
     replacer: Replacer,
     recording: Recording,
@@ -233,24 +233,24 @@ pub(crate) struct Ended<M> {
 }
 
 /// A call that must be repeated with stand-ins.
-pub(crate) struct Again<M> {
-    pub(crate) number: usize,
+pub(crate) struct RepeatCall<M> {
+    pub(crate) index: usize,
     pub(crate) handler: String,
     pub(crate) module: M,
     pub(crate) input: Arc<HandlerInput>,
 }
 
-impl<M: Send + 'static> Ended<M> {
+impl<M: Send + 'static> EndedRecording<M> {
     /// Returns the next call to repeat.
-    pub(crate) fn next_call(&mut self) -> Option<Again<M>> {
-        let (number, module) = self.waiting.pop_front()?;
-        let (call, earlier) = self.recording.calls.get_mut(..=number)?.split_last_mut()?;
-        if let Some(editor) = remade_editor(earlier, &call.input) {
+    pub(crate) fn next_call(&mut self) -> Option<RepeatCall<M>> {
+        let (index, module) = self.waiting.pop_front()?;
+        let (call, earlier) = self.recording.calls.get_mut(..=index)?.split_last_mut()?;
+        if let Some(editor) = repeated_editor(earlier, &call.input) {
             let edit = editor.result.clone().unwrap_or_default();
             call.input.plan = editor.input.plan.clone().map(|plan| plan.edited_by(edit));
         }
-        Some(Again {
-            number,
+        Some(RepeatCall {
+            index,
             handler: call.handler.clone(),
             module,
             input: Arc::new(call.input.clone()),
@@ -258,14 +258,14 @@ impl<M: Send + 'static> Ended<M> {
     }
 
     /// Records the result of a repeated call.
-    pub(crate) fn made(&mut self, number: usize, result: Result<HandlerOutput, CallFault>) {
-        if let Some(call) = self.recording.calls.get_mut(number) {
-            call.result = kept(result);
+    pub(crate) fn set_result(&mut self, index: usize, result: Result<HandlerOutput, CallFault>) {
+        if let Some(call) = self.recording.calls.get_mut(index) {
+            call.result = recorded_form(result);
         }
     }
 
     /// Writes the recording.
-    pub(crate) async fn keep(self) {
+    pub(crate) async fn save(self) {
         let written = tokio::task::spawn_blocking(move || {
             let Self {
                 recorder,
@@ -277,10 +277,10 @@ impl<M: Send + 'static> Ended<M> {
                 let Recording {
                     configurator, run, ..
                 } = &recording;
-                tracing::warn!(%configurator, run, "a run is not recorded: {Unreplaced}");
+                tracing::warn!(%configurator, run, "a run is not recorded: {ReplaceError}");
                 return;
             }
-            recorder.keep(&recording);
+            recorder.save(&recording);
         });
         let _ = written.await;
     }
@@ -306,7 +306,7 @@ fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
         let mut names = parts
             .chain(parts::of_results(&mut call.results))
             .filter_map(name_of);
-        names.any(|name| replacer.is_in(name) && !known.contains(name))
+        names.any(|name| replacer.has_secret(name) && !known.contains(name))
     })
 }
 
@@ -314,7 +314,7 @@ const fn name_of(part: Part<'_>) -> Option<&str> {
     match part {
         Part::Name(name) => Some(name),
         Part::Document(_)
-        | Part::Answer(_)
+        | Part::SecretResponse(_)
         | Part::Secret(_)
         | Part::KubernetesSecret(_)
         | Part::Text(_)

@@ -88,7 +88,7 @@ impl IndexEntry {
 impl Index {
     /// Returns whether a folder has an index, and so holds recordings.
     #[must_use]
-    pub fn is_in(folder: &Path) -> bool {
+    pub fn exists_in(folder: &Path) -> bool {
         folder.join(INDEX).is_file()
     }
 

@@ -13,10 +13,10 @@ mod stand_in;
 pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;
 pub use self::index::{INDEX, Index, IndexEntry};
-pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS, RecordError, Recorder};
+pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE, RecordError, Recorder};
 pub use self::replay::result_as_json;
-pub use self::replay::{Difference, Exactness, ReadError, Replayed};
-pub use self::ring::make_folder;
+pub use self::replay::{Difference, Exactness, ReadError, ReplayOutcome};
+pub use self::ring::create_folder;
 pub use self::ring::{MODULES, module_path};
 
 use configurator_core::desired::Content;
@@ -90,16 +90,16 @@ impl RecordedCall {
             .plan
             .iter()
             .flat_map(|plan| &plan.requests.resource_requests);
-        let own = output
+        let returned = output
             .reads
             .iter()
             .chain(&output.requests.resource_requests);
-        own.chain(planned).find(|request| request.name == name)
+        returned.chain(planned).find(|request| request.name == name)
     }
 }
 
 /// Converts a handler's result to its recorded form, in which digests replace the secret values that it wrote.
-pub fn kept(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
+pub fn recorded_form(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
     let mut output = result?;
     // The file format cannot distinguish the document `null` from a missing document.
     for document in [&mut output.data, &mut output.output, &mut output.details] {

@@ -20,7 +20,7 @@ pub enum Part<'p> {
     /// A document of any kind.
     Document(&'p mut Document),
     /// A response from the secret store.
-    Answer(&'p mut Document),
+    SecretResponse(&'p mut Document),
     /// The value of a secret.
     Secret(&'p mut Document),
     /// A Kubernetes Secret, or a patch to one.
@@ -46,7 +46,7 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     } = input;
     let mut parts = Vec::new();
     let watched: &mut [WatchedObject] = match resource_object {
-        ResourceObject::One(one) => slice::from_mut(one),
+        ResourceObject::One(object) => slice::from_mut(object),
         ResourceObject::Batch(batch) => batch,
     };
     let objects = watched.iter_mut().map(|watched| &mut watched.object);
@@ -55,7 +55,7 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     for (name, arg) in pass_through_args {
         parts.extend([Part::Name(name), Part::Document(arg)]);
     }
-    parts.extend(outputs.iter_mut().map(|(_, left)| Part::Document(left)));
+    parts.extend(outputs.iter_mut().map(|(_, output)| Part::Document(output)));
     if let Some(HandlerState {
         error,
         data,
@@ -122,7 +122,7 @@ fn of_result<'p>(result: &'p mut RequestResult, parts: &mut Vec<Part<'p>>) {
     } = result;
     parts.push(Part::Name(request_name));
     let part: fn(&'p mut Document) -> Part<'p> = match sink {
-        SinkName::Secretstore => Part::Answer,
+        SinkName::Secretstore => Part::SecretResponse,
         SinkName::Kubernetes | SinkName::Configstore | SinkName::Http | SinkName::Extension => {
             Part::Document
         }
@@ -229,7 +229,7 @@ fn is_secret(object: &Document) -> bool {
 }
 
 fn of_config<'p>(operation: &'p mut ConfigOperation, parts: &mut Vec<Part<'p>>) {
-    let (place, value) = match operation {
+    let (location, value) = match operation {
         ConfigOperation::Resource(ConfigResource { name, value, .. }) => {
             ([Some(name), None], value)
         }
@@ -242,32 +242,32 @@ fn of_config<'p>(operation: &'p mut ConfigOperation, parts: &mut Vec<Part<'p>>) 
             ..
         }) => ([Some(second_path), Some(third_path)], value),
     };
-    parts.extend(place.into_iter().flatten().chain(value).map(Part::Text));
+    parts.extend(location.into_iter().flatten().chain(value).map(Part::Text));
 }
 
 fn of_operation<'p>(operation: &'p mut Operation, parts: &mut Vec<Part<'p>>) {
     match operation {
-        Operation::Kubernetes(own) => {
+        Operation::Kubernetes(request) => {
             let part: fn(&'p mut Document) -> Part<'p> =
-                match (own.group.as_str(), own.plural.as_str()) {
+                match (request.group.as_str(), request.plural.as_str()) {
                     ("", "secrets") => Part::KubernetesSecret,
                     _ => Part::Document,
                 };
-            parts.extend(own.body.as_mut().map(part));
-            let selectors = [&mut own.field_selector, &mut own.label_selector];
+            parts.extend(request.body.as_mut().map(part));
+            let selectors = [&mut request.field_selector, &mut request.label_selector];
             parts.extend(selectors.into_iter().flatten().map(Part::Text));
-            parts.extend([&mut own.namespace, &mut own.name].map(Part::Text));
+            parts.extend([&mut request.namespace, &mut request.name].map(Part::Text));
         }
-        Operation::Config(own) => {
-            parts.extend(own.partition.as_mut().map(Part::Text));
-            for operation in &mut own.operations {
+        Operation::Config(request) => {
+            parts.extend(request.partition.as_mut().map(Part::Text));
+            for operation in &mut request.operations {
                 of_config(operation, parts);
             }
         }
-        Operation::Secret(own) => {
-            parts.push(Part::Text(&mut own.name));
-            parts.extend(own.partition.as_mut().map(Part::Text));
-            parts.extend(own.value.as_mut().map(Part::Secret));
+        Operation::Secret(request) => {
+            parts.push(Part::Text(&mut request.name));
+            parts.extend(request.partition.as_mut().map(Part::Text));
+            parts.extend(request.value.as_mut().map(Part::Secret));
         }
         Operation::Http(HttpRequest {
             method: _,
@@ -279,9 +279,9 @@ fn of_operation<'p>(operation: &'p mut Operation, parts: &mut Vec<Part<'p>>) {
             parts.extend(headers.iter_mut().map(|(_, value)| Part::Text(value)));
             parts.extend(body.as_mut().map(Part::Body));
         }
-        Operation::Extension(own) => {
-            parts.push(Part::Text(&mut own.target));
-            parts.extend(own.body.as_mut().map(Part::Document));
+        Operation::Extension(request) => {
+            parts.push(Part::Text(&mut request.target));
+            parts.extend(request.body.as_mut().map(Part::Document));
         }
     }
 }

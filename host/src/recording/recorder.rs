@@ -21,7 +21,7 @@ use crate::mutex::lock;
 use crate::resource::segment_of;
 
 /// The default limit of a folder of recordings: 1 GiB.
-pub const DEFAULT_RECORDINGS: u64 = 1 << 30;
+pub const DEFAULT_RECORDINGS_SIZE: u64 = 1 << 30;
 /// The default time for which a recording is kept: seven days.
 pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
 
@@ -43,7 +43,7 @@ pub struct Recorder {
     records_all: bool,
     /// The key from which stand-ins for secrets are derived.
     key: [u8; 32],
-    number: AtomicU64,
+    sequence: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of them.
     is_failing: AtomicBool,
     dropped: Counter,
@@ -69,7 +69,7 @@ impl Recorder {
             ring: Mutex::new(ring.map_err(|error| failed(error.to_string()))?),
             records_all: true,
             key,
-            number: AtomicU64::new(0),
+            sequence: AtomicU64::new(0),
             is_failing: AtomicBool::new(false),
             dropped: Counter::default(),
             backlog: None,
@@ -94,14 +94,14 @@ impl Recorder {
     }
 
     /// Sets the counter of dropped recordings.
-    pub(crate) fn counting(mut self, dropped: Counter) -> Self {
+    pub(crate) fn with_drop_counter(mut self, dropped: Counter) -> Self {
         self.dropped = dropped;
         self
     }
 
     /// Records only the Configurators that opt in with `spec.record`.
     #[must_use]
-    pub fn where_asked(mut self) -> Self {
+    pub fn opt_in_only(mut self) -> Self {
         self.records_all = false;
         self
     }
@@ -113,7 +113,7 @@ impl Recorder {
     }
 
     /// Stores a module, which is needed to replay its runs.
-    pub async fn keep_module(self: &Arc<Self>, bytes: ModuleBytes) {
+    pub async fn store_module(self: &Arc<Self>, bytes: ModuleBytes) {
         let this = self.clone();
         let write = async move {
             let add =
@@ -151,7 +151,7 @@ impl Recorder {
     }
 
     /// Starts recording a run.
-    pub(crate) fn begin<'a, M: Clone + Send + 'static>(
+    pub(crate) fn start<'a, M: Clone + Send + 'static>(
         self: &Arc<Self>,
         run: &Run,
         secrets: impl IntoIterator<Item = &'a configurator_core::document::Document>,
@@ -178,13 +178,13 @@ impl Recorder {
             calls: Vec::new(),
             end: String::new(),
         };
-        let mut taking = RecordingInProgress::new(self.clone(), self.key, recording);
-        taking.learn(secrets);
-        taking
+        let mut in_progress = RecordingInProgress::new(self.clone(), self.key, recording);
+        in_progress.learn(secrets);
+        in_progress
     }
 
-    pub(super) fn keep(&self, recording: &Recording) {
-        let number = self.number.fetch_add(1, Ordering::Relaxed);
+    pub(super) fn save(&self, recording: &Recording) {
+        let sequence = self.sequence.fetch_add(1, Ordering::Relaxed);
         let Recording {
             configurator,
             time,
@@ -192,7 +192,7 @@ impl Recorder {
             ..
         } = recording;
         // File names in a folder sort in the order of their runs.
-        let name = format!("{time}-{number:06}-{run}.json").replace(':', "");
+        let name = format!("{time}-{sequence:06}-{run}.json").replace(':', "");
         let file = Path::new(&segment_of(configurator)).join(name);
         let text = serde_json::to_vec_pretty(recording);
         let entry = IndexEntry::of(recording, file, text.as_ref().map_or(0, Vec::len) as u64);
@@ -203,16 +203,16 @@ impl Recorder {
     fn counting_drops<T>(&self, change: impl FnOnce(&mut Ring) -> T) -> T {
         let mut ring = lock(&self.ring);
         let before = ring.dropped;
-        let changed = change(&mut ring);
+        let result = change(&mut ring);
         self.dropped.inc_by(ring.dropped - before);
-        changed
+        result
     }
 
     /// Writes to the ring, and logs the first of a series of failures.
     fn write(&self, write: impl FnOnce(&mut Ring) -> io::Result<()>) {
-        let changed = self.counting_drops(write);
-        if !self.is_failing.swap(changed.is_err(), Ordering::Relaxed)
-            && let Err(error) = changed
+        let result = self.counting_drops(write);
+        if !self.is_failing.swap(result.is_err(), Ordering::Relaxed)
+            && let Err(error) = result
         {
             tracing::warn!("cannot write a recording or its module: {error}");
         }

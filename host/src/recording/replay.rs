@@ -11,7 +11,7 @@ use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use serde_json::Value;
 
-use super::{MODULES, RecordedCall, Recording, VERSION, kept};
+use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
 
 /// How closely a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub struct Difference {
 
 /// The outcome of a replay.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Replayed {
+pub struct ReplayOutcome {
     /// The calls whose output differs.
     pub differences: Vec<Difference>,
     /// The number of calls that were not compared, because they exceeded a hardware-dependent limit.
@@ -73,7 +73,10 @@ impl Recording {
             let is_modules = path.file_name().is_some_and(|name| name == MODULES);
             if path.is_dir() && !is_modules {
                 found.extend(Self::find(&path)?);
-            } else if path.extension().is_some_and(|ending| ending == "json") {
+            } else if path
+                .extension()
+                .is_some_and(|extension| extension == "json")
+            {
                 found.push(path);
             }
         }
@@ -112,7 +115,7 @@ impl Recording {
         guest: &GuestRuntime,
         module: &Arc<Module>,
         exactness: Exactness,
-    ) -> Replayed {
+    ) -> ReplayOutcome {
         self.replay_calls_of(None, guest, module, exactness)
     }
 
@@ -133,13 +136,13 @@ impl Recording {
         guest: &GuestRuntime,
         module: &Arc<Module>,
         exactness: Exactness,
-    ) -> Replayed {
-        let mut replayed = Replayed::default();
+    ) -> ReplayOutcome {
+        let mut replayed = ReplayOutcome::default();
         let limits = CallLimits {
             instance_calls: 1,
             ..self.limits
         };
-        for (number, recorded) in self
+        for (index, recorded) in self
             .calls
             .iter()
             .enumerate()
@@ -152,23 +155,23 @@ impl Recording {
                 ..
             } = recorded;
             let report = guest.call_blocking(module, handler, input, &limits, no_log());
-            let found = kept(report.result);
+            let found = recorded_form(report.result);
             let (is_compared, is_same) = match exactness {
                 Exactness::Bytes => (
-                    !of_the_machine(result) && !of_the_machine(&found),
+                    !is_hardware_dependent(result) && !is_hardware_dependent(&found),
                     *result == found,
                 ),
                 Exactness::Values => (
-                    !of_the_machine(result),
+                    !is_hardware_dependent(result),
                     result_as_json(result) == result_as_json(&found),
                 ),
             };
             if !is_compared {
                 replayed.not_compared += 1;
             } else if !is_same {
-                let (recorded, found) = shown(result, &found);
+                let (recorded, found) = format_pair(result, &found);
                 replayed.differences.push(Difference {
-                    call: number,
+                    call: index,
                     node: input.context.node.clone(),
                     handler: handler.clone(),
                     recorded,
@@ -180,7 +183,7 @@ impl Recording {
     }
 }
 
-fn of_the_machine(result: &Result<HandlerOutput, CallFault>) -> bool {
+fn is_hardware_dependent(result: &Result<HandlerOutput, CallFault>) -> bool {
     matches!(
         result,
         Err(CallFault::Deadline { .. }
@@ -200,39 +203,39 @@ pub fn result_as_json(result: &Result<HandlerOutput, CallFault>) -> Value {
 }
 
 /// Formats both results for display. Omits empty fields, unless they are the difference.
-fn shown(
+fn format_pair(
     recorded: &Result<HandlerOutput, CallFault>,
     found: &Result<HandlerOutput, CallFault>,
 ) -> (String, String) {
     let both = [recorded, found];
-    let [one, other] = both.map(|result| {
+    let [left, right] = both.map(|result| {
         let mut value = result_as_json(result);
-        open(&mut value);
+        simplify(&mut value);
         yaml(&value)
     });
-    if one != other {
-        return (one, other);
+    if left != right {
+        return (left, right);
     }
-    let [one, other] = both.map(|result| yaml(&result_as_json(result)));
-    if one != other {
-        return (one, other);
+    let [left, right] = both.map(|result| yaml(&result_as_json(result)));
+    if left != right {
+        return (left, right);
     }
     // The documents have equal values but different formatting.
-    let [one, other] = both.map(|result| format!("{result:#?}"));
-    (one, other)
+    let [left, right] = both.map(|result| format!("{result:#?}"));
+    (left, right)
 }
 
 /// Expands strings that contain JSON, and removes empty values.
-fn open(value: &mut Value) {
+fn simplify(value: &mut Value) {
     match value {
         Value::String(text) if text.starts_with(['{', '[']) => {
             if let Ok(document) = serde_json::from_str(text) {
                 *value = document;
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(open),
+        Value::Array(items) => items.iter_mut().for_each(simplify),
         Value::Object(fields) => {
-            fields.values_mut().for_each(open);
+            fields.values_mut().for_each(simplify);
             fields.retain(|_, field| match field {
                 Value::Null => false,
                 Value::Array(items) => !items.is_empty(),
@@ -286,34 +289,34 @@ mod tests {
     }
 
     #[test]
-    fn what_is_empty_in_a_document_counts_and_how_it_is_written_does_not() {
-        let differ = [
+    fn comparison_detects_empty_fields_and_ignores_formatting() {
+        let different = [
             (r#"{"data":{"x":null}}"#, r#"{"data":{}}"#),
             (r#"{"data":{}}"#, "{}"),
             (r#"{"metadata":{"finalizers":[]}}"#, r#"{"metadata":{}}"#),
             (r#"{"a":"{\"b\":1}"}"#, r#"{"a":"{ \"b\": 1 }"}"#),
         ];
-        for (one, other) in differ {
+        for (left, right) in different {
             assert_ne!(
-                result_as_json(&patch(one)),
-                result_as_json(&patch(other)),
-                "{one} {other}"
+                result_as_json(&patch(left)),
+                result_as_json(&patch(right)),
+                "{left} {right}"
             );
         }
-        let one = r#"{"a":1,"b":[2]}"#;
+        let left = r#"{"a":1,"b":[2]}"#;
         assert_eq!(
-            result_as_json(&patch(one)),
+            result_as_json(&patch(left)),
             result_as_json(&patch(r#"{"b": [2], "a": 1}"#))
         );
         assert_ne!(
-            result_as_json(&put(one)),
+            result_as_json(&put(left)),
             result_as_json(&put(r#"{"b": [2], "a": 1}"#))
         );
     }
 
     #[test]
-    fn a_difference_is_always_to_be_seen() {
-        let differ = [
+    fn different_results_are_always_displayed_differently() {
+        let different = [
             (patch(r#"{"a":1}"#), patch(r#"{"a":2}"#)),
             (patch(r#"{"a":null}"#), patch("{}")),
             (patch(r#"{"a":1,"b":2}"#), patch(r#"{"b":2,"a":1}"#)),
@@ -326,8 +329,8 @@ mod tests {
                 Ok(HandlerOutput::default()),
             ),
         ];
-        for (one, other) in &differ {
-            let (recorded, found) = shown(one, other);
+        for (left, right) in &different {
+            let (recorded, found) = format_pair(left, right);
             assert_ne!(recorded, found);
         }
     }

@@ -155,12 +155,12 @@ impl Ring {
     /// Writes a temporary file and renames it, so that readers never see a partial file. Only the owner can read the file.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let suffix = getrandom::u64().map_err(io::Error::other)?;
-        let aside = self.folder.join(format!(".{suffix:x}"));
-        make_folder(path.parent().unwrap_or(&self.folder))?;
-        let written = private(&aside)
+        let temporary = self.folder.join(format!(".{suffix:x}"));
+        create_folder(path.parent().unwrap_or(&self.folder))?;
+        let written = create_private(&temporary)
             .and_then(|mut file| file.write_all(bytes))
-            .and_then(|()| fs::rename(&aside, path));
-        written.inspect_err(|_| drop(fs::remove_file(&aside)))
+            .and_then(|()| fs::rename(&temporary, path));
+        written.inspect_err(|_| drop(fs::remove_file(&temporary)))
     }
 }
 
@@ -172,12 +172,12 @@ fn line_of(entry: &IndexEntry) -> io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// Fails if the folder cannot be created.
-pub fn make_folder(folder: &Path) -> io::Result<()> {
-    let mut made = fs::DirBuilder::new();
-    made.recursive(true).mode(0o700).create(folder)
+pub fn create_folder(folder: &Path) -> io::Result<()> {
+    let mut builder = fs::DirBuilder::new();
+    builder.recursive(true).mode(0o700).create(folder)
 }
 
-fn private(file: &Path) -> io::Result<fs::File> {
+fn create_private(file: &Path) -> io::Result<fs::File> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create(true).truncate(true).mode(0o600);
     options.open(file)
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn size_and_age_displace_the_oldest_also_after_a_restart() {
+    fn size_and_age_limits_evict_the_oldest_recordings_across_restarts() {
         let folder = TempDir::new().unwrap();
         let mut ring = open(&folder);
         ring.add_module("a", &[0; 1_000]).unwrap();

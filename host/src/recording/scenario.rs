@@ -13,7 +13,7 @@ use super::Recording;
 use crate::objects::text;
 
 /// The metadata fields that the API sets. A scenario's API sets them again.
-const WRITTEN: [&str; 6] = [
+const SERVER_SET_FIELDS: [&str; 6] = [
     "uid",
     "resourceVersion",
     "creationTimestamp",
@@ -58,7 +58,7 @@ impl Recording {
         let mut steps = Vec::new();
         let first = self.calls.first().map(|call| &call.input.resource_object);
         let watched: &[WatchedObject] = match first {
-            Some(ResourceObject::One(one)) => std::slice::from_ref(one),
+            Some(ResourceObject::One(candidate)) => std::slice::from_ref(candidate),
             Some(ResourceObject::Batch(all)) => all,
             None => &[],
         };
@@ -77,8 +77,8 @@ impl Recording {
         for call in &self.calls {
             for result in &call.results {
                 if let Some(request) = call.request(&result.request_name) {
-                    let of = request.of.as_ref().map(ToString::to_string);
-                    let object = of.as_ref().or(self.objects.first());
+                    let target = request.of.as_ref().map(ToString::to_string);
+                    let object = target.as_ref().or(self.objects.first());
                     world.learn(request, result, object.map_or("*", String::as_str));
                 }
             }
@@ -143,10 +143,10 @@ impl World {
             "/metadata/namespace",
             "/metadata/name",
         ];
-        self.is_in(text(&object, "/metadata/namespace"));
+        self.require_namespace(text(&object, "/metadata/namespace"));
         let name = parts.map(|part| text(&object, part)).join(" ");
         if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
-            metadata.retain(|field, _| !WRITTEN.contains(&field.as_str()));
+            metadata.retain(|field, _| !SERVER_SET_FIELDS.contains(&field.as_str()));
         }
         if self.seen.insert(name) {
             self.objects.push(object.clone());
@@ -155,7 +155,7 @@ impl World {
     }
 
     /// Records that this namespace must exist.
-    fn is_in(&mut self, namespace: &str) {
+    fn require_namespace(&mut self, namespace: &str) {
         if !namespace.is_empty() && !BUILT_IN_NAMESPACES.contains(&namespace) {
             self.namespaces.insert(namespace.to_owned());
         }
@@ -168,7 +168,7 @@ impl World {
         if namespace.is_empty() {
             return String::new();
         }
-        self.is_in(&namespace);
+        self.require_namespace(&namespace);
         Partition::of_namespace(&namespace, &format!("uid-of(Namespace {namespace})"))
             .prefix()
             .to_owned()
@@ -197,7 +197,7 @@ impl World {
                 "message": fault.message,
             });
             let retry_after = fault.retry_after.map(kube::core::Duration::from);
-            let more = [
+            let optional_fields = [
                 ("after", (after > 0).then(|| after.into())),
                 ("status", fault.status.map(Value::from)),
                 (
@@ -205,7 +205,7 @@ impl World {
                     retry_after.map(|span| span.to_string().into()),
                 ),
             ];
-            for (name, value) in more {
+            for (name, value) in optional_fields {
                 if let (Some(value), Some(fields)) = (value, injected.as_object_mut()) {
                     fields.insert(name.to_owned(), value);
                 }
@@ -213,60 +213,64 @@ impl World {
             self.faults.push(injected);
             return;
         }
-        let mut answers = result.query_objects.iter().map(|answer| answer.to_value());
+        let mut responses = result
+            .query_objects
+            .iter()
+            .map(|returned| returned.to_value());
         match &request.operation {
-            Operation::Kubernetes(own) if own.verb.is_mutating() => {
-                self.is_in(&own.namespace);
-                for answer in answers {
-                    let kept = self.objects.len();
-                    self.object(answer);
-                    self.objects.truncate(kept);
+            Operation::Kubernetes(sent) if sent.verb.is_mutating() => {
+                self.require_namespace(&sent.namespace);
+                for returned in responses {
+                    let count_before = self.objects.len();
+                    self.object(returned);
+                    self.objects.truncate(count_before);
                 }
             }
             Operation::Kubernetes(_) => {
-                for answer in answers {
-                    match answer.get("items").and_then(Value::as_array) {
+                for returned in responses {
+                    match returned.get("items").and_then(Value::as_array) {
                         Some(items) => items.iter().for_each(|item| {
                             self.object(item.clone());
                         }),
                         None => {
-                            self.object(answer);
+                            self.object(returned);
                         }
                     }
                 }
             }
-            Operation::Config(own) => {
-                let partition = self.partition(own.partition.as_deref());
-                let verbs = own.operations.iter().map(|operation| operation.verb());
-                for (verb, answer) in verbs.zip(answers) {
-                    let Some(key) = answer.get("key").and_then(Value::as_str) else {
+            Operation::Config(sent) => {
+                let partition = self.partition(sent.partition.as_deref());
+                let verbs = sent.operations.iter().map(|operation| operation.verb());
+                for (verb, returned) in verbs.zip(responses) {
+                    let Some(key) = returned.get("key").and_then(Value::as_str) else {
                         continue;
                     };
-                    let place = format!("{partition}{key}");
-                    let is_first = self.seen.insert(format!("config {place}"));
+                    let location = format!("{partition}{key}");
+                    let is_first = self.seen.insert(format!("config {location}"));
                     if is_first && !verb.is_mutating() {
-                        self.config.insert(place, stored(key, &answer).into());
+                        self.config
+                            .insert(location, stored_form(key, &returned).into());
                     }
                 }
             }
-            Operation::Secret(own) => {
-                let place = self.partition(own.partition.as_deref()) + &own.name;
-                let is_first = self.seen.insert(format!("secret {place}"));
-                let value = answers
+            Operation::Secret(sent) => {
+                let location = self.partition(sent.partition.as_deref()) + &sent.name;
+                let is_first = self.seen.insert(format!("secret {location}"));
+                let value = responses
                     .next_back()
-                    .and_then(|answer| answer.get("value").cloned());
-                if let (true, true, Some(value)) = (is_first, own.verb == SecretVerb::Get, value) {
-                    self.secrets.insert(place, value);
+                    .and_then(|returned| returned.get("value").cloned());
+                if let (true, true, Some(value)) = (is_first, sent.verb == SecretVerb::Get, value) {
+                    self.secrets.insert(location, value);
                 }
             }
-            Operation::Http(own) => {
+            Operation::Http(sent) => {
                 if let Some(response) = &result.http_response {
                     let headers = response.headers.iter().cloned();
                     let headers: Map<String, Value> =
                         headers.map(|(name, value)| (name, value.into())).collect();
                     self.http.push(json!({
-                        "method": own.method,
-                        "url": own.url,
+                        "method": sent.method,
+                        "url": sent.url,
                         "status": response.status,
                         "headers": headers,
                         "body": String::from_utf8_lossy(&response.body),
@@ -274,12 +278,12 @@ impl World {
                     }));
                 }
             }
-            Operation::Extension(own) => {
-                let objects: Vec<Value> = answers.collect();
+            Operation::Extension(sent) => {
+                let objects: Vec<Value> = responses.collect();
                 self.extensions.push(json!({
-                    "extension": own.extension,
-                    "verb": own.verb,
-                    "target": own.target,
+                    "extension": sent.extension,
+                    "verb": sent.verb,
+                    "target": sent.target,
                     "objects": objects,
                     "times": 1,
                 }));
@@ -290,29 +294,33 @@ impl World {
 
 /// Sorts the objects so that each comes after its owners.
 fn owners_first(mut waiting: Vec<Value>) -> Vec<Value> {
-    let mut made: Vec<Value> = Vec::new();
+    let mut sorted: Vec<Value> = Vec::new();
     while !waiting.is_empty() {
-        let is_free = |object: &Value| {
+        let is_ready = |object: &Value| {
             let namespace = text(object, "/metadata/namespace");
             let mut owners = owners(object).iter();
-            !owners.any(|owner| waiting.iter().any(|one| is_owner(one, owner, namespace)))
+            !owners.any(|owner| {
+                waiting
+                    .iter()
+                    .any(|candidate| is_owner(candidate, owner, namespace))
+            })
         };
-        let (mut free, mut rest): (Vec<Value>, Vec<Value>) =
-            waiting.iter().cloned().partition(is_free);
-        if free.is_empty() {
-            std::mem::swap(&mut free, &mut rest);
+        let (mut ready, mut rest): (Vec<Value>, Vec<Value>) =
+            waiting.iter().cloned().partition(is_ready);
+        if ready.is_empty() {
+            std::mem::swap(&mut ready, &mut rest);
         }
-        for mut object in free {
-            keep_owners(&mut object, &made);
-            made.push(object);
+        for mut object in ready {
+            drop_missing_owners(&mut object, &sorted);
+            sorted.push(object);
         }
         waiting = rest;
     }
-    made
+    sorted
 }
 
 /// Removes references to missing owners, because an object whose owners are all missing would be deleted.
-fn keep_owners(object: &mut Value, made: &[Value]) {
+fn drop_missing_owners(object: &mut Value, sorted: &[Value]) {
     let namespace = text(object, "/metadata/namespace").to_owned();
     let Some(Value::Object(metadata)) = object.get_mut("metadata") else {
         return;
@@ -321,7 +329,9 @@ fn keep_owners(object: &mut Value, made: &[Value]) {
         return;
     };
     owners.retain_mut(|owner| {
-        let found = made.iter().find(|one| is_owner(one, owner, &namespace));
+        let found = sorted
+            .iter()
+            .find(|candidate| is_owner(candidate, owner, &namespace));
         if let (Some(found), Some(owner)) = (found, owner.as_object_mut()) {
             let name = ["/metadata/namespace", "/metadata/name"].map(|part| text(found, part));
             let name = name.join("/");
@@ -347,23 +357,23 @@ fn owners(object: &Value) -> &[Value] {
 /// Returns whether `object` is the target of an owner reference from this namespace.
 fn is_owner(object: &Value, owner: &Value, namespace: &str) -> bool {
     let is_same =
-        |of_object: &str, of_owner: &str| text(object, of_object) == text(owner, of_owner);
-    let own = text(object, "/metadata/namespace");
+        |object_path: &str, owner_path: &str| text(object, object_path) == text(owner, owner_path);
+    let object_namespace = text(object, "/metadata/namespace");
     is_same("/apiVersion", "/apiVersion")
         && is_same("/kind", "/kind")
         && is_same("/metadata/name", "/name")
-        && (own.is_empty() || own == namespace)
+        && (object_namespace.is_empty() || object_namespace == namespace)
 }
 
 /// Returns a config store entry in its stored form.
-fn stored(key: &str, answer: &Value) -> String {
-    let value = answer.get("value").and_then(Value::as_str);
+fn stored_form(key: &str, response: &Value) -> String {
+    let value = response.get("value").and_then(Value::as_str);
     if !key.starts_with("resources/") {
         return value.unwrap_or_default().to_owned();
     }
     let mut entry = Map::new();
     for field in ["uid", "value"] {
-        if let Some(value) = answer.get(field) {
+        if let Some(value) = response.get(field) {
             entry.insert(field.to_owned(), value.clone());
         }
     }
@@ -379,7 +389,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_is_met_as_often_as_it_was() {
+    fn each_recorded_fault_is_injected_once_at_the_same_attempt() {
         let mut request = Request::new(
             "ask",
             Operation::Http(HttpRequest {
@@ -426,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_keeps_only_owners_that_are_there() {
+    fn an_object_keeps_only_owners_that_exist() {
         let object = |kind: &str, name: &str, owners: Value| {
             json!({
                 "apiVersion": "v1", "kind": kind,
@@ -434,7 +444,7 @@ mod tests {
             })
         };
         let owner = |kind: &str, name: &str| json!({"apiVersion": "v1", "kind": kind, "name": name, "uid": "1-2"});
-        let made = owners_first(vec![
+        let sorted = owners_first(vec![
             object(
                 "Pod",
                 "web-0",
@@ -443,11 +453,14 @@ mod tests {
             object("Pod", "alone", json!([owner("Job", "gone")])),
             object("ReplicaSet", "web", json!([])),
         ]);
-        let names: Vec<&str> = made.iter().map(|one| text(one, "/metadata/name")).collect();
+        let names: Vec<&str> = sorted
+            .iter()
+            .map(|candidate| text(candidate, "/metadata/name"))
+            .collect();
         assert_eq!(names, ["alone", "web", "web-0"]);
-        assert_eq!(made[0].pointer("/metadata/ownerReferences"), None);
-        let left = &owners(&made[2])[0];
-        assert_eq!(owners(&made[2]).len(), 1);
-        assert_eq!(text(left, "/uid"), "uid-of(ReplicaSet shop/web)");
+        assert_eq!(sorted[0].pointer("/metadata/ownerReferences"), None);
+        let remaining = &owners(&sorted[2])[0];
+        assert_eq!(owners(&sorted[2]).len(), 1);
+        assert_eq!(text(remaining, "/uid"), "uid-of(ReplicaSet shop/web)");
     }
 }

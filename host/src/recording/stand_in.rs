@@ -11,7 +11,7 @@ use serde_json::{Map, Number, Value};
 use sha2::Sha256;
 
 use super::parts::Part;
-use crate::redaction::{MIN_LENGTH, forms, forms_of_bytes};
+use crate::redaction::{MIN_LENGTH, base64_encodings, encodings};
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str =
@@ -20,7 +20,7 @@ const LAST_APPLIED: &str =
 /// The error for a secret that could not be replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a secret in it cannot be replaced")]
-pub struct Unreplaced;
+pub struct ReplaceError;
 
 /// The secrets of one run and their stand-ins. Equal secrets get equal stand-ins.
 #[derive(Default)]
@@ -40,9 +40,9 @@ impl StandIns {
     }
 
     /// Collects the secrets in responses from the secret store.
-    pub fn learn_answers<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
-        for answer in answers {
-            if let Some(value) = answer.to_value().get("value") {
+    pub fn learn_responses<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
+        for response in responses {
+            if let Some(value) = response.to_value().get("value") {
                 self.collect(value);
             }
         }
@@ -51,7 +51,7 @@ impl StandIns {
     /// Collects the values that are secret because of their position.
     pub fn learn(&mut self, part: &Part<'_>) {
         match part {
-            Part::Answer(answer) => self.learn_answers([&**answer]),
+            Part::SecretResponse(response) => self.learn_responses([&**response]),
             Part::Secret(value) => self.collect(&value.to_value()),
             Part::KubernetesSecret(document) => {
                 if let Value::Object(fields) = document.to_value() {
@@ -89,7 +89,10 @@ impl StandIns {
                 Some(Ok(text)) => self.collect(&text.into()),
                 Some(Err(binary)) => {
                     let bytes = binary.as_bytes();
-                    self.pair(forms_of_bytes(bytes), forms_of_bytes(&self.of_bytes(bytes)));
+                    self.pair(
+                        base64_encodings(bytes),
+                        base64_encodings(&self.stand_in_for_bytes(bytes)),
+                    );
                 }
                 None => self.collect(value),
             }
@@ -100,14 +103,14 @@ impl StandIns {
         match value {
             Value::String(text) => {
                 if text.len() >= MIN_LENGTH {
-                    self.pair(forms(text), forms(&self.of(text)));
+                    self.pair(encodings(text), encodings(&self.stand_in_for(text)));
                 }
-                if let Some(inner) = inner(text) {
+                if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
                 }
             }
             Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
-                self.pair([number.to_string()], [self.of_number(number)]);
+                self.pair([number.to_string()], [self.stand_in_for_number(number)]);
             }
             Value::Array(items) => items.iter().for_each(|item| self.collect(item)),
             Value::Object(fields) => fields.values().for_each(|field| self.collect(field)),
@@ -118,80 +121,85 @@ impl StandIns {
     fn pair(
         &mut self,
         secret: impl IntoIterator<Item = String>,
-        other: impl IntoIterator<Item = String>,
+        stand_in: impl IntoIterator<Item = String>,
     ) {
-        for (secret, other) in secret.into_iter().zip(other) {
-            self.pairs.entry(secret).or_insert(other);
+        for (secret, stand_in) in secret.into_iter().zip(stand_in) {
+            self.pairs.entry(secret).or_insert(stand_in);
         }
     }
 
     /// Returns a stand-in with the same length and character classes. JSON stays valid JSON.
-    fn of(&self, secret: &str) -> String {
-        if let Some(mut inner) = inner(secret) {
+    fn stand_in_for(&self, secret: &str) -> String {
+        if let Some(mut inner) = parse_embedded_json(secret) {
             self.replace_all(&mut inner);
             return inner.to_string();
         }
-        let mut place = 0;
-        let mut one = |first: char, kinds: u32| {
-            place += 1;
-            let drawn = self.drawn(secret.as_bytes(), place) % u64::from(kinds);
-            let drawn = u32::try_from(drawn).unwrap_or_default();
-            char::from_u32(u32::from(first) + drawn).unwrap_or(first)
+        let mut position = 0;
+        let mut pick = |first: char, class_size: u32| {
+            position += 1;
+            let pseudorandom =
+                self.pseudorandom(secret.as_bytes(), position) % u64::from(class_size);
+            let pseudorandom = u32::try_from(pseudorandom).unwrap_or_default();
+            char::from_u32(u32::from(first) + pseudorandom).unwrap_or(first)
         };
         secret
             .chars()
             .map(|character| match character {
-                'a'..='z' => one('a', 26),
-                'A'..='Z' => one('A', 26),
+                'a'..='z' => pick('a', 26),
+                'A'..='Z' => pick('A', 26),
                 // Avoid zero, so that a number stays valid and has no leading zero.
-                '0'..='9' => one('1', 9),
+                '0'..='9' => pick('1', 9),
                 other if other.is_ascii() => other,
                 other => match other.len_utf8() {
-                    2 => one('à', 20),
-                    3 => one('一', 1_000),
-                    _ => one('😀', 50),
+                    2 => pick('à', 20),
+                    3 => pick('一', 1_000),
+                    _ => pick('😀', 50),
                 },
             })
             .collect()
     }
 
-    fn of_bytes(&self, secret: &[u8]) -> Vec<u8> {
-        let places = 0_u32..;
-        let drawn = places.map(|place| self.drawn(secret, place).to_le_bytes()[0]);
-        drawn.take(secret.len()).collect()
+    fn stand_in_for_bytes(&self, secret: &[u8]) -> Vec<u8> {
+        let positions = 0_u32..;
+        let pseudorandom =
+            positions.map(|position| self.pseudorandom(secret, position).to_le_bytes()[0]);
+        pseudorandom.take(secret.len()).collect()
     }
 
     /// Returns a stand-in for a number, with the same order of magnitude.
-    fn of_number(&self, number: &Number) -> String {
+    fn stand_in_for_number(&self, number: &Number) -> String {
         let text = number.to_string();
         let mut is_exponent = false;
-        let digits = text.chars().zip(self.of(&text).chars().collect::<Vec<_>>());
+        let digits = text
+            .chars()
+            .zip(self.stand_in_for(&text).chars().collect::<Vec<_>>());
         digits
-            .map(|(own, other)| {
-                is_exponent |= own == 'e';
-                let stays = is_exponent || !own.is_ascii_digit();
-                if stays { own } else { other }
+            .map(|(original, substitute)| {
+                is_exponent |= original == 'e';
+                let is_unchanged = is_exponent || !original.is_ascii_digit();
+                if is_unchanged { original } else { substitute }
             })
             .collect()
     }
 
     /// Returns a pseudorandom number that cannot be reproduced without the key.
-    fn drawn(&self, secret: &[u8], place: u32) -> u64 {
+    fn pseudorandom(&self, secret: &[u8], position: u32) -> u64 {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.key)
             .unwrap_or_else(|_| unreachable!("HMAC accepts keys of any length"));
         mac.update(secret);
-        mac.update(&place.to_be_bytes());
-        let drawn = mac.finalize().into_bytes();
-        let first = drawn.iter().take(8);
+        mac.update(&position.to_be_bytes());
+        let pseudorandom = mac.finalize().into_bytes();
+        let first = pseudorandom.iter().take(8);
         first.fold(0, |number, byte| (number << 8) | u64::from(*byte))
     }
 
     /// Replaces every string and number, however short.
     fn replace_all(&self, value: &mut Value) {
         match value {
-            Value::String(text) => *text = self.of(text),
+            Value::String(text) => *text = self.stand_in_for(text),
             Value::Number(number) => {
-                *value = serde_json::from_str(&self.of_number(number)).unwrap_or(Value::from(0));
+                *value = serde_json::from_str(&self.stand_in_for_number(number))
+                    .unwrap_or(Value::from(0));
             }
             Value::Array(items) => items.iter_mut().for_each(|item| self.replace_all(item)),
             Value::Object(fields) => fields
@@ -209,9 +217,11 @@ impl StandIns {
         for value in data.into_iter().flat_map(Map::values_mut) {
             let decoded = value.as_str().and_then(|text| STANDARD.decode(text).ok());
             match decoded.map(String::from_utf8) {
-                Some(Ok(text)) => *value = STANDARD.encode(self.of(&text)).into(),
+                Some(Ok(text)) => *value = STANDARD.encode(self.stand_in_for(&text)).into(),
                 Some(Err(binary)) => {
-                    *value = STANDARD.encode(self.of_bytes(binary.as_bytes())).into();
+                    *value = STANDARD
+                        .encode(self.stand_in_for_bytes(binary.as_bytes()))
+                        .into();
                 }
                 None => self.replace_all(value),
             }
@@ -222,11 +232,11 @@ impl StandIns {
     ///
     /// # Errors
     /// Fails if the search for the secrets cannot be built.
-    pub fn ready(self) -> Result<Replacer, Unreplaced> {
+    pub fn into_replacer(self) -> Result<Replacer, ReplaceError> {
         let finder = AhoCorasick::builder()
             .match_kind(MatchKind::LeftmostLongest)
             .build(self.pairs.keys())
-            .map_err(|_| Unreplaced)?;
+            .map_err(|_| ReplaceError)?;
         Ok(Replacer {
             finder,
             stand_ins: self,
@@ -245,24 +255,24 @@ impl Replacer {
     ///
     /// # Errors
     /// Fails if a stand-in is not valid in that position.
-    pub fn replace(&self, part: Part<'_>) -> Result<(), Unreplaced> {
-        let own = &self.stand_ins;
+    pub fn replace(&self, part: Part<'_>) -> Result<(), ReplaceError> {
+        let stand_ins = &self.stand_ins;
         match part {
             Part::Document(document) => {
-                if own.pairs.is_empty() && !may_be_secret(document) {
+                if stand_ins.pairs.is_empty() && !may_be_secret(document) {
                     return Ok(());
                 }
                 self.rewrite(document, |_| {})
             }
-            Part::Answer(answer) => self.rewrite(answer, |value| {
+            Part::SecretResponse(response) => self.rewrite(response, |value| {
                 if let Some(secret) = value.get_mut("value") {
-                    own.replace_all(secret);
+                    stand_ins.replace_all(secret);
                 }
             }),
-            Part::Secret(value) => self.rewrite(value, |value| own.replace_all(value)),
+            Part::Secret(value) => self.rewrite(value, |value| stand_ins.replace_all(value)),
             Part::KubernetesSecret(document) => self.rewrite(document, |value| {
                 if let Value::Object(fields) = value {
-                    own.replace_data(fields);
+                    stand_ins.replace_data(fields);
                 }
             }),
             Part::Text(text) => {
@@ -270,8 +280,8 @@ impl Replacer {
                 Ok(())
             }
             Part::Body(body) => {
-                if self.is_in(&*body) {
-                    *body = self.finder.replace_all_bytes(body, &self.others());
+                if self.has_secret(&*body) {
+                    *body = self.finder.replace_all_bytes(body, &self.replacements());
                 }
                 Ok(())
             }
@@ -283,25 +293,25 @@ impl Replacer {
     /// it.
     #[must_use]
     pub fn seed(&self, seed: u64) -> u64 {
-        self.stand_ins.drawn(&seed.to_be_bytes(), 0) >> 11
+        self.stand_ins.pseudorandom(&seed.to_be_bytes(), 0) >> 11
     }
 
     /// Returns whether the text contains a secret.
     #[must_use]
-    pub fn is_in(&self, text: impl AsRef<[u8]>) -> bool {
+    pub fn has_secret(&self, text: impl AsRef<[u8]>) -> bool {
         self.finder.is_match(text.as_ref())
     }
 
     /// Returns whether any part of the value contains a secret.
     #[must_use]
-    pub fn is_in_value(&self, value: &Value) -> bool {
+    pub fn has_secret_in_value(&self, value: &Value) -> bool {
         match value {
-            Value::String(text) => self.is_in(text),
-            Value::Number(number) => self.is_in(number.to_string()),
-            Value::Array(items) => items.iter().any(|item| self.is_in_value(item)),
+            Value::String(text) => self.has_secret(text),
+            Value::Number(number) => self.has_secret(number.to_string()),
+            Value::Array(items) => items.iter().any(|item| self.has_secret_in_value(item)),
             Value::Object(fields) => fields
                 .iter()
-                .any(|(name, field)| self.is_in(name) || self.is_in_value(field)),
+                .any(|(name, field)| self.has_secret(name) || self.has_secret_in_value(field)),
             Value::Null | Value::Bool(_) => false,
         }
     }
@@ -310,24 +320,24 @@ impl Replacer {
         &self,
         document: &mut Document,
         change: impl FnOnce(&mut Value),
-    ) -> Result<(), Unreplaced> {
-        let value: Value = document.read().map_err(|_| Unreplaced)?;
-        let mut other = value.clone();
-        change(&mut other);
-        self.replace_in(&mut other)?;
-        if other != value {
-            *document = Document::of(&other).map_err(|_| Unreplaced)?;
+    ) -> Result<(), ReplaceError> {
+        let value: Value = document.read().map_err(|_| ReplaceError)?;
+        let mut rewritten = value.clone();
+        change(&mut rewritten);
+        self.replace_in(&mut rewritten)?;
+        if rewritten != value {
+            *document = Document::of(&rewritten).map_err(|_| ReplaceError)?;
         }
         Ok(())
     }
 
-    fn replace_in(&self, value: &mut Value) -> Result<(), Unreplaced> {
+    fn replace_in(&self, value: &mut Value) -> Result<(), ReplaceError> {
         match value {
             Value::String(text) => *text = self.text(text),
             Value::Number(number) => {
                 let text = number.to_string();
-                if self.is_in(&text) {
-                    *value = serde_json::from_str(&self.text(&text)).map_err(|_| Unreplaced)?;
+                if self.has_secret(&text) {
+                    *value = serde_json::from_str(&self.text(&text)).map_err(|_| ReplaceError)?;
                 }
             }
             Value::Array(items) => {
@@ -340,7 +350,7 @@ impl Replacer {
                 if is_secret {
                     self.stand_ins.replace_data(fields);
                 }
-                if fields.keys().any(|name| self.is_in(name)) {
+                if fields.keys().any(|name| self.has_secret(name)) {
                     let named = std::mem::take(fields).into_iter();
                     *fields = named
                         .map(|(name, field)| (self.text(&name), field))
@@ -350,7 +360,7 @@ impl Replacer {
                     self.replace_in(field)?;
                 }
                 if is_secret && let Some(Value::String(copy)) = value.pointer_mut(LAST_APPLIED) {
-                    let mut copied = inner(copy).ok_or(Unreplaced)?;
+                    let mut copied = parse_embedded_json(copy).ok_or(ReplaceError)?;
                     self.replace_in(&mut copied)?;
                     *copy = copied.to_string();
                 }
@@ -361,13 +371,13 @@ impl Replacer {
     }
 
     fn text(&self, text: &str) -> String {
-        match self.is_in(text) {
-            true => self.finder.replace_all(text, &self.others()),
+        match self.has_secret(text) {
+            true => self.finder.replace_all(text, &self.replacements()),
             false => text.to_owned(),
         }
     }
 
-    fn others(&self) -> Vec<&str> {
+    fn replacements(&self) -> Vec<&str> {
         self.stand_ins.pairs.values().map(String::as_str).collect()
     }
 }
@@ -395,7 +405,7 @@ fn data<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item =
 }
 
 /// Parses a string that contains a JSON object or array.
-fn inner(text: &str) -> Option<Value> {
+fn parse_embedded_json(text: &str) -> Option<Value> {
     let is_json = text.trim_start().starts_with(['{', '[']);
     is_json.then(|| serde_json::from_str(text).ok()).flatten()
 }
@@ -406,11 +416,11 @@ mod tests {
 
     use super::*;
 
-    fn learnt(value: &str) -> Replacer {
+    fn replacer_for(value: &str) -> Replacer {
         let mut stand_ins = StandIns::new([7; 32]);
-        let answer = format!(r#"{{"name":"n","version":1,"value":{value}}}"#);
-        stand_ins.learn_answers([&Document::parse(answer).unwrap()]);
-        stand_ins.ready().unwrap()
+        let response = format!(r#"{{"name":"n","version":1,"value":{value}}}"#);
+        stand_ins.learn_responses([&Document::parse(response).unwrap()]);
+        stand_ins.into_replacer().unwrap()
     }
 
     fn replaced(replacer: &Replacer, value: &Value) -> Value {
@@ -420,27 +430,36 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_is_as_long_and_of_the_same_kinds() {
+    fn a_stand_in_has_the_same_length_and_character_classes() {
         let secret = "Hunter-22 né 日本🦀";
-        let other = StandIns::new([7; 32]).of(secret);
+        let other = StandIns::new([7; 32]).stand_in_for(secret);
         assert_ne!(other, secret);
         assert_eq!(other.len(), secret.len());
-        for (one, two) in secret.chars().zip(other.chars()) {
-            assert_eq!(one.is_ascii_digit(), two.is_ascii_digit(), "{one} {two}");
+        for (original, substitute) in secret.chars().zip(other.chars()) {
             assert_eq!(
-                one.is_ascii_uppercase(),
-                two.is_ascii_uppercase(),
-                "{one} {two}"
+                original.is_ascii_digit(),
+                substitute.is_ascii_digit(),
+                "{original} {substitute}"
             );
-            assert_eq!(one.len_utf8(), two.len_utf8(), "{one} {two}");
+            assert_eq!(
+                original.is_ascii_uppercase(),
+                substitute.is_ascii_uppercase(),
+                "{original} {substitute}"
+            );
+            assert_eq!(
+                original.len_utf8(),
+                substitute.len_utf8(),
+                "{original} {substitute}"
+            );
         }
-        assert_eq!(StandIns::new([7; 32]).of(secret), other);
-        assert_ne!(StandIns::new([8; 32]).of(secret), other);
+        assert_eq!(StandIns::new([7; 32]).stand_in_for(secret), other);
+        assert_ne!(StandIns::new([8; 32]).stand_in_for(secret), other);
     }
 
     #[test]
-    fn secrets_are_replaced_wherever_they_stand() {
-        let replacer = learnt(r#"{"password":"hunter22","lines":["one\ntwo!"],"pin":123456}"#);
+    fn secrets_are_replaced_anywhere_in_a_text() {
+        let replacer =
+            replacer_for(r#"{"password":"hunter22","lines":["one\ntwo!"],"pin":123456}"#);
         let text = r#"a hunter22, b "one\ntwo!" and 123456"#;
         let other = replacer.text(text);
         assert_eq!(other.len(), text.len());
@@ -453,7 +472,7 @@ mod tests {
 
     #[test]
     fn names_of_fields_numbers_and_bodies_are_replaced() {
-        let replacer = learnt(r#"["hunter22", 1234567, 12.345678]"#);
+        let replacer = replacer_for(r#"["hunter22", 1234567, 12.345678]"#);
         let other = replaced(
             &replacer,
             &json!({"hunter22": {"pin": 1_234_567, "share": 12.345_678}, "other": 7}),
@@ -475,8 +494,8 @@ mod tests {
     }
 
     #[test]
-    fn base64_is_replaced_by_that_of_the_stand_in() {
-        let replacer = learnt(r#""hunter22-and""#);
+    fn a_base64_secret_is_replaced_by_the_base64_stand_in() {
+        let replacer = replacer_for(r#""hunter22-and""#);
         let other = replaced(&replacer, &json!(STANDARD.encode("hunter22-and")));
         let decoded = STANDARD.decode(other.as_str().unwrap()).unwrap();
         assert_eq!(decoded, replacer.text("hunter22-and").into_bytes());
@@ -492,7 +511,7 @@ mod tests {
     }
 
     #[test]
-    fn kubernetes_secrets_hold_secrets() {
+    fn the_data_of_kubernetes_secrets_is_replaced() {
         let secret = json!({
             "apiVersion": "v1", "kind": "Secret",
             "metadata": {"name": "login", "annotations": {
@@ -504,7 +523,7 @@ mod tests {
         });
         let mut stand_ins = StandIns::new([7; 32]);
         stand_ins.learn(&Part::Document(&mut Document::of(&secret).unwrap()));
-        let replacer = stand_ins.ready().unwrap();
+        let replacer = stand_ins.into_replacer().unwrap();
         let other = replaced(&replacer, &secret);
         let text = other.to_string();
         assert!(!text.contains("MTIzNA"), "{text}");
@@ -526,8 +545,8 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_that_is_json_is_known_by_its_parts_and_stays_json() {
-        let replacer = learnt(r#""{\"auth\":{\"password\":\"hunter22\",\"on\":true}}""#);
+    fn a_json_secret_is_replaced_by_field_and_stays_valid_json() {
+        let replacer = replacer_for(r#""{\"auth\":{\"password\":\"hunter22\",\"on\":true}}""#);
         let other = replacer.text(r#"{"auth":{"password":"hunter22","on":true}}"#);
         let other: Value = serde_json::from_str(&other).unwrap();
         assert_eq!(other.pointer("/auth/on"), Some(&json!(true)));

@@ -11,8 +11,8 @@ use crate::objects;
 pub(super) fn definition<N: CustomResourceExt, C: CustomResourceExt>() -> CustomResourceDefinition {
     let mut definition = C::crd();
     let columns = N::crd().spec.versions.into_iter();
-    for (version, same) in definition.spec.versions.iter_mut().zip(columns) {
-        version.additional_printer_columns = same.additional_printer_columns;
+    for (version, namespaced) in definition.spec.versions.iter_mut().zip(columns) {
+        version.additional_printer_columns = namespaced.additional_printer_columns;
     }
     definition
 }

@@ -55,7 +55,7 @@ impl ModuleSpec {
 
     /// Returns a display name: the file, the location in the ConfigMap, or the OCI reference.
     #[must_use]
-    pub fn place(&self) -> String {
+    pub fn display_name(&self) -> String {
         if let Some(ConfigMapSpec {
             namespace,
             name,

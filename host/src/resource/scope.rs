@@ -12,13 +12,13 @@ impl Configurator {
     /// Fills in the Configurator's namespace for module and parameter sources that do not specify one.
     #[must_use]
     pub(crate) fn resolved(mut self) -> Self {
-        if let Some(own) = self.namespace() {
+        if let Some(own_namespace) = self.namespace() {
             let modules = self
                 .spec
                 .modules
                 .values_mut()
                 .chain([&mut self.spec.module]);
-            let of_modules = modules.flat_map(
+            let module_namespaces = modules.flat_map(
                 |ModuleSpec {
                      config_map, oci, ..
                  }| {
@@ -33,9 +33,9 @@ impl Configurator {
                 .flat_map(|source| [&mut source.config_map, &mut source.secret])
                 .flatten()
                 .map(|reference| &mut reference.namespace);
-            for namespace in of_modules.chain(sources) {
+            for namespace in module_namespaces.chain(sources) {
                 if namespace.is_empty() {
-                    namespace.clone_from(&own);
+                    namespace.clone_from(&own_namespace);
                 }
             }
         }

@@ -98,8 +98,8 @@ impl RelatedSpec {
 fn group_version_kind(api_version: &str, kind: &str) -> Option<GroupVersionKind> {
     let version: GroupVersion = api_version.parse().ok()?;
     let is_version = !version.version.is_empty() && !version.version.contains('/');
-    let is_whole = is_version && !api_version.starts_with('/');
-    is_whole.then(|| version.with_kind(kind))
+    let is_valid = is_version && !api_version.starts_with('/');
+    is_valid.then(|| version.with_kind(kind))
 }
 
 /// An event that starts runs.

@@ -7,7 +7,7 @@ use configurator_core::run::Member;
 use serde_json::Value;
 
 use super::reconcile::SetRun;
-use super::registry::Taken;
+use super::registry::TakenSet;
 use super::turn::Goal;
 use crate::events::HostEvent;
 use crate::shards::Permit;
@@ -27,7 +27,7 @@ impl SetRun<'_> {
     /// the members are unknown and keep their marks.
     pub(super) async fn abandon(self, member: &Member, reason: &str) -> Result<(), Fault> {
         let owner = self.owner_of(member);
-        let Taken { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
+        let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
             Some(cached) => Ok(cached),
             None => self.load(&owner).await,
@@ -37,14 +37,14 @@ impl SetRun<'_> {
             .map_or(self.run.configurator().undo().is_some(), |set| {
                 set.stored.has_history
             });
-        let left = match loaded {
+        let aftermath = match loaded {
             Ok(set) if !set.stored.exists() => {
                 self.sets.forget(&member.uid);
                 return Ok(());
             }
             Ok(mut set) => {
                 set.members.retain_all();
-                let goal = Goal::None(TerminationPolicy::Delete, None);
+                let goal = Goal::Empty(TerminationPolicy::Delete, None);
                 self.turn(&mut set, &inbox, goal, None).await?;
                 match set.members.inventory().count() {
                     0 => "the host removed its marks from the members".to_owned(),
@@ -59,7 +59,7 @@ impl SetRun<'_> {
         if has_history {
             self.delete_history(&member.uid).await?;
         }
-        self.write_ready().await;
+        self.wait_for_permit().await;
         let fences = Permit::fences_of(self.permit);
         self.sets.inventories.discard(&owner, fences).await?;
         self.sets.forget(&member.uid);
@@ -67,7 +67,7 @@ impl SetRun<'_> {
             self.subject(member),
             "SetAbandoned",
             self.redactor.redact(&format!(
-                "the set is abandoned, and no member was deleted ({reason}): {left}"
+                "the set is abandoned, and no member was deleted ({reason}): {aftermath}"
             )),
         ));
         Ok(())

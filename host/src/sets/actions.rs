@@ -13,7 +13,7 @@ use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Found, MemberOwner};
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::run::Run;
 use serde_json::Value;
 use tracing::Instrument as _;
@@ -21,19 +21,19 @@ use tracing::Instrument as _;
 use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::LiveSet;
 use super::requests::{MemberRequests, Target};
-use super::seen::{ReadFor, generation};
+use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
-use crate::answers::RunAnswers;
 use crate::executor::scope_for;
 use crate::metrics::Metrics;
 use crate::objects::text;
+use crate::response_budget::RunResponses;
 use crate::shards::Permit;
 use crate::sinks::Sinks;
 use crate::sinks::configstore::Companion;
 use crate::watched::without_managed_fields;
 
 /// The message text with which servers reject an apply that conflicts with another field manager.
-pub(super) const FIELDS_OF_OTHERS: &str = "Apply failed with";
+pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
 
 /// Executes the actions of one run.
 #[derive(Clone, Copy)]
@@ -41,14 +41,14 @@ pub(super) struct MemberActions<'a> {
     pub(super) run: &'a Run,
     pub(super) sinks: &'a Sinks,
     pub(super) kinds: &'a ServedKinds,
-    pub(super) answers: &'a RunAnswers,
+    pub(super) responses: &'a RunResponses,
     pub(super) permit: Option<&'a Permit>,
     pub(super) metrics: &'a Metrics,
     pub(super) stores: &'a Stores,
 }
 
 /// An action, with all the data from the set that it needs.
-pub(super) struct Prepared {
+pub(super) struct PreparedAction {
     pub(super) key: MemberKey,
     kind: Option<ServedKind>,
     /// The kind that the entry names, if the API did not serve it at the last lookup.
@@ -82,7 +82,7 @@ pub(super) enum PreparedStep {
 
 /// An entry, and the marks to put on its object.
 pub(super) struct Entry {
-    wanted: Arc<CheckedSet>,
+    desired: Arc<CheckedSet>,
     index: usize,
     pub(super) nonce: String,
     pub(super) digest: String,
@@ -91,9 +91,9 @@ pub(super) struct Entry {
 }
 
 /// The outcome of an action.
-pub(super) enum Done {
+pub(super) enum ActionOutcome {
     /// The member as it was read, or `None` if it does not exist.
-    Seen(Option<Box<Value>>, ReadFor),
+    Observed(Option<Box<Value>>, ReadSource),
     /// The response to a creation. It is parsed after the next requests are sent, while the server works on them.
     Created(Document),
     /// A drifted member was repaired. If another manager owned its fields, the string holds the server's conflict message.
@@ -104,12 +104,12 @@ pub(super) enum Done {
     Rejected(Fault),
 }
 
-impl Prepared {
+impl PreparedAction {
     /// Prepares an action. Returns `None` if the set lacks the action's subject, so that nothing needs to be done.
     pub(super) fn new(action: &Action, live: &LiveSet) -> Option<Self> {
-        let wanted = live.wanted.as_ref();
+        let desired = live.desired.as_ref();
         let key = match action {
-            Action::Apply { entry, .. } => &wanted?.checked.graph.entries().get(*entry)?.key,
+            Action::Apply { entry, .. } => &desired?.checked.graph.entries().get(*entry)?.key,
             Action::Observe(key)
             | Action::Mark(key, _)
             | Action::Delete(key, _)
@@ -127,10 +127,10 @@ impl Prepared {
         let is_marked = present.is_some_and(|present| present.is_marked);
         let step = match action {
             Action::Apply { entry: index, uid } => {
-                let wanted = wanted?;
-                let (_, entry) = wanted.entry(*index)?;
+                let desired = desired?;
+                let (_, entry) = desired.entry(*index)?;
                 let prepared = Box::new(Entry {
-                    wanted: wanted.checked.clone(),
+                    desired: desired.checked.clone(),
                     index: *index,
                     nonce: member?.nonce.clone(),
                     digest: entry.digest.clone(),
@@ -143,7 +143,8 @@ impl Prepared {
                         entry: prepared,
                         uid: uid.clone(),
                         is_marked,
-                        is_adopted: present.is_some_and(|present| present.owner == MemberOwner::Unowned),
+                        is_adopted: present
+                            .is_some_and(|present| present.owner == MemberOwner::Unowned),
                         is_drift: live.is_applied(key, entry),
                     },
                 }
@@ -157,10 +158,10 @@ impl Prepared {
             _ => PreparedStep::Observe,
         };
         let seen = live.seen.get(key);
-        let entry = wanted.and_then(|wanted| wanted.entry_of(key));
-        let unserved = entry.filter(|(_, wanted)| wanted.kind.is_none());
+        let entry = desired.and_then(|desired| desired.entry_of(key));
+        let unserved = entry.filter(|(_, desired)| desired.kind.is_none());
         Some(Self {
-            kind: entry.and_then(|(_, wanted)| wanted.kind.clone()),
+            kind: entry.and_then(|(_, desired)| desired.kind.clone()),
             name: unserved.and_then(|(entry, _)| KindName::of(entry)),
             version: seen.and_then(|seen| seen.version),
             generation: seen.and_then(|seen| seen.generation),
@@ -189,12 +190,12 @@ impl MemberActions<'_> {
     /// Fails if a server is unavailable, which blocks the other members too.
     pub(super) async fn perform(
         self,
-        prepared: Prepared,
+        prepared: PreparedAction,
         start: impl Future<Output = ()>,
-    ) -> Result<(MemberKey, Done), Fault> {
+    ) -> Result<(MemberKey, ActionOutcome), Fault> {
         let key = &prepared.key;
         // Creations come in the largest numbers. The other branches are boxed to keep this future small.
-        let mut done = match (&prepared.step, &prepared.kind) {
+        let mut outcome = match (&prepared.step, &prepared.kind) {
             (PreparedStep::Create(entry), Some(kind)) => {
                 self.create_object((key, kind), entry, start).await
             }
@@ -206,22 +207,22 @@ impl MemberActions<'_> {
                 }
             }
         };
-        if let Err(fault) = &done
+        if let Err(fault) = &outcome
             && fault.kind == FaultKind::ResourceNotFound
-            && Box::pin(self.has_lost(&prepared)).await?
+            && Box::pin(self.has_lost_kind(&prepared)).await?
         {
-            done = Ok(Done::NoKind);
+            outcome = Ok(ActionOutcome::NoKind);
         }
         let key = prepared.key;
-        match done {
-            Ok(done) => Ok((key, done)),
+        match outcome {
+            Ok(outcome) => Ok((key, outcome)),
             Err(fault) if fault.kind.is_outage() => Err(fault),
-            Err(fault) => Ok((key, Done::Rejected(fault))),
+            Err(fault) => Ok((key, ActionOutcome::Rejected(fault))),
         }
     }
 
     /// Repeats discovery after a not-found error, and returns whether the API has stopped serving the member's kind.
-    async fn has_lost(self, prepared: &Prepared) -> Result<bool, Fault> {
+    async fn has_lost_kind(self, prepared: &PreparedAction) -> Result<bool, Fault> {
         let MemberKey::Kubernetes { group, kind, .. } = &prepared.key else {
             return Ok(false);
         };
@@ -241,7 +242,7 @@ impl MemberActions<'_> {
         }
     }
 
-    async fn attempt(self, prepared: &Prepared) -> Result<Done, Fault> {
+    async fn attempt(self, prepared: &PreparedAction) -> Result<ActionOutcome, Fault> {
         let key = &prepared.key;
         let kind = match (&prepared.kind, &prepared.name) {
             (Some(kind), _) => Some(kind.clone()),
@@ -249,13 +250,13 @@ impl MemberActions<'_> {
             (None, None) => self.kinds.preferred(key).await?,
         };
         let Some(kind) = kind else {
-            return Ok(Done::NoKind);
+            return Ok(ActionOutcome::NoKind);
         };
-        let at = (key, &kind);
+        let member = (key, &kind);
         let requests = MemberRequests { run: self.run };
         match &prepared.step {
-            PreparedStep::Observe => self.look(at).await,
-            PreparedStep::Create(entry) => self.create_object(at, entry, async {}).await,
+            PreparedStep::Observe => self.observe(member).await,
+            PreparedStep::Create(entry) => self.create_object(member, entry, async {}).await,
             PreparedStep::Update {
                 entry,
                 uid,
@@ -264,21 +265,21 @@ impl MemberActions<'_> {
                 is_drift,
             } => {
                 if *is_marked {
-                    self.send(key, &requests.unmark(at, uid)?).await?;
+                    self.send(key, &requests.unmark(member, uid)?).await?;
                 }
                 let declared = entry.declared();
                 let ignores = declared.is_some_and(|entry| !entry.ignored_paths.is_empty());
                 let live = match ignores || *is_adopted {
-                    true => self.read(at).await?,
+                    true => self.read(member).await?,
                     false => None,
                 };
                 if *is_adopted
                     && let Some(live) = &live
-                    && let Some(operation) = requests.hand_over(at, live)?
+                    && let Some(operation) = requests.hand_over(member, live)?
                 {
                     match self.send(key, &operation).await {
                         Err(fault) if fault.kind == FaultKind::ResourceConflict => {
-                            return self.look(at).await;
+                            return self.observe(member).await;
                         }
                         handed_over => drop(handed_over?),
                     }
@@ -286,34 +287,35 @@ impl MemberActions<'_> {
                 let live = live.filter(|_| ignores);
                 let target = Target::Present(uid, live.as_ref());
                 // A repair is first sent without force, because only a conflict names the other field manager.
-                let operation = self.apply(at, entry, target, entry.forces() && !is_drift)?;
+                let operation = self.apply(member, entry, target, entry.forces() && !is_drift)?;
                 match self.send(key, &operation).await {
-                    Err(fault) if is_of_others(&fault) && *is_drift => {
-                        let operation = self.apply(at, entry, target, true)?;
-                        match self.write(at, &operation).await? {
-                            Done::Seen(Some(object), ReadFor::Write) => {
-                                Ok(Done::Repaired(object, Some(fault.message)))
+                    Err(fault) if is_field_conflict(&fault) && *is_drift => {
+                        let operation = self.apply(member, entry, target, true)?;
+                        match self.write(member, &operation).await? {
+                            ActionOutcome::Observed(Some(object), ReadSource::Write) => {
+                                Ok(ActionOutcome::Repaired(object, Some(fault.message)))
                             }
-                            done => Ok(done),
+                            outcome => Ok(outcome),
                         }
                     }
                     Ok(Some(object)) if *is_drift && prepared.differs_from(&object) => {
-                        Ok(Done::Repaired(Box::new(object), None))
+                        Ok(ActionOutcome::Repaired(Box::new(object), None))
                     }
-                    answered => self.written(at, answered).await,
+                    response => self.on_written(member, response).await,
                 }
             }
             PreparedStep::Mark(set) => {
-                let Some(live) = self.read(at).await? else {
-                    return Ok(Done::Seen(None, ReadFor::Look));
+                let Some(live) = self.read(member).await? else {
+                    return Ok(ActionOutcome::Observed(None, ReadSource::Read));
                 };
-                self.write(at, &requests.mark(at, &live, *set)?).await?;
-                self.look(at).await
+                self.write(member, &requests.mark(member, &live, *set)?)
+                    .await?;
+                self.observe(member).await
             }
             PreparedStep::Delete { uid, is_marked } => {
                 let version = prepared.version.filter(|_| *is_marked);
                 let version = version.map(|version| version.to_string());
-                let operation = requests.delete(at, uid, version.as_deref())?;
+                let operation = requests.delete(member, uid, version.as_deref())?;
                 match self.send(key, &operation).await {
                     Err(fault)
                         if !matches!(
@@ -323,17 +325,17 @@ impl MemberActions<'_> {
                     {
                         Err(fault)
                     }
-                    _ => self.look(at).await,
+                    _ => self.observe(member).await,
                 }
             }
             PreparedStep::Release => {
-                let Some(live) = self.read(at).await? else {
-                    return Ok(Done::Seen(None, ReadFor::Look));
+                let Some(live) = self.read(member).await? else {
+                    return Ok(ActionOutcome::Observed(None, ReadSource::Read));
                 };
-                for operation in requests.release(at, &live)? {
+                for operation in requests.release(member, &live)? {
                     self.send(key, &operation).await?;
                 }
-                self.look(at).await
+                self.observe(member).await
             }
         }
     }
@@ -341,23 +343,23 @@ impl MemberActions<'_> {
     /// Builds the request that creates a member, and sends it after `start`.
     async fn create_object(
         self,
-        at: (&MemberKey, &ServedKind),
+        member: (&MemberKey, &ServedKind),
         entry: &Entry,
         start: impl Future<Output = ()>,
-    ) -> Result<Done, Fault> {
-        let operation = self.apply(at, entry, Target::Absent, entry.forces());
+    ) -> Result<ActionOutcome, Fault> {
+        let operation = self.apply(member, entry, Target::Absent, entry.forces());
         start.await;
-        match self.object(at.0, &operation?).await {
-            Ok(Some(object)) => Ok(Done::Created(object)),
+        match self.fetch_object(member.0, &operation?).await {
+            Ok(Some(object)) => Ok(ActionOutcome::Created(object)),
             Err(fault) if fault.kind != FaultKind::ResourceConflict => Err(fault),
             // A conflict means that the object exists, even if the server reports a field manager conflict.
-            Ok(None) | Err(_) => Box::pin(self.look(at)).await,
+            Ok(None) | Err(_) => Box::pin(self.observe(member)).await,
         }
     }
 
     fn apply(
         self,
-        at: (&MemberKey, &ServedKind),
+        member: (&MemberKey, &ServedKind),
         entry: &Entry,
         target: Target<'_>,
         force: bool,
@@ -375,44 +377,55 @@ impl MemberActions<'_> {
                 "the set has no such entry",
             ));
         };
-        MemberRequests { run: self.run }.apply(at, declared, marks, target, force)
+        MemberRequests { run: self.run }.apply(member, declared, marks, target, force)
     }
 
     /// Sends a write. If the member is not in the state that the write expects, reads the member.
     async fn write(
         self,
-        at: (&MemberKey, &ServedKind),
+        member: (&MemberKey, &ServedKind),
         operation: &AuthorizedOperation,
-    ) -> Result<Done, Fault> {
-        let answered = self.send(at.0, operation).await;
-        self.written(at, answered).await
+    ) -> Result<ActionOutcome, Fault> {
+        let response = self.send(member.0, operation).await;
+        self.on_written(member, response).await
     }
 
-    async fn written(
+    async fn on_written(
         self,
-        at: (&MemberKey, &ServedKind),
-        answered: Result<Option<Value>, Fault>,
-    ) -> Result<Done, Fault> {
-        match answered {
-            Ok(Some(object)) => Ok(Done::Seen(Some(Box::new(object)), ReadFor::Write)),
-            Ok(None) => self.look(at).await,
-            Err(fault) if fault.kind == FaultKind::ResourceConflict && !is_of_others(&fault) => {
-                self.look(at).await
+        member: (&MemberKey, &ServedKind),
+        response: Result<Option<Value>, Fault>,
+    ) -> Result<ActionOutcome, Fault> {
+        match response {
+            Ok(Some(object)) => Ok(ActionOutcome::Observed(
+                Some(Box::new(object)),
+                ReadSource::Write,
+            )),
+            Ok(None) => self.observe(member).await,
+            Err(fault)
+                if fault.kind == FaultKind::ResourceConflict && !is_field_conflict(&fault) =>
+            {
+                self.observe(member).await
             }
             Err(fault) => Err(fault),
         }
     }
 
-    async fn look(self, at: (&MemberKey, &ServedKind)) -> Result<Done, Fault> {
-        let operation = MemberRequests { run: self.run }.get(at.0, at.1)?;
-        let object = if_found(self.send(at.0, &operation).await)?.flatten();
-        Ok(Done::Seen(object.map(Box::new), ReadFor::Look))
+    async fn observe(self, member: (&MemberKey, &ServedKind)) -> Result<ActionOutcome, Fault> {
+        let operation = MemberRequests { run: self.run }.get(member.0, member.1)?;
+        let object = if_found(self.send(member.0, &operation).await)?.flatten();
+        Ok(ActionOutcome::Observed(
+            object.map(Box::new),
+            ReadSource::Read,
+        ))
     }
 
     /// Reads a member with its `managedFields`. `None`: it does not exist.
-    pub(super) async fn read(self, at: (&MemberKey, &ServedKind)) -> Result<Option<Value>, Fault> {
-        let operation = MemberRequests { run: self.run }.get(at.0, at.1)?;
-        let object = if_found(self.object(at.0, &operation).await)?.flatten();
+    pub(super) async fn read(
+        self,
+        member: (&MemberKey, &ServedKind),
+    ) -> Result<Option<Value>, Fault> {
+        let operation = MemberRequests { run: self.run }.get(member.0, member.1)?;
+        let object = if_found(self.fetch_object(member.0, &operation).await)?.flatten();
         Ok(object.map(|object| object.to_value()))
     }
 
@@ -423,26 +436,26 @@ impl MemberActions<'_> {
         name: &(impl Display + ?Sized),
         operation: &AuthorizedOperation,
     ) -> Result<Option<Value>, Fault> {
-        let object = self.object(name, operation).await?;
+        let object = self.fetch_object(name, operation).await?;
         Ok(object.as_ref().and_then(object_in))
     }
 
-    async fn object(
+    async fn fetch_object(
         self,
         name: &(impl Display + ?Sized),
         operation: &AuthorizedOperation,
     ) -> Result<Option<Document>, Fault> {
-        let response = self.answer(name, operation, Companion::default()).await?;
+        let response = self.request(name, operation, Companion::default()).await?;
         Ok(response.query_objects.into_iter().next())
     }
 
     /// Sends a request. `name` identifies it in traces.
-    pub(super) async fn answer(
+    pub(super) async fn request(
         self,
         name: &(impl Display + ?Sized),
         operation: &AuthorizedOperation,
         companion: Companion,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let sink = operation.sink();
         let span = tracing::info_span!(
             "request",
@@ -453,8 +466,8 @@ impl MemberActions<'_> {
         );
         let mut scope = scope_for(self.run, self.run.members().first(), &name.to_string());
         scope.companion = companion;
-        let answered = async {
-            scope.answer = self.answers.begin().await?;
+        let sending = async {
+            scope.reservation = self.responses.start_response().await?;
             if let Some(permit) = self.permit
                 && operation.is_mutating()
             {
@@ -462,7 +475,7 @@ impl MemberActions<'_> {
             }
             self.sinks.get(sink).execute(operation, &scope).await
         };
-        let response = answered.instrument(span.clone()).await;
+        let response = sending.instrument(span.clone()).await;
         if let Err(fault) = &response {
             span.record("fault", fault.kind.name());
         }
@@ -474,7 +487,7 @@ impl MemberActions<'_> {
 
 impl Entry {
     pub(super) fn declared(&self) -> Option<&DesiredEntry> {
-        self.wanted.set.entries.get(self.index)
+        self.desired.set.entries.get(self.index)
     }
 
     /// Returns whether the entry takes fields from other managers.
@@ -491,6 +504,6 @@ pub(super) fn object_in(response: &Document) -> Option<Value> {
 }
 
 /// Returns whether a server rejected an apply because other managers own its fields.
-fn is_of_others(fault: &Fault) -> bool {
-    fault.kind == FaultKind::ResourceConflict && fault.message.contains(FIELDS_OF_OTHERS)
+fn is_field_conflict(fault: &Fault) -> bool {
+    fault.kind == FaultKind::ResourceConflict && fault.message.contains(FIELD_CONFLICT_MESSAGE)
 }

@@ -6,35 +6,35 @@ use configurator_core::backoff::doubled;
 use configurator_core::time::Timestamp;
 
 /// The number of consecutive corrections that counts as a fight with another writer.
-const FIGHT: u32 = 5;
+const FIGHT_THRESHOLD: u32 = 5;
 /// The quiet period after which the count of corrections resets. It is longer than any pause.
-const QUIET: Duration = Duration::from_mins(15);
+const QUIET_PERIOD: Duration = Duration::from_mins(15);
 /// The pause before the next correction once a fight starts. Each further pause doubles.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
-const LONGEST_PAUSE: Duration = Duration::from_mins(5);
+const MAX_PAUSE: Duration = Duration::from_mins(5);
 
 /// The consecutive corrections of one member.
 #[derive(Debug, Default)]
 pub(super) struct Corrections {
-    number: u32,
+    count: u32,
     last: Timestamp,
 }
 
 impl Corrections {
     /// Records a correction. Returns whether it starts a fight.
-    pub(super) fn note(&mut self, now: Timestamp) -> bool {
-        if now.since(self.last) > QUIET {
-            self.number = 0;
+    pub(super) fn record(&mut self, now: Timestamp) -> bool {
+        if now.since(self.last) > QUIET_PERIOD {
+            self.count = 0;
         }
-        self.number = self.number.saturating_add(1);
+        self.count = self.count.saturating_add(1);
         self.last = now;
-        self.number == FIGHT
+        self.count == FIGHT_THRESHOLD
     }
 
     /// Returns the earliest time of the next correction, or `None` if it may happen immediately.
     pub(super) fn next(&self) -> Option<Timestamp> {
-        let doublings = self.number.checked_sub(FIGHT)?;
-        let pause = doubled(FIRST_PAUSE, doublings, LONGEST_PAUSE);
+        let doublings = self.count.checked_sub(FIGHT_THRESHOLD)?;
+        let pause = doubled(FIRST_PAUSE, doublings, MAX_PAUSE);
         Some(self.last.after(pause))
     }
 }
@@ -49,14 +49,14 @@ mod tests {
         let mut now = Timestamp::from_millis(1_000_000_000);
         let mut pauses = Vec::new();
         for _ in 0..13 {
-            corrections.note(now);
+            corrections.record(now);
             let next = corrections.next().unwrap_or(now);
             pauses.push(next.since(now).as_secs());
             now = next;
         }
         assert_eq!(pauses, [0, 0, 0, 0, 5, 10, 20, 40, 80, 160, 300, 300, 300]);
-        now = now.after(QUIET * 2);
-        assert!(!corrections.note(now));
+        now = now.after(QUIET_PERIOD * 2);
+        assert!(!corrections.record(now));
         assert_eq!(corrections.next(), None);
     }
 }

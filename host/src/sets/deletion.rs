@@ -5,11 +5,11 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{Member, SetOutcome};
 
 use super::abandonment;
+use super::outcome::AttemptEnd;
 use super::policy::policy_of;
-use super::pre_terminate::{POLL, Preparation};
+use super::pre_terminate::{POLL_INTERVAL, Preparation};
 use super::reconcile::{SetRun, failed};
-use super::registry::Taken;
-use super::rest::Rest;
+use super::registry::TakenSet;
 use super::turn::{Goal, Hold};
 use crate::events::HostEvent;
 use crate::kubernetes_faults::fault_of;
@@ -27,17 +27,17 @@ impl SetRun<'_> {
     }
 
     async fn try_dismantle(self, member: &Member) -> Result<SetOutcome, Fault> {
-        let api = objects::of(self.client.clone(), self.resource, &member.key.namespace);
+        let api = objects::api_for(self.client.clone(), self.resource, &member.key.namespace);
         let live = api.get_opt(&member.key.name).await;
-        let what = format!("the owner {}", member.key);
-        let live = live.map_err(|error| fault_of(&what, false, &error))?;
+        let description = format!("the owner {}", member.key);
+        let live = live.map_err(|error| fault_of(&description, false, &error))?;
         let live = live.filter(|live| live.metadata.uid.as_deref() == Some(&member.uid));
-        let ending = self.run.configurator().ending();
-        let lives = live
+        let teardown = self.run.configurator().teardown();
+        let is_alive = live
             .as_ref()
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
         // A preview may assume the deletion of an owner that still exists.
-        if lives && ending.is_none() && self.journal.is_none() {
+        if is_alive && teardown.is_none() && self.journal.is_none() {
             // The owner is only deselected, not deleted.
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
@@ -49,13 +49,13 @@ impl SetRun<'_> {
             self.abandon(member, &reason).await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        if lives && ending.is_some_and(|ending| ending.keeps_members) {
+        if is_alive && teardown.is_some_and(|teardown| teardown.keeps_members) {
             self.abandon(member, "its Configurator is being deleted")
                 .await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         let owner = self.owner_of(member);
-        let Taken { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
+        let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
             None => self.load(&owner).await?,
@@ -66,13 +66,15 @@ impl SetRun<'_> {
             true => Preparation::Done,
             false => self.pre_terminate(&mut set, &object).await?,
         };
-        let goal = Goal::None(policy, preparation.reason());
-        let mut rest = self.turn(&mut set, &inbox, goal, hold).await?;
+        let goal = Goal::Empty(policy, preparation.reason());
+        let mut outcome = self.turn(&mut set, &inbox, goal, hold).await?;
         match preparation {
             Preparation::Done => {}
-            Preparation::Waiting(_) => rest = Rest::Waiting(Some(self.clock.now().after(POLL))),
+            Preparation::Waiting(_) => {
+                outcome = AttemptEnd::Waiting(Some(self.clock.now().after(POLL_INTERVAL)))
+            }
             Preparation::Failed(failure, _) => {
-                self.put(set, &inbox, rest);
+                self.put(set, &inbox, outcome);
                 return Ok(SetOutcome::Failed(failure));
             }
         }
@@ -83,11 +85,11 @@ impl SetRun<'_> {
                 "the object is being deleted, but its termination policy is DoNotTerminate: the object and its members remain; change the policy to delete it".to_owned(),
             ));
         }
-        if let Rest::Complete = rest {
+        if let AttemptEnd::Complete = outcome {
             if set.stored.has_history {
                 self.delete_history(&member.uid).await?;
             }
-            self.write_ready().await;
+            self.wait_for_permit().await;
             let fences = Permit::fences_of(self.permit);
             self.sets
                 .inventories
@@ -96,10 +98,10 @@ impl SetRun<'_> {
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        Ok(match self.put(set, &inbox, rest) {
-            Rest::Complete => SetOutcome::Ready(Vec::new()),
-            Rest::Waiting(wake_at) => SetOutcome::Waiting { wake_at },
-            Rest::Failed(fault) => failed(fault, Reaction::Restart),
+        Ok(match self.put(set, &inbox, outcome) {
+            AttemptEnd::Complete => SetOutcome::Ready(Vec::new()),
+            AttemptEnd::Waiting(wake_at) => SetOutcome::Waiting { wake_at },
+            AttemptEnd::Failed(fault) => failed(fault, Reaction::Restart),
         })
     }
 }

@@ -24,7 +24,7 @@ impl Digests {
             &set.orders,
             &set.pre_terminate,
             set.allow_empty,
-            &request.taken,
+            &request.taken_names,
         );
         let others = serde_json::to_string(&others).unwrap_or_default();
         let parts = [b"set".as_slice(), others.as_bytes()].into_iter();

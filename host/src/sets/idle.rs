@@ -15,26 +15,26 @@ use configurator_core::time::Timestamp;
 use serde_json::Value;
 
 use super::corrections::Corrections;
-use super::live::{Conditions, LiveSet, Wanted};
+use super::live::{CompiledSet, Conditions, LiveSet};
 use super::registry::{MemberObservation, Sets, WatchedKind};
-use super::seen::{ReadFor, Seen, content_hash, is_known};
+use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use crate::clock::SharedClock;
-use crate::metrics::{CountedIdle, SetMetrics};
+use crate::metrics::{IdleGuard, SetMetrics};
 
 /// The longest time between two searches for idle sets.
-const ROUND: Duration = Duration::from_secs(5);
+const MAX_SCAN_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Periodically replaces each set that had no events for `after` with a summary. Never returns.
 pub(crate) async fn summarize(sets: Arc<Sets>, clock: SharedClock, after: Duration) -> Infallible {
     loop {
-        clock.sleep(after.min(ROUND)).await;
+        clock.sleep(after.min(MAX_SCAN_INTERVAL)).await;
         sets.summarize(after, clock.now());
     }
 }
 
 /// The inputs of a set when it was last complete. A run has nothing to do while its inputs are the same and no member has changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Completed {
+pub(super) struct CompletedInputs {
     /// The digest of all entries.
     pub(super) digest: String,
     /// The termination policy as stored in the inventory.
@@ -46,15 +46,15 @@ pub(super) struct Completed {
 
 /// The summary of a complete set.
 pub(super) struct IdleSet {
-    pub(super) completed: Completed,
+    pub(super) completed: CompletedInputs,
     /// The members, sorted by the hash of their key.
     members: Box<[IdleMember]>,
     /// The members in the stores, which are polled.
     pub(super) in_stores: Box<[MemberKey]>,
     /// True if a member may have changed since the summary was created.
-    pub(super) is_doubted: bool,
+    pub(super) is_stale: bool,
     corrections: HashMap<MemberKey, Corrections>,
-    _counted: CountedIdle,
+    _gauge: IdleGuard,
 }
 
 /// The summary of a member that is ready and matches its entry.
@@ -67,10 +67,10 @@ struct IdleMember {
     namespace: u64,
     /// The hash of the digest of its entry.
     digest: u64,
-    seen: Seen,
+    seen: MemberSnapshot,
     conditions: Conditions,
     /// True if the member may have changed since the summary was created.
-    is_doubted: bool,
+    is_stale: bool,
 }
 
 impl IdleSet {
@@ -85,9 +85,9 @@ impl IdleSet {
         }
         let in_stores = set.members_in_stores(true).cloned().collect();
         let completed = set.completed.take()?;
-        let Wanted {
+        let CompiledSet {
             checked, entries, ..
-        } = set.wanted.take()?;
+        } = set.desired.take()?;
         let graph = checked.graph.entries().iter();
         let members = graph.zip(entries).filter_map(|(graph_entry, entry)| {
             let seen = set.seen.remove(&graph_entry.key)?;
@@ -96,12 +96,12 @@ impl IdleSet {
                 kind: kind_hash(hasher, &graph_entry.key),
                 namespace: namespace_hash(hasher, &graph_entry.key),
                 digest: hasher.hash_one(&entry.digest),
-                seen: Seen {
+                seen: MemberSnapshot {
                     digest: None,
                     ..seen
                 },
                 conditions: entry.conditions,
-                is_doubted: false,
+                is_stale: false,
             })
         });
         let mut members: Box<[IdleMember]> = members.collect();
@@ -110,18 +110,18 @@ impl IdleSet {
             completed,
             members,
             in_stores,
-            is_doubted: false,
+            is_stale: false,
             corrections: std::mem::take(&mut set.corrections),
-            _counted: metrics.idle(),
+            _gauge: metrics.idle(),
         })
     }
 
     /// Applies a watch event or poll result, and returns whether a member may have changed.
-    pub(super) fn show(
+    pub(super) fn observe(
         &mut self,
         hasher: &RandomState,
         key: &MemberKey,
-        shown: &MemberObservation,
+        observation: &MemberObservation,
     ) -> bool {
         let key = hasher.hash_one(key);
         let Ok(index) = self.members.binary_search_by_key(&key, |member| member.key) else {
@@ -130,7 +130,7 @@ impl IdleSet {
         let Some(member) = self.members.get_mut(index) else {
             return false;
         };
-        let is_same = match shown {
+        let is_same = match observation {
             MemberObservation::Object(object) => member.is_same(object),
             MemberObservation::Watched(object)
                 if is_known(member.seen.version, object.version()) =>
@@ -140,13 +140,13 @@ impl IdleSet {
             MemberObservation::Watched(object) => member.is_same(&object.to_value()),
             MemberObservation::Unselected => false,
         };
-        member.is_doubted |= !is_same;
-        self.is_doubted |= !is_same;
+        member.is_stale |= !is_same;
+        self.is_stale |= !is_same;
         !is_same
     }
 
     /// Applies a watch's listing of a kind, given as key hashes. Returns whether a member is missing.
-    pub(super) fn list(
+    pub(super) fn apply_listing(
         &mut self,
         hasher: &RandomState,
         watched: &WatchedKind,
@@ -159,27 +159,27 @@ impl IdleSet {
         for member in &mut self.members {
             let is_covered = is_everywhere || member.namespace == namespace;
             if member.kind == kind && is_covered && !is_listed(member.key) {
-                member.is_doubted = true;
+                member.is_stale = true;
                 is_missing = true;
             }
         }
-        self.is_doubted |= is_missing;
+        self.is_stale |= is_missing;
         is_missing
     }
 
     /// Restores the known member states into a reloaded set. Members that may have changed must be read again.
     pub(super) fn restore(self, set: &mut LiveSet, hasher: &RandomState, now: Timestamp) {
-        let Some(wanted) = &set.wanted else {
+        let Some(desired) = &set.desired else {
             return;
         };
         let mut known: HashMap<u64, IdleMember> = self
             .members
             .into_iter()
-            .filter(|member| !member.is_doubted)
+            .filter(|member| !member.is_stale)
             .map(|member| (member.key, member))
             .collect();
-        let checked = wanted.checked.clone();
-        for (graph_entry, entry) in checked.graph.entries().iter().zip(&wanted.entries) {
+        let checked = desired.checked.clone();
+        for (graph_entry, entry) in checked.graph.entries().iter().zip(&desired.entries) {
             let key = &graph_entry.key;
             let Some(idle) = known.remove(&hasher.hash_one(key)) else {
                 continue;
@@ -205,7 +205,7 @@ impl IdleSet {
                 health: Health::Ready,
                 unready_since: now,
             }));
-            let seen = Seen {
+            let seen = MemberSnapshot {
                 digest: Some(entry.digest.clone()),
                 ..idle.seen
             };
@@ -218,7 +218,7 @@ impl IdleSet {
 impl IdleMember {
     /// Returns whether the object is ready and has the same content as when its set was complete.
     fn is_same(&mut self, object: &Value) -> bool {
-        let seen = Seen::of(object, Some(&self.seen), ReadFor::Look);
+        let seen = MemberSnapshot::of(object, Some(&self.seen), ReadSource::Read);
         if self.seen.version > seen.version {
             // The event is older than the set.
             return true;
@@ -226,7 +226,7 @@ impl IdleMember {
         let health = self.conditions.health(object, seen.has_older_status());
         let is_same = seen.settled == Some(content_hash(object)) && health == Health::Ready;
         if is_same {
-            self.seen = Seen {
+            self.seen = MemberSnapshot {
                 digest: None,
                 ..seen
             };

@@ -12,7 +12,7 @@ use configurator_core::plan::Failure;
 use super::live::LiveSet;
 use super::policy::policy_of;
 use super::reconcile::{SetRun, change_of};
-use super::registry::Taken;
+use super::registry::TakenSet;
 use super::turn::{Goal, Hold};
 use crate::events::HostEvent;
 
@@ -22,8 +22,8 @@ impl SetRun<'_> {
     /// # Errors
     /// Fails if members cannot be read, or if the status of the set cannot be written.
     pub(crate) async fn inspect(self) -> Result<(), Failure> {
-        let looked = self.try_inspect().await;
-        looked.map_err(|fault| self.failure(fault))
+        let inspected = self.try_inspect().await;
+        inspected.map_err(|fault| self.failure(fault))
     }
 
     async fn try_inspect(self) -> Result<(), Fault> {
@@ -32,14 +32,14 @@ impl SetRun<'_> {
         };
         let object = owner.object.to_value();
         while self.sets.is_at_rest(&owner.uid) {
-            let Taken { live, inbox, .. } = self.sets.take(&owner.key, &owner.uid);
+            let TakenSet { live, inbox, .. } = self.sets.take(&owner.key, &owner.uid);
             let Some(mut set) = live else { break };
-            let wanted = set.wanted.as_ref();
+            let desired = set.desired.as_ref();
             if let Some((checked, change)) =
-                wanted.map(|wanted| (wanted.checked.clone(), change_of(wanted)))
+                desired.map(|desired| (desired.checked.clone(), change_of(desired)))
             {
                 let policy = policy_of(&set.stored.termination_policy, &object);
-                let goal = Goal::Wanted(policy, Pruning::Suspended, &checked, &change);
+                let goal = Goal::Desired(policy, Pruning::Suspended, &checked, &change);
                 let hold = Hold::of(&object).unwrap_or(Hold::Unattended);
                 self.turn(&mut set, &inbox, goal, Some(hold)).await?;
             }
@@ -55,17 +55,17 @@ impl SetRun<'_> {
         self,
         set: &mut LiveSet,
         checked: &CheckedSet,
-        held: &[Action],
+        withheld: &[Action],
     ) -> bool {
         let entries = checked.graph.entries();
-        let drifted = held.iter().filter_map(|action| match action {
+        let drifted = withheld.iter().filter_map(|action| match action {
             Action::Apply { entry, .. } => entries.get(*entry).map(|entry| entry.key.clone()),
             _ => None,
         });
         let drifted: BTreeSet<MemberKey> = drifted.collect();
         for key in drifted.difference(&set.drifted) {
             let found = set.members.get(key).map(|known| &known.observation.found);
-            let what = match found {
+            let verb = match found {
                 Some(Found::Absent) => "deleted",
                 _ => "changed",
             };
@@ -75,7 +75,7 @@ impl SetRun<'_> {
                     ..HostEvent::warning(
                         self.subject(owner),
                         "Drifted",
-                        format!("{key} was {what} by others, and is not corrected, because the phase of the object has no upkeep"),
+                        format!("{key} was {verb} by others, and is not corrected, because the phase of the object has no upkeep"),
                     )
                 });
             }

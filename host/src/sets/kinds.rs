@@ -29,7 +29,7 @@ pub(crate) struct ServedKind {
 /// Discovers and caches the kinds that the API serves. A missing kind is looked up again each time.
 pub(crate) struct ServedKinds {
     client: Client,
-    known: Mutex<HashMap<KindName, ServedKind>>,
+    cache: Mutex<HashMap<KindName, ServedKind>>,
 }
 
 /// A group, a kind and an optional version.
@@ -59,7 +59,7 @@ impl ServedKinds {
     pub(crate) fn new(client: Client) -> Self {
         Self {
             client,
-            known: Mutex::default(),
+            cache: Mutex::default(),
         }
     }
 
@@ -68,19 +68,19 @@ impl ServedKinds {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn find(&self, name: &KindName) -> Result<Option<ServedKind>, Fault> {
-        if let Some(known) = self.known().get(name) {
-            return Ok(Some(known.clone()));
+        if let Some(cached) = self.cache().get(name) {
+            return Ok(Some(cached.clone()));
         }
-        let found = match self.ask(name).await {
+        let found = match self.discover(name).await {
             Ok(found) => found,
             Err(error) if objects::is_missing(&error) => None,
             Err(error) => {
-                let what = format!("the kind {} in the group {:?}", name.kind, name.group);
-                return Err(fault_of(&what, false, &error));
+                let description = format!("the kind {} in the group {:?}", name.kind, name.group);
+                return Err(fault_of(&description, false, &error));
             }
         };
         if let Some(found) = &found {
-            self.known().insert(name.clone(), found.clone());
+            self.cache().insert(name.clone(), found.clone());
         }
         Ok(found)
     }
@@ -124,17 +124,17 @@ impl ServedKinds {
                 kind: served.kind.clone(),
                 version: Some(served.version.clone()),
             };
-            self.known().insert(name, served);
+            self.cache().insert(name, served);
         }
     }
 
     /// Removes a kind from the cache, because the API reported that it no longer serves it.
     pub(crate) fn forget(&self, group: &str, kind: &str) {
-        self.known()
+        self.cache()
             .retain(|name, _| name.group != group || name.kind != kind);
     }
 
-    async fn ask(&self, name: &KindName) -> Result<Option<ServedKind>, kube::Error> {
+    async fn discover(&self, name: &KindName) -> Result<Option<ServedKind>, kube::Error> {
         let KindName {
             group,
             kind,
@@ -150,8 +150,8 @@ impl ServedKinds {
         Ok(found.map(|(resource, capabilities)| served(&resource, &capabilities)))
     }
 
-    fn known(&self) -> std::sync::MutexGuard<'_, HashMap<KindName, ServedKind>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> std::sync::MutexGuard<'_, HashMap<KindName, ServedKind>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -15,17 +15,17 @@ use configurator_core::graph::observation::{
     Found, Health, MemberOwner, Present, Rejection, RejectionKind,
 };
 use configurator_core::request::Readiness;
-use configurator_core::retry::Tries;
+use configurator_core::retry::Attempts;
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::Condition;
 use serde_json::Value;
 
 use super::corrections::Corrections;
 use super::digests::Digests;
-use super::idle::Completed;
-use super::inventory::Stored;
+use super::idle::CompletedInputs;
+use super::inventory::StoredInventory;
 use super::kinds::ServedKind;
-use super::seen::{ReadFor, Seen, content_hash, is_known};
+use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
@@ -33,42 +33,42 @@ use crate::readiness::ReadyWhen;
 /// The inventory of a set, the observed state of its members, and the entries that a handler last returned.
 pub(crate) struct LiveSet {
     pub(crate) id: SetId,
-    pub(crate) stored: Stored,
+    pub(crate) stored: StoredInventory,
     pub(crate) members: Members,
-    pub(crate) wanted: Option<Wanted>,
+    pub(crate) desired: Option<CompiledSet>,
     /// True if the API serves the kinds of all members, and all of them are watched.
     pub(crate) is_watched: bool,
     /// The consecutive failures of each member's actions.
-    pub(crate) tries: HashMap<MemberKey, Tries>,
-    pub(super) seen: HashMap<MemberKey, Seen>,
+    pub(crate) attempts: HashMap<MemberKey, Attempts>,
+    pub(super) seen: HashMap<MemberKey, MemberSnapshot>,
     /// The corrections of members that had drifted.
     pub(super) corrections: HashMap<MemberKey, Corrections>,
     /// Members that a watch reported as deleted while an action on them was in flight. The action's response may be older than that event.
-    doubted: HashSet<MemberKey>,
+    invalidated: HashSet<MemberKey>,
     /// Members that were changed externally and are currently not corrected. Each has been reported.
     pub(crate) drifted: BTreeSet<MemberKey>,
     /// The inputs of the set when it was last complete. `None` if it is incomplete or something has changed since.
-    pub(super) completed: Option<Completed>,
+    pub(super) completed: Option<CompletedInputs>,
     /// The time of the last observation of any member.
-    pub(super) touched: Timestamp,
+    pub(super) observed_at: Timestamp,
     /// The revisions, or `None` if the set has no history.
     pub(super) revisions: Option<Revisions>,
 }
 
 /// The entries that a handler returned.
-pub(crate) struct Wanted {
+pub(crate) struct CompiledSet {
     pub(crate) checked: Arc<CheckedSet>,
     /// The digest of all entries.
     pub(crate) digest: String,
     /// By the index of the entry.
-    pub(super) entries: Vec<WantedEntry>,
+    pub(super) entries: Vec<CompiledEntry>,
     by_key: HashMap<MemberKey, usize>,
     /// True if any member is in a store.
-    is_of_stores: bool,
+    has_store_members: bool,
 }
 
 /// One entry that a handler returned.
-pub(crate) struct WantedEntry {
+pub(crate) struct CompiledEntry {
     /// The digest of the entry.
     pub(crate) digest: String,
     /// The kind of the entry's object, or `None` if the API did not serve it at the last lookup.
@@ -82,7 +82,7 @@ pub(super) struct Conditions {
     failed_when: Option<Box<Condition>>,
 }
 
-impl Wanted {
+impl CompiledSet {
     /// Compiles the expressions of a checked set. `digests` and `kinds` are indexed like the entries.
     ///
     /// # Errors
@@ -96,7 +96,7 @@ impl Wanted {
         let set = &checked.set.entries;
         let mut entries = Vec::with_capacity(set.len());
         for ((entry, digest), kind) in set.iter().zip(digests).zip(kinds) {
-            let of_entry = |error: String| format!("entry {:?}: {error}", entry.name);
+            let entry_error = |error: String| format!("entry {:?}: {error}", entry.name);
             let default = match &entry.content {
                 Content::Kubernetes(_) => Readiness::Healthy,
                 Content::Config(_) | Content::Secret(_) => Readiness::Exists,
@@ -105,13 +105,13 @@ impl Wanted {
             let failed_when = entry.failed_when.as_deref();
             let failed_when = failed_when.map(|source| {
                 let compiled = Condition::compile(source);
-                compiled.map_err(|error| of_entry(format!("`failed-when`: {error}")))
+                compiled.map_err(|error| entry_error(format!("`failed-when`: {error}")))
             });
-            entries.push(WantedEntry {
+            entries.push(CompiledEntry {
                 digest,
                 kind,
                 conditions: Conditions {
-                    ready_when: ReadyWhen::new(ready_when).map_err(of_entry)?,
+                    ready_when: ReadyWhen::new(ready_when).map_err(entry_error)?,
                     failed_when: failed_when.transpose()?.map(Box::new),
                 },
             });
@@ -120,7 +120,7 @@ impl Wanted {
         let by_key = by_key.map(|(index, entry)| (entry.key.clone(), index));
         let mut graph = checked.graph.entries().iter();
         Ok(Self {
-            is_of_stores: graph.any(|entry| entry.key.partition().is_some()),
+            has_store_members: graph.any(|entry| entry.key.partition().is_some()),
             by_key: by_key.collect(),
             checked,
             digest,
@@ -136,7 +136,7 @@ impl Wanted {
     }
 
     /// Returns the declaration and the compiled form of the entry with this index.
-    pub(crate) fn entry(&self, index: usize) -> Option<(&DesiredEntry, &WantedEntry)> {
+    pub(crate) fn entry(&self, index: usize) -> Option<(&DesiredEntry, &CompiledEntry)> {
         Some((
             self.checked.set.entries.get(index)?,
             self.entries.get(index)?,
@@ -144,7 +144,7 @@ impl Wanted {
     }
 
     /// Returns the entry that describes a member.
-    pub(crate) fn entry_of(&self, key: &MemberKey) -> Option<(&DesiredEntry, &WantedEntry)> {
+    pub(crate) fn entry_of(&self, key: &MemberKey) -> Option<(&DesiredEntry, &CompiledEntry)> {
         self.entry(*self.by_key.get(key)?)
     }
 
@@ -156,13 +156,13 @@ impl Wanted {
         let entries = self.checked.set.entries.iter().zip(graph);
         entries
             .zip(&self.entries)
-            .map(|((entry, member), wanted)| (entry, &member.key, wanted.kind.as_ref()))
+            .map(|((entry, member), desired)| (entry, &member.key, desired.kind.as_ref()))
     }
 
     /// Returns the entries whose kind the API did not serve at the last lookup.
-    pub(crate) fn unserved(&mut self) -> impl Iterator<Item = (&DesiredEntry, &mut WantedEntry)> {
+    pub(crate) fn unserved(&mut self) -> impl Iterator<Item = (&DesiredEntry, &mut CompiledEntry)> {
         let entries = self.checked.set.entries.iter().zip(&mut self.entries);
-        entries.filter(|(entry, wanted)| object_of(entry).is_some() && wanted.kind.is_none())
+        entries.filter(|(entry, desired)| object_of(entry).is_some() && desired.kind.is_none())
     }
 }
 
@@ -175,31 +175,31 @@ pub(crate) fn object_of(entry: &DesiredEntry) -> Option<&Document> {
 }
 
 impl LiveSet {
-    pub(crate) fn new(stored: Stored, members: Members) -> Self {
+    pub(crate) fn new(stored: StoredInventory, members: Members) -> Self {
         Self {
             id: SetId::of(&stored.object_set),
             stored,
             members,
-            wanted: None,
+            desired: None,
             is_watched: false,
-            tries: HashMap::new(),
+            attempts: HashMap::new(),
             seen: HashMap::new(),
             corrections: HashMap::new(),
-            doubted: HashSet::new(),
+            invalidated: HashSet::new(),
             drifted: BTreeSet::new(),
             completed: None,
-            touched: Timestamp::default(),
+            observed_at: Timestamp::default(),
             revisions: None,
         }
     }
 
     /// Adopts the entries that a handler returned. A member whose entry has changed counts as differing until it is written.
-    pub(crate) fn want(&mut self, wanted: Wanted) {
-        for (index, graph_entry) in wanted.checked.graph.entries().iter().enumerate() {
-            let Some(entry) = wanted.entries.get(index) else {
+    pub(crate) fn set_desired(&mut self, desired: CompiledSet) {
+        for (index, graph_entry) in desired.checked.graph.entries().iter().enumerate() {
+            let Some(entry) = desired.entries.get(index) else {
                 continue;
             };
-            let before = self.wanted.as_ref().and_then(|before| {
+            let before = self.desired.as_ref().and_then(|before| {
                 let index = *before.by_key.get(&graph_entry.key)?;
                 before.entries.get(index)
             });
@@ -214,11 +214,11 @@ impl LiveSet {
                 None => Found::Absent,
             };
             known.observation.rejection = None;
-            self.tries.remove(&graph_entry.key);
+            self.attempts.remove(&graph_entry.key);
         }
         self.seen
-            .reserve(wanted.entries.len().saturating_sub(self.seen.len()));
-        self.wanted = Some(wanted);
+            .reserve(desired.entries.len().saturating_sub(self.seen.len()));
+        self.desired = Some(desired);
         self.completed = None;
         self.is_watched = false;
     }
@@ -229,10 +229,10 @@ impl LiveSet {
         &mut self,
         key: &MemberKey,
         object: Option<&Value>,
-        read_for: ReadFor,
+        source: ReadSource,
         now: Timestamp,
     ) -> bool {
-        self.touched = now;
+        self.observed_at = now;
         let Some(object) = object else {
             self.seen.remove(key);
             let known = self.members.get_mut(key);
@@ -242,7 +242,7 @@ impl LiveSet {
             return has_changed;
         };
         let before = self.seen.get(key);
-        let mut seen = Seen::of(object, before, read_for);
+        let mut seen = MemberSnapshot::of(object, before, source);
         let is_older = before.is_some_and(|before| before.version > seen.version);
         let uid = text(object, "/metadata/uid");
         let known_uid = match self.members.get(key).map(|known| &known.observation.found) {
@@ -253,16 +253,19 @@ impl LiveSet {
             return false;
         }
         let content = content_hash(object);
-        if read_for == ReadFor::Write {
+        if source == ReadSource::Write {
             seen.settled = Some(content);
         }
         let is_status_older = seen.has_older_status();
-        let wanted = self.wanted.as_ref().and_then(|wanted| wanted.entry_of(key));
-        let (differs, health) = match wanted {
+        let desired = self
+            .desired
+            .as_ref()
+            .and_then(|desired| desired.entry_of(key));
+        let (differs, health) = match desired {
             None => (false, Health::Ready),
-            Some((entry, wanted)) => (
-                wanted.differs(entry, object, &seen, content),
-                wanted.conditions.health(object, is_status_older),
+            Some((entry, desired)) => (
+                desired.differs(entry, object, &seen, content),
+                desired.conditions.health(object, is_status_older),
             ),
         };
         if !differs {
@@ -271,7 +274,7 @@ impl LiveSet {
         let known = self.members.get_mut(key);
         let unready_since = match &known.observation.found {
             Found::Present(before)
-                if read_for == ReadFor::Look && before.health != Health::Ready =>
+                if source == ReadSource::Read && before.health != Health::Ready =>
             {
                 before.unready_since
             }
@@ -301,8 +304,8 @@ impl LiveSet {
     }
 
     /// Records a correction of a drifted member. Returns whether it starts a fight, after which further corrections back off.
-    pub(crate) fn corrected(&mut self, key: &MemberKey, now: Timestamp) -> bool {
-        self.corrections.entry(key.clone()).or_default().note(now)
+    pub(crate) fn record_correction(&mut self, key: &MemberKey, now: Timestamp) -> bool {
+        self.corrections.entry(key.clone()).or_default().record(now)
     }
 
     /// Returns the reason to delay the correction of a member that others keep changing.
@@ -310,9 +313,9 @@ impl LiveSet {
         let next = self.corrections.get(key)?.next()?;
         let found = &self.members.get(key)?.observation.found;
         let differs = matches!(found, Found::Present(present) if present.differs);
-        let (_, wanted) = self.wanted.as_ref()?.entry_of(key)?;
+        let (_, desired) = self.desired.as_ref()?.entry_of(key)?;
         // An entry that has changed is written at once.
-        (differs && self.is_applied(key, wanted)).then(|| Rejection {
+        (differs && self.is_applied(key, desired)).then(|| Rejection {
             kind: RejectionKind::RetryAt(next),
             message: format!(
                 "{key} is changed by others repeatedly; the next correction is at {next}"
@@ -333,12 +336,12 @@ impl LiveSet {
     }
 
     /// Marks the state of a member as unknown, so that it is read again.
-    pub(crate) fn doubt(&mut self, key: &MemberKey) {
+    pub(crate) fn invalidate(&mut self, key: &MemberKey) {
         self.completed = None;
         let observation = &mut self.members.get_mut(key).observation;
         observation.found = Found::Unknown;
         if observation.is_busy {
-            self.doubted.insert(key.clone());
+            self.invalidated.insert(key.clone());
         }
     }
 
@@ -347,9 +350,9 @@ impl LiveSet {
         self.completed = None;
         self.members.get_mut(key).observation.found = Found::NoKind;
         self.seen.remove(key);
-        if let Some(wanted) = &mut self.wanted
-            && let Some(index) = wanted.by_key.get(key)
-            && let Some(entry) = wanted.entries.get_mut(*index)
+        if let Some(desired) = &mut self.desired
+            && let Some(index) = desired.by_key.get(key)
+            && let Some(entry) = desired.entries.get_mut(*index)
         {
             entry.kind = None;
             self.is_watched = false;
@@ -357,12 +360,12 @@ impl LiveSet {
     }
 
     /// Returns whether the API did not serve the kind of some member at the last lookup.
-    pub(crate) fn lacks_kind(&self) -> bool {
+    pub(crate) fn has_unserved_kind(&self) -> bool {
         self.without_kind().next().is_some()
     }
 
     /// Marks the members whose kind the API did not serve, so that they are read again.
-    pub(crate) fn seek_kinds(&mut self) {
+    pub(crate) fn retry_unserved_kinds(&mut self) {
         let keys: Vec<MemberKey> = self.without_kind().cloned().collect();
         for key in keys {
             self.members.get_mut(&key).observation.found = Found::Unknown;
@@ -377,7 +380,7 @@ impl LiveSet {
             let observation = &mut self.members.get_mut(&key).observation;
             let is_final = |rejection: &mut Rejection| rejection.kind == RejectionKind::Permanent;
             if observation.rejection.take_if(is_final).is_some() {
-                self.tries.remove(&key);
+                self.attempts.remove(&key);
             }
             if let Found::Present(present) = &observation.found
                 && !matches!(present.owner, MemberOwner::ThisSet { .. })
@@ -389,7 +392,7 @@ impl LiveSet {
 
     /// Returns whether every member is ready and matches its entry, and the set has no other pending state.
     pub(super) fn is_quiet(&self) -> bool {
-        let Some(wanted) = &self.wanted else {
+        let Some(desired) = &self.desired else {
             return false;
         };
         let is_settled = |found: &Found| {
@@ -397,11 +400,11 @@ impl LiveSet {
                 if !present.differs && !present.is_terminating && !present.is_marked && present.health == Health::Ready)
         };
         let mut members = self.members.iter();
-        self.tries.is_empty()
-            && self.doubted.is_empty()
+        self.attempts.is_empty()
+            && self.invalidated.is_empty()
             && self.drifted.is_empty()
             && members.all(|(key, known)| {
-                wanted.by_key.contains_key(key)
+                desired.by_key.contains_key(key)
                     && is_settled(&known.observation.found)
                     && known.observation.rejection.is_none()
                     && self
@@ -419,12 +422,12 @@ impl LiveSet {
 
     /// Ends the action of a member, after its response was processed.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
-        let is_doubted = self.doubted.remove(key);
-        let rejection = rejection.or_else(|| self.contested(key).filter(|_| !is_doubted));
+        let is_invalidated = self.invalidated.remove(key);
+        let rejection = rejection.or_else(|| self.contested(key).filter(|_| !is_invalidated));
         let observation = &mut self.members.get_mut(key).observation;
         observation.is_busy = false;
         observation.rejection = rejection;
-        if is_doubted {
+        if is_invalidated {
             observation.found = Found::Unknown;
         }
     }
@@ -432,9 +435,9 @@ impl LiveSet {
     /// Returns the store members that are known to exist: all of them, or only the unready ones.
     pub(crate) fn members_in_stores(&self, all: bool) -> impl Iterator<Item = &MemberKey> {
         let has_any = self
-            .wanted
+            .desired
             .as_ref()
-            .is_some_and(|wanted| wanted.is_of_stores);
+            .is_some_and(|desired| desired.has_store_members);
         let members = has_any.then(|| self.members.iter()).into_iter().flatten();
         let polled = members.filter(move |(key, known)| match &known.observation.found {
             Found::Present(present) => {
@@ -446,7 +449,7 @@ impl LiveSet {
     }
 
     /// Returns whether the object last read carries the digest of its entry, which means that the host has applied the current entry.
-    pub(crate) fn is_applied(&self, key: &MemberKey, entry: &WantedEntry) -> bool {
+    pub(crate) fn is_applied(&self, key: &MemberKey, entry: &CompiledEntry) -> bool {
         self.seen
             .get(key)
             .is_some_and(|seen| seen.digest.as_deref() == Some(&*entry.digest))
@@ -468,8 +471,14 @@ fn is_same(before: &Found, after: &Found) -> bool {
     }
 }
 
-impl WantedEntry {
-    fn differs(&self, entry: &DesiredEntry, object: &Value, seen: &Seen, content: u64) -> bool {
+impl CompiledEntry {
+    fn differs(
+        &self,
+        entry: &DesiredEntry,
+        object: &Value,
+        seen: &MemberSnapshot,
+        content: u64,
+    ) -> bool {
         if seen.digest.as_deref() != Some(&*self.digest) {
             return true;
         }
@@ -484,7 +493,7 @@ impl WantedEntry {
                 && !(is_generated && object.get("version").is_some());
         };
         let mut desired = desired.to_value();
-        super::ignored(entry).copy(object, &mut desired);
+        super::ignored_paths(entry).copy(object, &mut desired);
         difference(&desired, object).is_some()
     }
 }
@@ -494,7 +503,7 @@ impl Conditions {
     pub(super) fn health(&self, object: &Value, is_status_older: bool) -> Health {
         // An evaluation error does not count as a failure, because the referenced field may not exist yet.
         let has_failed = self.failed_when.as_ref();
-        if has_failed.is_some_and(|condition| condition.holds(object) == Ok(true)) {
+        if has_failed.is_some_and(|condition| condition.evaluate(object) == Ok(true)) {
             return Health::Failed("the expression of `failed-when` is true".to_owned());
         }
         self.ready_when.health(object, is_status_older)
@@ -509,7 +518,7 @@ mod tests {
 
     /// The response to a deletion is still in flight when the watch reports that the object is gone.
     #[test]
-    fn an_answer_from_before_the_deletion_was_seen_is_not_believed() {
+    fn a_response_older_than_an_observed_deletion_is_ignored() {
         let key = MemberKey::Kubernetes {
             group: String::new(),
             kind: "ConfigMap".to_owned(),
@@ -517,19 +526,24 @@ mod tests {
             name: "web".to_owned(),
         };
         let members = Members::new(Vec::new().into_iter().collect(), HashMap::new());
-        let mut set = LiveSet::new(Stored::default(), members);
+        let mut set = LiveSet::new(StoredInventory::default(), members);
         set.members.get_mut(&key).observation.is_busy = true;
-        set.doubt(&key);
-        let answer = json!({"metadata": {
+        set.invalidate(&key);
+        let response = json!({"metadata": {
             "uid": "1", "resourceVersion": "7", "deletionTimestamp": "2026-01-01T00:00:00Z",
         }});
-        set.observe(&key, Some(&answer), ReadFor::Look, Timestamp::default());
+        set.observe(
+            &key,
+            Some(&response),
+            ReadSource::Read,
+            Timestamp::default(),
+        );
         set.end_action(&key, None);
         let observation = &set.members.get_mut(&key).observation;
         assert_eq!(observation.found, Found::Unknown);
         assert!(!observation.is_busy);
         // The next response is trusted.
-        set.observe(&key, None, ReadFor::Look, Timestamp::default());
+        set.observe(&key, None, ReadSource::Read, Timestamp::default());
         set.end_action(&key, None);
         assert_eq!(set.members.get_mut(&key).observation.found, Found::Absent);
     }

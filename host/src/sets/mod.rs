@@ -14,15 +14,15 @@ mod inspection;
 mod inventory;
 mod kinds;
 mod live;
+mod outcome;
 mod policy;
 mod pre_terminate;
 mod preview;
 mod reconcile;
 mod registry;
 mod requests;
-mod rest;
 mod rights;
-mod seen;
+mod snapshot;
 mod status;
 mod stores;
 mod turn;
@@ -42,6 +42,6 @@ pub(crate) use self::stores::{Stores, poll};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
 /// Returns the paths of an entry that the host does not correct. They were validated earlier.
-fn ignored(entry: &DesiredEntry) -> Projection {
+fn ignored_paths(entry: &DesiredEntry) -> Projection {
     Projection::parse(&entry.ignored_paths).unwrap_or_default()
 }

@@ -37,18 +37,18 @@ const fn policy_name(policy: TerminationPolicy) -> &'static str {
 /// Returns the effective policy: the named one, or the value at the given path in the owner. A missing value selects the default. An unknown
 /// value counts as `DoNotTerminate`, so that a mistake deletes nothing.
 pub(super) fn policy_of(text: &str, owner: &Value) -> TerminationPolicy {
-    let named = |name: &str| {
+    let by_name = |name: &str| {
         POLICIES
             .into_iter()
             .find(|policy| policy_name(*policy) == name)
     };
     if !text.starts_with(['$', '.', '[']) {
-        return named(text).unwrap_or_default();
+        return by_name(text).unwrap_or_default();
     }
     let found = Projection::parse(&[text]).ok();
     let found = found.and_then(|path| path.first(owner).and_then(Value::as_str).map(str::to_owned));
     match found {
         None => TerminationPolicy::default(),
-        Some(name) => named(&name).unwrap_or(TerminationPolicy::DoNotTerminate),
+        Some(name) => by_name(&name).unwrap_or(TerminationPolicy::DoNotTerminate),
     }
 }

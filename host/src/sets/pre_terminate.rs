@@ -7,17 +7,19 @@ use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field_manager;
 use configurator_core::graph::observation::Health;
-use configurator_core::plan::{Failure, InvalidRequest, Plan, PlannedAction, conclude, reading_of};
+use configurator_core::plan::{
+    Failure, InvalidRequest, Plan, PlannedAction, conclude, readiness_read_of,
+};
 use configurator_core::request::{OnError, Operation, Readiness, Request};
 use configurator_core::result::RequestResult;
 use configurator_core::run::Run;
 use serde_json::Value;
 
-use super::inventory::Stored;
+use super::inventory::StoredInventory;
 use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
 use crate::cipher::Cipher;
-use crate::executor::{IdempotencyKeys, Sending};
+use crate::executor::{IdempotencyKeys, SendContext};
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
 use crate::redaction::Redactor;
@@ -27,7 +29,7 @@ use crate::seal::StateKey;
 /// The maximum size of one set's requests, in bytes. They are stored in its `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;
 /// The polling interval for an object that must be ready before the deletion continues.
-pub(super) const POLL: Duration = Duration::from_secs(2);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The requests of the newest set that was ready, and their progress.
 #[derive(Debug, Clone, Default)]
@@ -36,11 +38,11 @@ pub(crate) struct PreTerminate {
     /// The encrypted requests, as stored in the `ObjectSet`.
     sealed: String,
     /// The requests that have succeeded, by name.
-    sent: BTreeMap<String, Sent>,
+    sent: BTreeMap<String, SentState>,
 }
 
 #[derive(Debug, Clone)]
-struct Sent {
+struct SentState {
     /// The name of the object that the request wrote or read.
     object: String,
     is_ready: bool,
@@ -97,7 +99,7 @@ impl PreTerminate {
                 object,
                 ready: is_ready,
             } = sent;
-            (name, Sent { object, is_ready })
+            (name, SentState { object, is_ready })
         });
         Some(Self {
             requests,
@@ -170,7 +172,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
         )));
     }
     for request in requests {
-        let named = |fault: Fault| Fault {
+        let with_name = |fault: Fault| Fault {
             message: format!(
                 "request {:?} of `pre-terminate`: {}",
                 request.name, fault.message
@@ -179,20 +181,20 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
         };
         let text = text_of(std::slice::from_ref(request));
         if redactor.redact(&text) != text {
-            return Err(named(invalid(
+            return Err(with_name(invalid(
                 "it contains a secret, but the host stores such requests; pass a reference to the secret instead".to_owned(),
             )));
         }
-        ready_when(request).map_err(|error| named(invalid(error)))?;
+        ready_when(request).map_err(|error| with_name(invalid(error)))?;
         let plan = plan_of(run, vec![request.clone()])?;
         for step in plan.steps {
             if let PlannedAction::Refuse(fault) = step.action {
-                return Err(named(fault));
+                return Err(with_name(fault));
             }
         }
-        if let Some(read) = reading(request, "name") {
+        if let Some(read) = read_operation(request, "name") {
             let authorized = run.authorize_member(&read, &manager(run));
-            authorized.map_err(|denied| named(denied.into_fault()))?;
+            authorized.map_err(|denied| with_name(denied.into_fault()))?;
         }
     }
     Ok(())
@@ -200,12 +202,12 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
 
 impl SetRun<'_> {
     /// Stores the requests of a set that is ready.
-    pub(super) async fn keep_pre_terminate(
+    pub(super) async fn store_pre_terminate(
         self,
         set: &mut LiveSet,
         requests: &[Request],
     ) -> Result<(), Fault> {
-        let Stored {
+        let StoredInventory {
             pre_terminate,
             owner,
             ..
@@ -230,7 +232,7 @@ impl SetRun<'_> {
             return Ok(Preparation::Done);
         }
         for request in set.stored.pre_terminate.unready() {
-            if let Some(failure) = self.look(set, &request).await? {
+            if let Some(failure) = self.poll_readiness(set, &request).await? {
                 return Ok(Preparation::failed(failure, self.redactor));
             }
         }
@@ -239,13 +241,13 @@ impl SetRun<'_> {
             if next.is_empty() {
                 break;
             }
-            self.write_ready().await;
+            self.wait_for_permit().await;
             let plan = plan_of(self.run, next)?;
             let keys = self.keys(set, &plan).await?;
-            let sending = Sending {
+            let sending = SendContext {
                 run: self.run,
                 keys: &keys,
-                answers: self.answers,
+                responses: self.responses,
                 redactor: self.redactor,
                 permit: self.permit,
                 suspects: None,
@@ -287,12 +289,16 @@ impl SetRun<'_> {
     }
 
     /// Reads an object that must become ready. If the object was deleted, its request is sent again.
-    async fn look(self, set: &mut LiveSet, request: &Request) -> Result<Option<Failure>, Fault> {
+    async fn poll_readiness(
+        self,
+        set: &mut LiveSet,
+        request: &Request,
+    ) -> Result<Option<Failure>, Fault> {
         let pre_terminate = &mut set.stored.pre_terminate;
         let Some(sent) = pre_terminate.sent.get_mut(&request.name) else {
             return Ok(None);
         };
-        let Some(read) = reading(request, &sent.object) else {
+        let Some(read) = read_operation(request, &sent.object) else {
             sent.is_ready = true;
             return Ok(None);
         };
@@ -344,11 +350,11 @@ impl SetRun<'_> {
     }
 }
 
-fn sent(request: &Request, result: &RequestResult) -> Sent {
+fn sent(request: &Request, result: &RequestResult) -> SentState {
     let object = result.query_objects.first();
     let object = object.map(|object| object.to_value()).unwrap_or_default();
-    let has_object = request.operation.answers_object() && result.error.is_none();
-    Sent {
+    let has_object = request.operation.returns_object() && result.error.is_none();
+    SentState {
         object: text(&object, "/metadata/name").to_owned(),
         is_ready: !has_object || health_of(request, &object) == Health::Ready,
     }
@@ -368,16 +374,16 @@ fn ready_when(request: &Request) -> Result<ReadyWhen, String> {
 }
 
 /// Returns the operation that reads a request's object, or `None` if the request has no object that could become ready.
-fn reading(request: &Request, name: &str) -> Option<Operation> {
-    match request.operation.answers_object() {
-        true => reading_of(request, name, true),
+fn read_operation(request: &Request, name: &str) -> Option<Operation> {
+    match request.operation.returns_object() {
+        true => readiness_read_of(request, name, true),
         false => None,
     }
 }
 
 fn plan_of(run: &Run, requests: Vec<Request>) -> Result<Plan, Fault> {
     let planned = run.plan_pre_terminate(requests);
-    planned.map_err(|InvalidRequest { name, why }| {
+    planned.map_err(|InvalidRequest { name, reason: why }| {
         invalid(format!("request {name:?} of `pre-terminate`: {why}"))
     })
 }
@@ -417,18 +423,20 @@ mod tests {
             Request::new(name, Operation::Secret(secret))
         };
         let (key, other) = (StateKey::new([1; 32]), StateKey::new([2; 32]));
-        let mut kept = PreTerminate::default();
-        kept.replace(&key, "uid", &[request("drain"), request("leave")])
+        let mut stored = PreTerminate::default();
+        stored
+            .replace(&key, "uid", &[request("drain"), request("leave")])
             .unwrap();
         let is_ready = true;
         let object = String::new();
-        kept.sent
-            .insert("drain".to_owned(), Sent { object, is_ready });
-        let (sealed, sent) = kept.stored();
+        stored
+            .sent
+            .insert("drain".to_owned(), SentState { object, is_ready });
+        let (sealed, sent) = stored.stored();
         assert!(!sealed.contains("drain"));
         let open = |key, owner| PreTerminate::open(key, owner, sealed.clone(), sent.clone());
         let opened = open(&key, "uid").unwrap();
-        assert_eq!(opened.requests, kept.requests);
+        assert_eq!(opened.requests, stored.requests);
         assert_eq!(opened.next(), [request("leave")]);
         assert!(open(&key, "another").is_none());
         assert!(open(&other, "uid").is_none());

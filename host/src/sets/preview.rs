@@ -8,11 +8,11 @@ use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Found, Health, RejectionKind};
 use configurator_core::graph::plan::Action;
 
-use super::actions::{Done, Prepared, PreparedStep};
+use super::actions::{ActionOutcome, PreparedAction, PreparedStep};
 use super::live::LiveSet;
+use super::outcome::{AttemptEnd, outcome_and_status};
 use super::reconcile::SetRun;
-use super::rest::{Rest, at_rest};
-use super::seen::ReadFor;
+use super::snapshot::ReadSource;
 use super::turn::{Goal, Hold};
 use crate::dry_run::Journal;
 use crate::dry_run::change::ChangeAction;
@@ -25,32 +25,32 @@ impl SetRun<'_> {
         goal: Goal<'_>,
         hold: Option<Hold>,
         journal: &Journal,
-    ) -> Result<Rest, Fault> {
+    ) -> Result<AttemptEnd, Fault> {
         if hold.is_some() {
             journal.note("the set is suspended, so no member changes");
-            return Ok(Rest::Waiting(None));
+            return Ok(AttemptEnd::Waiting(None));
         }
         let mut written = HashSet::new();
         loop {
             let planned = self.plan(set, goal, usize::MAX);
             if planned.actions.is_empty() && !end_waits(set, &written, journal) {
-                let (rest, status) = at_rest(&planned.state, &set.members);
-                if let Rest::Waiting(_) = rest {
+                let (outcome, status) = outcome_and_status(&planned.state, &set.members);
+                if let AttemptEnd::Waiting(_) = outcome {
                     journal.note(format!("the set stops here: {}", status.waiting_for));
                 }
-                return Ok(rest);
+                return Ok(outcome);
             }
             let has_records = planned.actions.iter().any(Action::is_inventory_write);
             for action in planned.actions {
                 if action.is_inventory_write() {
                     set.members.record(action, || "planned".to_owned());
-                } else if !has_records && let Some(prepared) = Prepared::new(&action, set) {
+                } else if !has_records && let Some(prepared) = PreparedAction::new(&action, set) {
                     if let Action::Apply { .. } = action {
                         written.insert(prepared.key.clone());
                     }
                     let reason = reason_for(&prepared, set, goal);
                     journal
-                        .because(reason, self.preview_action(set, prepared, journal))
+                        .with_reason(reason, self.preview_action(set, prepared, journal))
                         .await?;
                 }
             }
@@ -62,10 +62,10 @@ impl SetRun<'_> {
     async fn preview_action(
         self,
         set: &mut LiveSet,
-        prepared: Prepared,
+        prepared: PreparedAction,
         journal: &Journal,
     ) -> Result<(), Fault> {
-        let (key, done) = match prepared.step {
+        let (key, outcome) = match prepared.step {
             // The second write of a release is valid only after the first one has been stored.
             PreparedStep::Release => {
                 journal.record(
@@ -74,22 +74,25 @@ impl SetRun<'_> {
                     Vec::new(),
                     None,
                 );
-                (prepared.key, Done::Seen(None, ReadFor::Look))
+                (
+                    prepared.key,
+                    ActionOutcome::Observed(None, ReadSource::Read),
+                )
             }
             _ => self.actions().perform(prepared, async {}).await?,
         };
-        let written = match &done {
-            Done::Created(response) => Some(&response.to_value()),
-            Done::Seen(object, ReadFor::Write) => object.as_deref(),
+        let written = match &outcome {
+            ActionOutcome::Created(response) => Some(&response.to_value()),
+            ActionOutcome::Observed(object, ReadSource::Write) => object.as_deref(),
             _ => None,
         };
         if let Some(object) = written
             && text(object, "/kind") == "CustomResourceDefinition"
         {
             self.sets.kinds.assume(object);
-            set.seek_kinds();
+            set.retry_unserved_kinds();
         }
-        self.on_done(set, &key, done);
+        self.on_action_outcome(set, &key, outcome);
         // A preview reports the first refusal instead of retrying.
         if let Some(rejection) = &mut set.members.get_mut(&key).observation.rejection
             && let RejectionKind::RetryAt(_) = rejection.kind
@@ -100,13 +103,13 @@ impl SetRun<'_> {
     }
 }
 
-fn reason_for(prepared: &Prepared, set: &LiveSet, goal: Goal<'_>) -> String {
+fn reason_for(prepared: &PreparedAction, set: &LiveSet, goal: Goal<'_>) -> String {
     let entry = set
-        .wanted
+        .desired
         .as_ref()
-        .and_then(|wanted| wanted.entry_of(&prepared.key));
+        .and_then(|desired| desired.entry_of(&prepared.key));
     match (goal, entry.map(|(entry, _)| &entry.name), &prepared.step) {
-        (Goal::None(policy, _), ..) => format!("the set ends with the policy {policy:?}"),
+        (Goal::Empty(policy, _), ..) => format!("the set ends with the policy {policy:?}"),
         (_, None, _) => "the set no longer has its entry".to_owned(),
         (_, Some(name), PreparedStep::Delete { .. }) => {
             format!("entry {name:?} changes an immutable field")
@@ -124,9 +127,9 @@ fn end_waits(set: &mut LiveSet, written: &HashSet<MemberKey>, journal: &Journal)
     let mut has_waited = false;
     for key in keys {
         let on_existing = set
-            .wanted
+            .desired
             .as_ref()
-            .and_then(|wanted| wanted.entry_of(&key))
+            .and_then(|desired| desired.entry_of(&key))
             .map(|(entry, _)| entry.on_existing);
         let found = &mut set.members.get_mut(&key).observation.found;
         let Found::Present(present) = found else {

@@ -26,15 +26,14 @@ use serde_json::Value;
 
 use super::actions::MemberActions;
 use super::digests::Digests;
-use super::idle::Completed;
+use super::idle::CompletedInputs;
 use super::kinds::{KindName, ServedKind};
-use super::live::{LiveSet, Wanted};
+use super::live::{CompiledSet, LiveSet};
+use super::outcome::AttemptEnd;
 use super::policy::{policy_of, policy_text};
-use super::registry::{Inbox, Sets, Taken};
-use super::rest::Rest;
+use super::registry::{Inbox, Sets, TakenSet};
 use super::turn::{Goal, Hold};
 use super::{abandonment, pre_terminate, rights};
-use crate::answers::RunAnswers;
 use crate::clock::SharedClock;
 use crate::dry_run::Journal;
 use crate::events::{Publisher, Subject};
@@ -42,13 +41,14 @@ use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
 use crate::resource::object_set::{ObjectSetStatus, SetOwner};
+use crate::response_budget::RunResponses;
 use crate::shards::Permit;
 
 /// The number of digest digits in the name of a change.
-const DIGITS: usize = 12;
+const CHANGE_NAME_DIGITS: usize = 12;
 
 /// The delay before a kind that the API did not serve is looked up again.
-const KIND_WAIT: Duration = Duration::from_secs(2);
+const KIND_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// The context in which a run reconciles the set of its owner.
 #[derive(Clone, Copy)]
@@ -56,7 +56,7 @@ pub(crate) struct SetRun<'a> {
     pub(crate) run: &'a Run,
     pub(crate) sets: &'a Sets,
     pub(crate) executor: &'a Executor,
-    pub(crate) answers: &'a RunAnswers,
+    pub(crate) responses: &'a RunResponses,
     pub(crate) permit: Option<&'a Permit>,
     pub(crate) metrics: &'a Metrics,
     pub(crate) clock: &'a SharedClock,
@@ -82,7 +82,7 @@ impl<'a> SetRun<'a> {
             run: self.run,
             sinks: self.executor.sinks(),
             kinds: &self.sets.kinds,
-            answers: self.answers,
+            responses: self.responses,
             permit: self.permit,
             metrics: self.metrics,
             stores: &self.sets.stores,
@@ -91,7 +91,7 @@ impl<'a> SetRun<'a> {
 
     /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` for a known owner, and
     /// for an invalid set, whose fault [`reconcile`](Self::reconcile) reports.
-    pub(crate) async fn check_if_new(self, request: &SetRequest) -> Option<Wanted> {
+    pub(crate) async fn check_if_new(self, request: &SetRequest) -> Option<CompiledSet> {
         let member = self.run.members().first()?;
         if !self.yields || self.sets.contains(&member.uid) {
             return None;
@@ -103,7 +103,7 @@ impl<'a> SetRun<'a> {
         let digests = Digests::of(self.sets.key.get().await.ok()?, request);
         tokio::task::yield_now().await;
         let owner = self.owner_of(member);
-        self.wanted(&owner, request, digests).await.ok()
+        self.desired(&owner, request, digests).await.ok()
     }
 
     /// Creates, updates and deletes members until no more progress is possible for now. `checked` is the result of
@@ -111,7 +111,7 @@ impl<'a> SetRun<'a> {
     pub(crate) async fn reconcile(
         self,
         request: &SetRequest,
-        checked: Option<Wanted>,
+        checked: Option<CompiledSet>,
     ) -> SetOutcome {
         let Some(owner) = self.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
@@ -135,7 +135,7 @@ impl<'a> SetRun<'a> {
         self,
         member: &Member,
         request: &SetRequest,
-        checked: Option<Wanted>,
+        checked: Option<CompiledSet>,
     ) -> Result<SetOutcome, Fault> {
         let Some(options) = &self.run.configurator().sets else {
             return Err(unsupported("the Configurator does not declare `spec.sets`"));
@@ -151,11 +151,12 @@ impl<'a> SetRun<'a> {
         let owner = self.owner_of(member);
         check_size(&request.set, options.max_entries)?;
         let key = self.sets.key.get().await?;
-        let digests = (checked.as_ref()).map_or_else(|| Digests::of(key, request), Wanted::digests);
+        let digests =
+            (checked.as_ref()).map_or_else(|| Digests::of(key, request), CompiledSet::digests);
         let termination = policy_text(request.set.termination_policy.as_ref());
         let policy = policy_of(&termination, &object);
         let hold = Hold::of(&object);
-        let completed = Completed {
+        let completed = CompletedInputs {
             digest: digests.all.clone(),
             termination_policy: termination.clone(),
             policy,
@@ -169,7 +170,7 @@ impl<'a> SetRun<'a> {
         {
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        let Taken { live, idle, inbox } = self.sets.take(&member.key, &member.uid);
+        let TakenSet { live, idle, inbox } = self.sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
             None => self.load(&owner).await?,
@@ -182,14 +183,14 @@ impl<'a> SetRun<'a> {
             Some(restored) => (restored, Digests::of(key, restored), None),
             None => (request, digests, checked),
         };
-        if set.wanted.as_ref().map(|wanted| &wanted.digest) != Some(&digests.all) {
-            let wanted = match checked {
-                Some(wanted) => wanted,
-                None => self.wanted(&owner, request, digests).await?,
+        if set.desired.as_ref().map(|desired| &desired.digest) != Some(&digests.all) {
+            let desired = match checked {
+                Some(desired) => desired,
+                None => self.desired(&owner, request, digests).await?,
             };
             pre_terminate::check(self.run, self.redactor, &request.set.pre_terminate)?;
             set.stored.version += 1;
-            set.want(wanted);
+            set.set_desired(desired);
         }
         if let Some(idle) = idle {
             self.sets.restore(*idle, &mut set, self.clock.now());
@@ -205,17 +206,17 @@ impl<'a> SetRun<'a> {
                 self.save(&mut set).await?;
             }
         }
-        let Some(wanted) = &set.wanted else {
+        let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
         };
-        let (checked, change) = (wanted.checked.clone(), change_of(wanted));
+        let (checked, change) = (desired.checked.clone(), change_of(desired));
         let keeps_members = self.is_canary || request.is_partial;
         let pruning = match keeps_members {
             true => Pruning::Suspended,
             false => pruning_of(&object, &change, options),
         };
-        let goal = Goal::Wanted(policy, pruning, &checked, &change);
-        set.seek_kinds();
+        let goal = Goal::Desired(policy, pruning, &checked, &change);
+        set.retry_unserved_kinds();
         set.completed = None;
         let mut redactor = self.redactor.clone();
         if let (Some(stored), Some(_)) = (&history, &restored) {
@@ -225,46 +226,48 @@ impl<'a> SetRun<'a> {
             redactor: &redactor,
             ..self
         };
-        let rest = redacting.turn(&mut set, &inbox, goal, hold).await?;
-        let lacks_kind = set.lacks_kind();
-        if let Rest::Failed(_) = rest {
+        let outcome = redacting.turn(&mut set, &inbox, goal, hold).await?;
+        let has_unserved_kind = set.has_unserved_kind();
+        if let AttemptEnd::Failed(_) = outcome {
             set.forget_failures();
         }
-        if let (Rest::Complete, false) = (&rest, request.is_partial) {
-            self.keep_pre_terminate(&mut set, &request.set.pre_terminate)
+        if let (AttemptEnd::Complete, false) = (&outcome, request.is_partial) {
+            self.store_pre_terminate(&mut set, &request.set.pre_terminate)
                 .await?;
             if let Some(history) = &mut history {
                 self.update_history(history, History::mark_ready).await?;
             }
         }
-        let results = match (&rest, request.needs_results) {
-            (Rest::Complete, true) => self.results(&set).await?,
+        let results = match (&outcome, request.needs_results) {
+            (AttemptEnd::Complete, true) => self.results(&set).await?,
             _ => Vec::new(),
         };
         // Otherwise members without an entry may remain, and a later run must prune them.
-        if let (Rest::Complete, None, false, None) = (&rest, hold, keeps_members, &restored) {
+        if let (AttemptEnd::Complete, None, false, None) =
+            (&outcome, hold, keeps_members, &restored)
+        {
             set.completed = Some(completed);
         }
-        Ok(match self.put(set, &inbox, rest) {
-            Rest::Complete => SetOutcome::Ready(results),
-            Rest::Waiting(wake_at) => {
-                let looks_at = lacks_kind.then(|| self.clock.now().after(KIND_WAIT));
+        Ok(match self.put(set, &inbox, outcome) {
+            AttemptEnd::Complete => SetOutcome::Ready(results),
+            AttemptEnd::Waiting(wake_at) => {
+                let retry_at = has_unserved_kind.then(|| self.clock.now().after(KIND_RETRY_DELAY));
                 SetOutcome::Waiting {
-                    wake_at: wake_at.into_iter().chain(looks_at).min(),
+                    wake_at: wake_at.into_iter().chain(retry_at).min(),
                 }
             }
             // No watch reports when a kind becomes served, so the run must retry.
-            Rest::Failed(fault) if lacks_kind => failed(fault, Reaction::Restart),
-            Rest::Failed(fault) => failed(fault, Reaction::Fail),
+            AttemptEnd::Failed(fault) if has_unserved_kind => failed(fault, Reaction::Restart),
+            AttemptEnd::Failed(fault) => failed(fault, Reaction::Fail),
         })
     }
 
     /// Returns a set to the registry. If watch events since the last plan changed anything, the run resumes immediately.
-    pub(super) fn put(self, set: Box<LiveSet>, inbox: &Inbox, rest: Rest) -> Rest {
+    pub(super) fn put(self, set: Box<LiveSet>, inbox: &Inbox, outcome: AttemptEnd) -> AttemptEnd {
         let now = self.clock.now();
         match self.sets.put(set, inbox, now) {
-            true => Rest::Waiting(Some(now)),
-            false => rest,
+            true => AttemptEnd::Waiting(Some(now)),
+            false => outcome,
         }
     }
 
@@ -292,12 +295,12 @@ impl<'a> SetRun<'a> {
     }
 
     /// Checks the set that a handler returned, and the rights that it needs.
-    async fn wanted(
+    async fn desired(
         self,
         owner: &SetOwner,
         request: &SetRequest,
         digests: Digests,
-    ) -> Result<Wanted, Fault> {
+    ) -> Result<CompiledSet, Fault> {
         let set = &request.set;
         let mut served: HashMap<(String, String), Option<ServedKind>> = HashMap::new();
         let mut kinds: Vec<Option<ServedKind>> = Vec::with_capacity(set.entries.len());
@@ -319,7 +322,7 @@ impl<'a> SetRun<'a> {
             kinds.push(kind);
         }
         let configurator = self.run.configurator();
-        let taken: Vec<&str> = request.taken.iter().map(String::as_str).collect();
+        let taken: Vec<&str> = request.taken_names.iter().map(String::as_str).collect();
         let group = group_of(&owner.api_version);
         let is_namespaced = |group: &str, kind: &str| {
             let kind = served.get(&(group.to_owned(), kind.to_owned()))?;
@@ -333,17 +336,17 @@ impl<'a> SetRun<'a> {
                 name: &owner.name,
             },
             partition: &configurator.key.namespace,
-            taken: &taken,
+            taken_names: &taken,
             is_namespaced: &is_namespaced,
         })?;
         let Digests { all, entries } = digests;
-        let compiled = Wanted::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        let compiled = CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
         rights::check(self.run, &compiled)?;
         Ok(compiled)
     }
 
     /// Waits until the shard permit allows writes.
-    pub(super) async fn write_ready(self) {
+    pub(super) async fn wait_for_permit(self) {
         if let Some(permit) = self.permit {
             permit.ready(None).await;
         }
@@ -362,7 +365,7 @@ impl<'a> SetRun<'a> {
         if self.journal.is_some() {
             return Ok(());
         }
-        self.write_ready().await;
+        self.wait_for_permit().await;
         let fences = Permit::fences_of(self.permit);
         let LiveSet {
             stored, members, ..
@@ -376,11 +379,11 @@ impl<'a> SetRun<'a> {
     /// Reads the members for the next handler. Omits the values of secrets.
     async fn results(self, set: &LiveSet) -> Result<Vec<(String, ResultEntry)>, Fault> {
         let actions = self.actions();
-        let Some(wanted) = &set.wanted else {
+        let Some(desired) = &set.desired else {
             return Ok(Vec::new());
         };
         let mut results = Vec::new();
-        for (entry, key, kind) in wanted.members() {
+        for (entry, key, kind) in desired.members() {
             let created = self.clock.now();
             let (sink, object) = match (key, kind) {
                 (MemberKey::Kubernetes { .. }, None) => continue,
@@ -417,9 +420,9 @@ impl<'a> SetRun<'a> {
 }
 
 /// Returns the name with which users confirm the change that a set makes. The name is stable as long as the handler returns the same set.
-pub(super) fn change_of(wanted: &Wanted) -> String {
-    let digest = digest_of([wanted.digest.as_bytes()]);
-    digest.chars().take(DIGITS).collect()
+pub(super) fn change_of(desired: &CompiledSet) -> String {
+    let digest = digest_of([desired.digest.as_bytes()]);
+    digest.chars().take(CHANGE_NAME_DIGITS).collect()
 }
 
 /// Returns how many members the change of this name may delete.
@@ -428,7 +431,7 @@ fn pruning_of(owner: &Value, change: &str, options: &SetOptions) -> Pruning {
         Some(confirmed) if confirmed == change => Pruning::Confirmed,
         _ => Pruning::UpTo {
             percent: options.max_prune_percent,
-            from: options.prune_from,
+            threshold: options.prune_limit_threshold,
         },
     }
 }

@@ -13,11 +13,11 @@ use configurator_core::time::Timestamp;
 use serde_json::Value;
 use tokio::sync::Notify;
 
-use super::idle::{Completed, IdleSet};
+use super::idle::{CompletedInputs, IdleSet};
 use super::inventory::InventoryStore;
 use super::kinds::{ServedKind, ServedKinds};
 use super::live::LiveSet;
-use super::seen::ReadFor;
+use super::snapshot::ReadSource;
 use super::status::UNCONFIRMED;
 use super::stores::Stores;
 use crate::metrics::{SetCounts, SetMetrics};
@@ -34,15 +34,15 @@ pub(crate) struct Sets {
     pub(super) stores: Stores,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: bool,
-    known: Mutex<Known>,
+    state: Mutex<RegistryState>,
     /// Hashes the member keys of idle sets.
     hasher: RandomState,
     /// Notified when the kinds to watch change.
-    wanted: Notify,
+    kinds_changed: Notify,
 }
 
 #[derive(Default)]
-struct Known {
+struct RegistryState {
     /// By the uid of the owner.
     sets: HashMap<String, Slot>,
     /// The owner's uid, by the id of the set.
@@ -51,20 +51,20 @@ struct Known {
 
 struct Slot {
     owner: ObjectRef,
-    set: Place,
+    set: SetLocation,
     watched: BTreeSet<WatchedKind>,
     /// The set's current contribution to the metrics.
     counts: Option<SetCounts>,
 }
 
-enum Place {
+enum SetLocation {
     AtRest(Box<LiveSet>),
     Idle(Box<IdleSet>),
     InRun(Arc<Inbox>),
 }
 
 /// A set that was taken into a run.
-pub(super) struct Taken {
+pub(super) struct TakenSet {
     /// The set, or `None` if it must be reloaded.
     pub(super) live: Option<Box<LiveSet>>,
     /// The summary of the set, if it was idle.
@@ -125,35 +125,35 @@ pub(crate) enum MemberObservation {
 
 impl Inbox {
     /// Applies the collected events, and returns whether anything changed that a plan depends on.
-    pub(super) fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
+    pub(super) fn apply_events(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut pending = self.pending();
         let PendingEvents {
             members, deferred, ..
         } = &mut *pending;
         members.extend(deferred.extract_if(|key, _| !set.is_creating(key)));
         drop(pending);
-        self.take_in_new(set, now)
+        self.apply_new_events(set, now)
     }
 
     /// Works like [`apply_events`](Self::apply_events), but leaves the deferred events for the next plan.
-    pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
+    pub(super) fn apply_new_events(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut pending = self.pending();
         let PendingEvents {
             members,
             listings,
             deferred,
         } = &mut *pending;
-        deferred.extend(members.extract_if(|key, shown| {
-            matches!(shown, MemberObservation::Watched(_)) && set.is_creating(key)
+        deferred.extend(members.extract_if(|key, observation| {
+            matches!(observation, MemberObservation::Watched(_)) && set.is_creating(key)
         }));
         let (members, listings) = (std::mem::take(members), std::mem::take(listings));
         drop(pending);
         let mut has_changed = false;
         for listing in listings {
-            has_changed |= listing.take_in(set, now);
+            has_changed |= listing.apply(set, now);
         }
-        for (key, shown) in members {
-            has_changed |= show(set, &key, &shown, now);
+        for (key, observation) in members {
+            has_changed |= observe(set, &key, &observation, now);
         }
         has_changed
     }
@@ -163,15 +163,15 @@ impl Inbox {
         self.notify.notified().await;
     }
 
-    fn put(&self, key: MemberKey, shown: MemberObservation) {
+    fn put(&self, key: MemberKey, observation: MemberObservation) {
         let mut pending = self.pending();
         pending.deferred.remove(&key);
-        pending.members.insert(key, shown);
+        pending.members.insert(key, observation);
         drop(pending);
         self.notify.notify_one();
     }
 
-    fn list(&self, listing: Arc<Listing>) {
+    fn put_listing(&self, listing: Arc<Listing>) {
         self.pending().listings.push(listing);
         self.notify.notify_one();
     }
@@ -184,7 +184,7 @@ impl Inbox {
 impl Listing {
     /// Marks members that are believed to exist but are not listed, so that they are read again. A member created after the listing is read
     /// needlessly.
-    fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
+    fn apply(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let is_missing = |key: &MemberKey| {
             let is_of_kind = matches!(key, MemberKey::Kubernetes { group, kind, namespace, .. }
                 if *group == self.watched.group && *kind == self.watched.kind && self.watched.covers(namespace));
@@ -197,7 +197,7 @@ impl Listing {
             .collect();
         let mut has_changed = false;
         for key in missing {
-            has_changed |= show(set, &key, &MemberObservation::Unselected, now);
+            has_changed |= observe(set, &key, &MemberObservation::Unselected, now);
         }
         has_changed
     }
@@ -218,9 +218,9 @@ impl Sets {
             stores,
             metrics,
             reports_every_change,
-            known: Mutex::default(),
+            state: Mutex::default(),
             hasher: RandomState::new(),
-            wanted: Notify::new(),
+            kinds_changed: Notify::new(),
         }
     }
 
@@ -240,51 +240,51 @@ impl Sets {
 
     /// Returns whether the owner's set is fully in memory and not taken by a run.
     pub(crate) fn is_at_rest(&self, uid: &str) -> bool {
-        let known = self.known();
-        let slot = known.sets.get(uid);
-        slot.is_some_and(|slot| matches!(slot.set, Place::AtRest(_)))
+        let state = self.state();
+        let slot = state.sets.get(uid);
+        slot.is_some_and(|slot| matches!(slot.set, SetLocation::AtRest(_)))
     }
 
     /// Returns whether the owner's set was completed with the same inputs, and nothing has changed since.
-    pub(super) fn is_complete(&self, uid: &str, completed: &Completed) -> bool {
-        let known = self.known();
-        match known.sets.get(uid).map(|slot| &slot.set) {
-            Some(Place::AtRest(set)) => set.completed.as_ref() == Some(completed),
-            Some(Place::Idle(set)) => !set.is_doubted && set.completed == *completed,
-            Some(Place::InRun(_)) | None => false,
+    pub(super) fn is_complete(&self, uid: &str, completed: &CompletedInputs) -> bool {
+        let state = self.state();
+        match state.sets.get(uid).map(|slot| &slot.set) {
+            Some(SetLocation::AtRest(set)) => set.completed.as_ref() == Some(completed),
+            Some(SetLocation::Idle(set)) => !set.is_stale && set.completed == *completed,
+            Some(SetLocation::InRun(_)) | None => false,
         }
     }
 
     /// Returns whether a run of this host has taken the set of an owner before.
     pub(super) fn contains(&self, uid: &str) -> bool {
-        self.known().sets.contains_key(uid)
+        self.state().sets.contains_key(uid)
     }
 
     /// Takes the set of an owner into a run.
-    pub(super) fn take(&self, owner: &ObjectRef, uid: &str) -> Taken {
+    pub(super) fn take(&self, owner: &ObjectRef, uid: &str) -> TakenSet {
         let inbox = Arc::<Inbox>::default();
-        let mut known = self.known();
-        let place = Place::InRun(inbox.clone());
-        let before = match known.sets.get_mut(uid) {
-            Some(slot) => Some(std::mem::replace(&mut slot.set, place)),
+        let mut state = self.state();
+        let location = SetLocation::InRun(inbox.clone());
+        let before = match state.sets.get_mut(uid) {
+            Some(slot) => Some(std::mem::replace(&mut slot.set, location)),
             None => {
                 let slot = Slot {
                     owner: owner.clone(),
-                    set: place,
+                    set: location,
                     watched: BTreeSet::new(),
                     counts: None,
                 };
-                known.sets.insert(uid.to_owned(), slot);
+                state.sets.insert(uid.to_owned(), slot);
                 None
             }
         };
         let (live, idle) = match before {
-            Some(Place::AtRest(set)) => (Some(set), None),
-            Some(Place::Idle(set)) => (None, Some(set)),
+            Some(SetLocation::AtRest(set)) => (Some(set), None),
+            Some(SetLocation::Idle(set)) => (None, Some(set)),
             // A run was dropped in the middle of an action, so the set is read again.
-            Some(Place::InRun(_)) | None => (None, None),
+            Some(SetLocation::InRun(_)) | None => (None, None),
         };
-        Taken { live, idle, inbox }
+        TakenSet { live, idle, inbox }
     }
 
     /// Restores the known member states into a reloaded set.
@@ -294,12 +294,12 @@ impl Sets {
 
     /// Replaces each complete set that had no events for `after` with a summary.
     pub(super) fn summarize(&self, after: Duration, now: Timestamp) {
-        for slot in self.known().sets.values_mut() {
-            if let Place::AtRest(set) = &mut slot.set
-                && now.since(set.touched) >= after
+        for slot in self.state().sets.values_mut() {
+            if let SetLocation::AtRest(set) = &mut slot.set
+                && now.since(set.observed_at) >= after
                 && let Some(idle) = IdleSet::of(set, &self.hasher, &self.metrics)
             {
-                slot.set = Place::Idle(Box::new(idle));
+                slot.set = SetLocation::Idle(Box::new(idle));
             }
         }
     }
@@ -308,26 +308,26 @@ impl Sets {
     /// started the watch of their kind, and a watch delivers each event only once.
     pub(super) fn subscribe(&self, set: &LiveSet) {
         let uid = set.stored.owner.uid.clone();
-        self.known().owners.insert(set.id.to_string(), uid);
+        self.state().owners.insert(set.id.to_string(), uid);
     }
 
     /// Sets the kinds to watch for the members of a set.
     pub(super) fn watch(&self, set: &LiveSet, watched: BTreeSet<WatchedKind>) {
-        let mut known = self.known();
+        let mut state = self.state();
         let uid = &set.stored.owner.uid;
-        let Some(slot) = known.sets.get_mut(uid) else {
+        let Some(slot) = state.sets.get_mut(uid) else {
             return;
         };
         if slot.watched != watched {
             slot.watched = watched;
-            self.wanted.notify_one();
+            self.kinds_changed.notify_one();
         }
     }
 
     /// Updates the metrics of a set.
     pub(super) fn count(&self, uid: &str, counts: SetCounts) {
-        let mut known = self.known();
-        if let Some(slot) = known.sets.get_mut(uid) {
+        let mut state = self.state();
+        if let Some(slot) = state.sets.get_mut(uid) {
             let before = slot.counts.as_ref();
             self.metrics.count(before, Some(&counts));
             let is_unconfirmed = |counts: &SetCounts| counts.state == UNCONFIRMED;
@@ -340,91 +340,91 @@ impl Sets {
 
     /// Stores a set after a run, and applies the watch events that arrived meanwhile. Returns whether the set needs another run.
     pub(super) fn put(&self, mut set: Box<LiveSet>, inbox: &Inbox, now: Timestamp) -> bool {
-        let mut known = self.known();
+        let mut state = self.state();
         // No event can arrive while the lock is held.
-        let has_changed = inbox.take_in(&mut set, now);
-        if let Some(slot) = known.sets.get_mut(&set.stored.owner.uid) {
-            slot.set = Place::AtRest(set);
+        let has_changed = inbox.apply_events(&mut set, now);
+        if let Some(slot) = state.sets.get_mut(&set.stored.owner.uid) {
+            slot.set = SetLocation::AtRest(set);
         }
         has_changed
     }
 
     /// Forgets the set of an owner. It is read again when it is needed.
     pub(crate) fn forget(&self, uid: &str) {
-        let mut known = self.known();
-        if let Some(slot) = known.sets.remove(uid) {
+        let mut state = self.state();
+        if let Some(slot) = state.sets.remove(uid) {
             self.metrics.count(slot.counts.as_ref(), None);
         }
-        known.owners.retain(|_, owner| owner != uid);
-        self.wanted.notify_one();
+        state.owners.retain(|_, owner| owner != uid);
+        self.kinds_changed.notify_one();
     }
 
     /// Forgets the sets of owners that another host has taken over.
     pub(crate) fn release_owners(&self, is_released: impl Fn(&str) -> bool) {
-        let mut known = self.known();
-        for (_, slot) in known.sets.extract_if(|uid, _| is_released(uid)) {
+        let mut state = self.state();
+        for (_, slot) in state.sets.extract_if(|uid, _| is_released(uid)) {
             self.metrics.count(slot.counts.as_ref(), None);
         }
-        known.owners.retain(|_, uid| !is_released(uid));
-        self.wanted.notify_one();
+        state.owners.retain(|_, uid| !is_released(uid));
+        self.kinds_changed.notify_one();
     }
 
     /// Waits until the kinds to watch change.
-    pub(crate) async fn wanted(&self) {
-        self.wanted.notified().await;
+    pub(crate) async fn kinds_changed(&self) {
+        self.kinds_changed.notified().await;
     }
 
     /// Returns the member kinds to watch.
     pub(crate) fn watched(&self) -> HashSet<WatchedKind> {
-        let known = self.known();
-        let sets = known.sets.values();
+        let state = self.state();
+        let sets = state.sets.values();
         sets.flat_map(|slot| slot.watched.iter().cloned()).collect()
     }
 
     /// Returns the store members that are known to exist, for sets that are not in a run: all of them, or only the unready ones.
-    pub(super) fn polled(&self, all: bool) -> Vec<PolledMember> {
-        let known = self.known();
-        let mut polled = Vec::new();
-        for (id, uid) in &known.owners {
-            let keys: Vec<MemberKey> = match known.sets.get(uid).map(|slot| &slot.set) {
-                Some(Place::AtRest(set)) => set.members_in_stores(all).cloned().collect(),
-                Some(Place::Idle(set)) if all => set.in_stores.to_vec(),
-                Some(Place::Idle(_) | Place::InRun(_)) | None => Vec::new(),
+    pub(super) fn members_to_poll(&self, all: bool) -> Vec<PolledMember> {
+        let state = self.state();
+        let mut members_to_poll = Vec::new();
+        for (id, uid) in &state.owners {
+            let keys: Vec<MemberKey> = match state.sets.get(uid).map(|slot| &slot.set) {
+                Some(SetLocation::AtRest(set)) => set.members_in_stores(all).cloned().collect(),
+                Some(SetLocation::Idle(set)) if all => set.in_stores.to_vec(),
+                Some(SetLocation::Idle(_) | SetLocation::InRun(_)) | None => Vec::new(),
             };
             let set = |key| PolledMember {
                 set: id.clone(),
                 key,
             };
-            polled.extend(keys.into_iter().map(set));
+            members_to_poll.extend(keys.into_iter().map(set));
         }
-        polled
+        members_to_poll
     }
 
     /// Applies a watch event for a member of the set with this id. Returns the owner if it needs a run.
-    pub(crate) fn show(
+    pub(crate) fn observe(
         &self,
         id: &str,
         key: MemberKey,
-        shown: MemberObservation,
+        observation: MemberObservation,
         now: Timestamp,
     ) -> Option<ObjectRef> {
-        let mut known = self.known();
-        let uid = known.owners.get(id)?.clone();
-        let slot = known.sets.get_mut(&uid)?;
+        let mut state = self.state();
+        let uid = state.owners.get(id)?.clone();
+        let slot = state.sets.get_mut(&uid)?;
         let is_reported = self.reports_every_change && matches!(key, MemberKey::Kubernetes { .. });
         let has_changed = match &mut slot.set {
-            Place::InRun(inbox) => {
-                inbox.put(key, shown);
+            SetLocation::InRun(inbox) => {
+                inbox.put(key, observation);
                 false
             }
-            Place::AtRest(set) => show(set, &key, &shown, now),
-            Place::Idle(set) => set.show(&self.hasher, &key, &shown),
+            SetLocation::AtRest(set) => observe(set, &key, &observation, now),
+            SetLocation::Idle(set) => set.observe(&self.hasher, &key, &observation),
         };
         (has_changed || is_reported).then(|| slot.owner.clone())
     }
 
     /// Applies a watch's listing of all objects of a kind that carry the set label. Returns the owners of missing members.
-    pub(crate) fn listed(
+    pub(crate) fn apply_listing(
         &self,
         watched: &WatchedKind,
         objects: HashSet<MemberKey>,
@@ -437,16 +437,16 @@ impl Sets {
             objects,
         });
         let mut owners = Vec::new();
-        for slot in self.known().sets.values_mut() {
+        for slot in self.state().sets.values_mut() {
             match &mut slot.set {
-                Place::InRun(inbox) => inbox.list(listing.clone()),
-                Place::AtRest(set) => {
-                    if listing.take_in(set, now) {
+                SetLocation::InRun(inbox) => inbox.put_listing(listing.clone()),
+                SetLocation::AtRest(set) => {
+                    if listing.apply(set, now) {
                         owners.push(slot.owner.clone());
                     }
                 }
-                Place::Idle(set) => {
-                    if set.list(&self.hasher, watched, |key| hashes.contains(&key)) {
+                SetLocation::Idle(set) => {
+                    if set.apply_listing(&self.hasher, watched, |key| hashes.contains(&key)) {
                         owners.push(slot.owner.clone());
                     }
                 }
@@ -455,36 +455,41 @@ impl Sets {
         owners
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, RegistryState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Drop for Sets {
     fn drop(&mut self) {
-        for slot in self.known().sets.values() {
+        for slot in self.state().sets.values() {
             self.metrics.count(slot.counts.as_ref(), None);
         }
     }
 }
 
 /// Applies a watch event, and returns whether anything changed that a plan depends on.
-fn show(set: &mut LiveSet, key: &MemberKey, shown: &MemberObservation, now: Timestamp) -> bool {
+fn observe(
+    set: &mut LiveSet,
+    key: &MemberKey,
+    observation: &MemberObservation,
+    now: Timestamp,
+) -> bool {
     let is_known = set
         .members
         .get(key)
-        .is_some_and(|known| known.member.is_some());
-    match shown {
+        .is_some_and(|state| state.member.is_some());
+    match observation {
         // An object that carries the label without a record is found when its entry is written.
         _ if !is_known => false,
-        MemberObservation::Object(object) => set.observe(key, Some(object), ReadFor::Look, now),
+        MemberObservation::Object(object) => set.observe(key, Some(object), ReadSource::Read, now),
         // This version was already read.
         MemberObservation::Watched(object) if set.has_version(key, object.version()) => false,
         MemberObservation::Watched(object) => {
-            set.observe(key, Some(&object.to_value()), ReadFor::Look, now)
+            set.observe(key, Some(&object.to_value()), ReadSource::Read, now)
         }
         MemberObservation::Unselected => {
-            set.doubt(key);
+            set.invalidate(key);
             true
         }
     }
@@ -492,7 +497,7 @@ fn show(set: &mut LiveSet, key: &MemberKey, shown: &MemberObservation, now: Time
 
 impl WatchedKind {
     /// Returns the same kind for all namespaces.
-    pub(super) fn everywhere(&self) -> Self {
+    pub(super) fn in_all_namespaces(&self) -> Self {
         Self {
             namespace: String::new(),
             ..self.clone()

@@ -77,7 +77,7 @@ impl<'a> MemberRequests<'a> {
                 let object = match live {
                     Some(live) => {
                         let mut object = object.to_value();
-                        super::ignored(entry).copy(live, &mut object);
+                        super::ignored_paths(entry).copy(live, &mut object);
                         document(&object)?
                     }
                     None => object,
@@ -85,7 +85,7 @@ impl<'a> MemberRequests<'a> {
                 (object, None)
             }
         };
-        let marked = marks.put_on(&object, version).map_err(|error| {
+        let marked = marks.apply_to(&object, version).map_err(|error| {
             let message = format!("the object of an entry is {error}");
             Fault::new(FaultKind::ResourceGeneric, message)
         })?;
@@ -103,15 +103,20 @@ impl<'a> MemberRequests<'a> {
     ) -> Result<Option<AuthorizedOperation>, Fault> {
         let options = self.run.configurator().sets.as_ref();
         let adopted = options.map_or(&[][..], |options| &options.adopted_managers);
-        let is_adopted = |manager: &str| adopted.iter().any(|of| glob::matches(of, manager));
-        let own = field_manager::of_sets(self.configurator());
-        let Some(fields) = managed_fields::handed_over(live, is_adopted, &own) else {
+        let is_adopted = |manager: &str| {
+            adopted
+                .iter()
+                .any(|pattern| glob::matches(pattern, manager))
+        };
+        let set_manager = field_manager::of_sets(self.configurator());
+        let Some(fields) = managed_fields::transfer_ownership(live, is_adopted, &set_manager)
+        else {
             return Ok(None);
         };
         let version = text(live, "/metadata/resourceVersion");
         let mut target = request(KubernetesVerb::Apply, key, kind);
         target.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
-        let authorized = self.run.authorize_handover(&target, &fields, &own);
+        let authorized = self.run.authorize_handover(&target, &fields, &set_manager);
         Ok(Some(authorized.map_err(|denied| denied.into_fault())?))
     }
 
@@ -169,21 +174,21 @@ impl<'a> MemberRequests<'a> {
         (key, kind): (&MemberKey, &ServedKind),
         live: &Value,
     ) -> Result<[AuthorizedOperation; 2], Fault> {
-        let own = field_manager::of_sets(self.configurator());
+        let set_manager = field_manager::of_sets(self.configurator());
         let uid = text(live, "/metadata/uid");
-        let mut owned = managed_fields::owned_by(&own, live);
+        let mut owned = managed_fields::owned_by(&set_manager, live);
         marks::remove(&mut owned);
-        let mut keep = request(KubernetesVerb::Apply, key, kind);
-        keep.body = Some(document(&owned)?);
-        keep.precondition = Some(precondition(uid, None));
-        keep.force = true;
-        let mut leave = request(KubernetesVerb::Apply, key, kind);
-        leave.body = Some(document(&json!({}))?);
-        leave.precondition = Some(precondition(uid, None));
+        let mut transfer = request(KubernetesVerb::Apply, key, kind);
+        transfer.body = Some(document(&owned)?);
+        transfer.precondition = Some(precondition(uid, None));
+        transfer.force = true;
+        let mut unmark = request(KubernetesVerb::Apply, key, kind);
+        unmark.body = Some(document(&json!({}))?);
+        unmark.precondition = Some(precondition(uid, None));
         let released = field_manager::of_released(self.configurator());
         Ok([
-            self.authorize(keep, &released)?,
-            self.authorize(leave, &own)?,
+            self.authorize(transfer, &released)?,
+            self.authorize(unmark, &set_manager)?,
         ])
     }
 

@@ -13,13 +13,13 @@ use configurator_core::request::{KubernetesVerb, ObjectKey, SinkName};
 use configurator_core::run::Run;
 
 use super::kinds::{KindName, ServedKind};
-use super::live::{Wanted, object_of};
+use super::live::{CompiledSet, object_of};
 use super::requests::MemberRequests;
 use super::stores::StoreRequests;
 use crate::objects::text;
 
 /// The verbs that no rule grants, by subject.
-type Lacking = BTreeMap<Subject, BTreeSet<&'static str>>;
+type MissingVerbs = BTreeMap<Subject, BTreeSet<&'static str>>;
 
 /// The kind, key or secret that a rule applies to. For a key or secret, the namespace identifies the partition, and is `None` for the
 /// Configurator's own partition.
@@ -44,18 +44,18 @@ enum Subject {
 ///
 /// # Errors
 /// Fails with [`FaultKind::ResourcePermission`] and the list of missing rules. Also fails if an entry cannot be sent under any rules.
-pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
+pub(super) fn check(run: &Run, desired: &CompiledSet) -> Result<(), Fault> {
     let requests = MemberRequests { run };
     let stores = StoreRequests { run };
-    let mut lacking = Lacking::new();
+    let mut missing = MissingVerbs::new();
     let mut reason = None;
-    let defined = LazyCell::new(|| DefinedKinds::of(wanted));
-    for (entry, key, served) in wanted.members() {
+    let defined = LazyCell::new(|| DefinedKinds::of(desired));
+    for (entry, key, served) in desired.members() {
         let kind = match served {
             Some(kind) => Some(Cow::Borrowed(kind)),
             None => KindName::of(entry).and_then(|name| defined.find(&name).map(Cow::Owned)),
         };
-        let asked = match &kind {
+        let checked = match &kind {
             Some(kind) => {
                 let object = object_key(key, kind);
                 let apply = requests.apply_unmarked((key, kind), entry);
@@ -66,10 +66,10 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
                     ("watch", run.check_watch(&object)),
                 ]
             }
-            None => stores.asked(key),
+            None => stores.check_verbs(key),
         };
-        for (verb, asked) in asked {
-            let Err(fault) = asked else { continue };
+        for (verb, checked) in checked {
+            let Err(fault) = checked else { continue };
             if fault.kind != FaultKind::ResourcePermission {
                 return Err(Fault {
                     message: format!("entry {:?}: {}", entry.name, fault.message),
@@ -94,7 +94,7 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
                     }
                 }
             };
-            lacking.entry(subject).or_default().insert(verb);
+            missing.entry(subject).or_default().insert(verb);
             reason.get_or_insert_with(|| format!("entry {:?}: {}", entry.name, fault.message));
         }
     }
@@ -104,7 +104,7 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
             FaultKind::ResourcePermission,
             format!(
                 "no member was written, because rules are missing: {reason}. The set needs:\n{}",
-                rules(&lacking)
+                rules(&missing)
             ),
         )),
     }
@@ -114,14 +114,14 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
 struct DefinedKinds(HashMap<(String, String), (String, bool)>);
 
 impl DefinedKinds {
-    fn of(wanted: &Wanted) -> Self {
+    fn of(desired: &CompiledSet) -> Self {
         let mut kinds = HashMap::new();
-        let entries = wanted.checked.graph.entries().iter();
+        let entries = desired.checked.graph.entries().iter();
         for (index, entry) in entries.enumerate() {
             let Some(Provides::Kind { group, kind }) = &entry.provides else {
                 continue;
             };
-            let object = wanted.entry(index).and_then(|(entry, _)| object_of(entry));
+            let object = desired.entry(index).and_then(|(entry, _)| object_of(entry));
             let definition = object.map(Document::to_value).unwrap_or_default();
             let plural = text(&definition, "/spec/names/plural").to_owned();
             let is_namespaced = text(&definition, "/spec/scope") == "Namespaced";
@@ -159,10 +159,10 @@ fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
 }
 
 /// Formats the rules in the syntax of `spec.capabilities`.
-fn rules(lacking: &Lacking) -> String {
+fn rules(missing: &MissingVerbs) -> String {
     let mut text = String::new();
     let mut sink = "";
-    for (subject, verbs) in lacking {
+    for (subject, verbs) in missing {
         if sink != subject.sink().name() {
             sink = subject.sink().name();
             let _ = writeln!(text, "{sink}:");

@@ -53,7 +53,7 @@ pub(super) fn of_plan(
                 EntryState::Blocked { by } => name_of(graph, *by),
                 _ => String::new(),
             },
-            reason: shortened(&plan.reason(graph, index).unwrap_or_default()),
+            reason: truncated(&plan.reason(graph, index).unwrap_or_default()),
         });
     let ready = plan
         .entries
@@ -79,10 +79,10 @@ pub(super) fn of_plan(
     )
 }
 
-/// Returns the status of the set of an owner that is being deleted. `unprepared` is the reason why no member may be deleted yet.
+/// Returns the status of the set of an owner that is being deleted. `blocked_reason` is the reason why no member may be deleted yet.
 pub(super) fn of_deletion(
     deletion: &Deletion,
-    unprepared: Option<&str>,
+    blocked_reason: Option<&str>,
     members: &Members,
 ) -> ObjectSetStatus {
     let (state, reason) = match deletion.state {
@@ -91,7 +91,7 @@ pub(super) fn of_deletion(
             Some("the termination policy of the owner is DoNotTerminate".to_owned()),
         ),
         DeletionState::Failed => ("Failed", None),
-        DeletionState::Preparing => ("Deleting", unprepared.map(shortened)),
+        DeletionState::Preparing => ("Deleting", blocked_reason.map(truncated)),
         DeletionState::Progressing | DeletionState::Complete => ("Deleting", None),
     };
     let removals = of_removals(&deletion.members, members).collect();
@@ -99,7 +99,7 @@ pub(super) fn of_deletion(
 }
 
 /// Marks the status as suspended.
-pub(super) fn suspend(status: &mut ObjectSetStatus) {
+pub(super) fn mark_suspended(status: &mut ObjectSetStatus) {
     let is_complete = status.state == "Ready";
     status.state = SUSPENDED.to_owned();
     if !is_complete {
@@ -108,7 +108,7 @@ pub(super) fn suspend(status: &mut ObjectSetStatus) {
 }
 
 /// Marks the status as drifted: the set was changed externally, and no handler currently maintains it.
-pub(super) fn drift(status: &mut ObjectSetStatus) {
+pub(super) fn mark_drifted(status: &mut ObjectSetStatus) {
     status.state = DRIFTED.to_owned();
 }
 
@@ -142,7 +142,7 @@ fn of_removals<'a>(
             entry: member.map_or_else(String::new, |member| member.facts.entry.clone()),
             state: state.to_owned(),
             waits_for,
-            reason: shortened(&reason),
+            reason: truncated(&reason),
         }
     })
 }
@@ -247,6 +247,6 @@ fn name_of(graph: &Graph, index: usize) -> String {
     entry.map_or_else(String::new, |entry| entry.name.clone())
 }
 
-fn shortened(reason: &str) -> String {
+fn truncated(reason: &str) -> String {
     reason.chars().take(MAX_REASON).collect()
 }

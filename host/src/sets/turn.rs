@@ -18,23 +18,23 @@ use configurator_core::retry::{self, Decision};
 use configurator_core::time::Timestamp;
 use serde_json::Value;
 
-use super::actions::{Done, FIELDS_OF_OTHERS, Prepared, object_in};
+use super::actions::{ActionOutcome, FIELD_CONFLICT_MESSAGE, PreparedAction, object_in};
 use super::kinds::KindName;
-use super::live::{LiveSet, Wanted};
+use super::live::{CompiledSet, LiveSet};
+use super::outcome::{AttemptEnd, PlannedState, counts, outcome_and_status};
 use super::reconcile::{SetRun, generation_of, invalid};
 use super::registry::{Inbox, WatchedKind};
-use super::rest::{PlannedState, Rest, at_rest, counts};
-use super::seen::ReadFor;
+use super::snapshot::ReadSource;
 use super::status;
-use super::window::{Starts, Window};
-use crate::clock::until;
+use super::window::{StartPermits, Window};
+use crate::clock::sleep_until;
 use crate::events::HostEvent;
 use crate::kubernetes_faults::is_immutable;
 use crate::metrics::{MemberCounts, SetCounts};
 use crate::resource::object_set::ObjectSetStatus;
 
 /// The interval at which a long attempt publishes the status of its set.
-const PROGRESS: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The number of random bytes in a nonce.
 const NONCE_SIZE: usize = 12;
@@ -50,9 +50,9 @@ pub(super) struct Planned<'a> {
 #[derive(Clone, Copy)]
 pub(super) enum Goal<'a> {
     /// Each entry has its member, and no other member is left. The text names the change that this makes.
-    Wanted(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
+    Desired(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
     /// No member remains. The text, if set, is the reason why no member may be deleted yet.
-    None(TerminationPolicy, Option<&'a str>),
+    Empty(TerminationPolicy, Option<&'a str>),
 }
 
 /// The reason why a set is only read, not written.
@@ -79,23 +79,23 @@ impl SetRun<'_> {
         inbox: &Inbox,
         goal: Goal<'_>,
         hold: Option<Hold>,
-    ) -> Result<Rest, Fault> {
+    ) -> Result<AttemptEnd, Fault> {
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_turn(set, goal, hold, journal)).await;
         }
         let actions = self.actions();
         let parallel = self.run.configurator().concurrency;
-        let starts = Starts::new(parallel);
+        let starts = StartPermits::new(parallel);
         let mut window = Window::new(&starts, parallel);
         let (mut is_dirty, mut has_new_members) = (false, false);
         let mut published = self.clock.now();
         loop {
-            inbox.take_in(set, self.clock.now());
+            inbox.apply_events(set, self.clock.now());
             let mut planned = self.plan(set, goal, window.capacity());
-            let mut held = Vec::new();
+            let mut withheld = Vec::new();
             if hold.is_some() {
                 let is_held = |action: &mut Action| !matches!(action, Action::Observe(_));
-                held.extend(planned.actions.extract_if(.., is_held));
+                withheld.extend(planned.actions.extract_if(.., is_held));
                 planned.wake_at = None;
             }
             let (records, to_perform): (Vec<Action>, Vec<Action>) = planned
@@ -109,7 +109,7 @@ impl SetRun<'_> {
                 continue;
             }
             window.extend(to_perform.iter().filter_map(|action| {
-                let prepared = Prepared::new(action, set)?;
+                let prepared = PreparedAction::new(action, set)?;
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
@@ -121,28 +121,28 @@ impl SetRun<'_> {
             window.fill();
             if window.is_empty() {
                 self.watch(set).await?;
-                let (mut rest, mut status) = at_rest(&planned.state, &set.members);
+                let (mut end, mut status) = outcome_and_status(&planned.state, &set.members);
                 match (hold, goal) {
-                    (Some(Hold::Suspended), _) => status::suspend(&mut status),
-                    (Some(Hold::Unattended), Goal::Wanted(_, _, checked, _)) => {
-                        if self.report_drift(set, checked, &held) {
-                            status::drift(&mut status);
+                    (Some(Hold::Suspended), _) => status::mark_suspended(&mut status),
+                    (Some(Hold::Unattended), Goal::Desired(_, _, checked, _)) => {
+                        if self.report_drift(set, checked, &withheld) {
+                            status::mark_drifted(&mut status);
                         }
                     }
-                    (Some(Hold::Unattended), Goal::None(..)) | (None, _) => {}
+                    (Some(Hold::Unattended), Goal::Empty(..)) | (None, _) => {}
                 }
-                if hold.is_some() && !matches!(rest, Rest::Complete) {
-                    rest = Rest::Waiting(None);
+                if hold.is_some() && !matches!(end, AttemptEnd::Complete) {
+                    end = AttemptEnd::Waiting(None);
                 }
                 self.complete(set, &mut status);
                 if is_dirty {
                     self.save_with(set, Some(&status)).await?;
                 }
                 self.publish(set, status, counts(&planned.state)).await?;
-                return Ok(rest);
+                return Ok(end);
             }
             let now = self.clock.now();
-            if hold.is_none() && now >= published.after(PROGRESS) {
+            if hold.is_none() && now >= published.after(PROGRESS_INTERVAL) {
                 published = now;
                 self.publish_progress(set, &planned.state).await;
             }
@@ -154,8 +154,8 @@ impl SetRun<'_> {
                             tokio::task::yield_now().await;
                         }
                         for outcome in outcomes {
-                            let (key, done) = outcome?;
-                            self.on_done(set, &key, done);
+                            let (key, action_outcome) = outcome?;
+                            self.on_action_outcome(set, &key, action_outcome);
                         }
                         if is_plan_due {
                             break;
@@ -163,11 +163,11 @@ impl SetRun<'_> {
                     }
                     () = inbox.notified() => {
                         // Most events are the echoes of the actions.
-                        if inbox.take_in_new(set, self.clock.now()) {
+                        if inbox.apply_new_events(set, self.clock.now()) {
                             break;
                         }
                     }
-                    () = until(self.clock.clone(), planned.wake_at) => break,
+                    () = sleep_until(self.clock.clone(), planned.wake_at) => break,
                 }
             }
         }
@@ -175,7 +175,7 @@ impl SetRun<'_> {
 
     /// Publishes the progress of an attempt. The attempt continues if the write fails.
     async fn publish_progress(self, set: &mut LiveSet, state: &PlannedState<'_>) {
-        let (_, mut status) = at_rest(state, &set.members);
+        let (_, mut status) = outcome_and_status(state, &set.members);
         self.complete(set, &mut status);
         if let Err(fault) = self.publish(set, status, counts(state)).await {
             tracing::debug!(object_set = %set.stored.object_set, %fault, "the progress of the set could not be published");
@@ -190,7 +190,7 @@ impl SetRun<'_> {
     ) -> Planned<'g> {
         let now = self.clock.now();
         match goal {
-            Goal::Wanted(policy, pruning, checked, change) => {
+            Goal::Desired(policy, pruning, checked, change) => {
                 let input = PlanInput {
                     graph: &checked.graph,
                     version: set.stored.version,
@@ -203,56 +203,61 @@ impl SetRun<'_> {
                 Planned {
                     actions: std::mem::take(&mut plan.actions),
                     wake_at: plan.wake_at,
-                    state: PlannedState::Wanted(plan, checked, change),
+                    state: PlannedState::Desired(plan, checked, change),
                 }
             }
-            Goal::None(policy, unprepared) => {
+            Goal::Empty(policy, blocked_reason) => {
                 let mut deletion = delete(&DeletionInput {
                     members: &set.members,
                     policy,
-                    is_prepared: unprepared.is_none(),
+                    is_prepared: blocked_reason.is_none(),
                     parallel,
                     now,
                 });
                 Planned {
                     actions: std::mem::take(&mut deletion.actions),
                     wake_at: deletion.wake_at,
-                    state: PlannedState::Deletion(deletion, unprepared),
+                    state: PlannedState::Deletion(deletion, blocked_reason),
                 }
             }
         }
     }
 
-    pub(super) fn on_done(self, set: &mut LiveSet, key: &MemberKey, done: Done) {
+    pub(super) fn on_action_outcome(
+        self,
+        set: &mut LiveSet,
+        key: &MemberKey,
+        outcome: ActionOutcome,
+    ) {
         let now = self.clock.now();
-        let rejection = match done {
-            Done::Seen(object, read_for) => {
-                set.observe(key, object.as_deref(), read_for, now);
+        let rejection = match outcome {
+            ActionOutcome::Observed(object, source) => {
+                set.observe(key, object.as_deref(), source, now);
                 None
             }
-            Done::Created(response) => {
+            ActionOutcome::Created(response) => {
                 match object_in(&response) {
-                    Some(object) => drop(set.observe(key, Some(&object), ReadFor::Write, now)),
-                    None => set.doubt(key),
+                    Some(object) => drop(set.observe(key, Some(&object), ReadSource::Write, now)),
+                    None => set.invalidate(key),
                 }
                 None
             }
-            Done::Repaired(object, message) => {
-                set.observe(key, Some(&object), ReadFor::Write, now);
-                let is_fight = set.corrected(key, now);
+            ActionOutcome::Repaired(object, message) => {
+                set.observe(key, Some(&object), ReadSource::Write, now);
+                let is_fight = set.record_correction(key, now);
                 self.report_repair(key, message.as_deref(), is_fight);
                 None
             }
-            Done::NoKind => {
+            ActionOutcome::NoKind => {
                 set.lose_kind(key);
                 None
             }
-            Done::Rejected(fault) => Some(fault),
+            ActionOutcome::Rejected(fault) => Some(fault),
         };
         let is_rejected = rejection.is_some();
         let rejection = rejection.map(|fault| self.rejection(set, key, fault, now));
         if !is_rejected {
-            set.tries.remove(key);
+            set.attempts.remove(key);
         }
         set.end_action(key, rejection);
     }
@@ -265,7 +270,7 @@ impl SetRun<'_> {
         fault: Fault,
         now: Timestamp,
     ) -> Rejection {
-        let tries = set.tries.entry(key.clone()).or_default();
+        let attempts = set.attempts.entry(key.clone()).or_default();
         let is_immutable = is_immutable(&fault);
         // Waiting does not resolve a conflict with another field manager.
         let is_conflict = fault.kind == FaultKind::ResourceConflict;
@@ -273,10 +278,10 @@ impl SetRun<'_> {
         if is_conflict {
             failure.reaction = Reaction::Fail;
         }
-        let jitter = mix(u64::from(tries.failures) ^ now.as_millis().unsigned_abs());
+        let jitter = mix(u64::from(attempts.failures) ^ now.as_millis().unsigned_abs());
         let policy = &self.run.configurator().retry;
-        let verdict = retry::decide(failure, *tries, policy, jitter);
-        *tries = verdict.tries;
+        let verdict = retry::decide(failure, *attempts, policy, jitter);
+        *attempts = verdict.attempts;
         Rejection {
             kind: match verdict.decision {
                 _ if is_immutable => RejectionKind::Immutable,
@@ -298,7 +303,10 @@ impl SetRun<'_> {
         let conflicts = match conflict {
             None if key.partition().is_some() => " the store does not record the writer",
             None => " no field manager has the fields that differed",
-            Some(conflict) => conflict.split(FIELDS_OF_OTHERS).nth(1).unwrap_or(conflict),
+            Some(conflict) => conflict
+                .split(FIELD_CONFLICT_MESSAGE)
+                .nth(1)
+                .unwrap_or(conflict),
         };
         tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was corrected");
         let emit_event = |reason: &'static str, message: String| {
@@ -312,7 +320,7 @@ impl SetRun<'_> {
             format!("{key} was changed by others and is corrected:{conflicts}"),
         );
         if is_fight {
-            self.sets.metrics.fight_began();
+            self.sets.metrics.fight_started();
             let advice = match key.partition() {
                 None => "list the fields in `ignored-paths` of the entry, or stop the other writer",
                 Some(_) => "stop the other writer, or remove the entry",
@@ -345,7 +353,7 @@ impl SetRun<'_> {
         status: ObjectSetStatus,
         members: MemberCounts,
     ) -> Result<(), Fault> {
-        self.write_ready().await;
+        self.wait_for_permit().await;
         let counts = SetCounts {
             state: status.state.clone(),
             members,
@@ -360,14 +368,14 @@ impl SetRun<'_> {
         if set.is_watched {
             return Ok(());
         }
-        let unserved = set.wanted.iter_mut().flat_map(Wanted::unserved);
-        for (entry, wanted) in unserved {
+        let unserved = set.desired.iter_mut().flat_map(CompiledSet::unserved);
+        for (entry, desired) in unserved {
             if let Some(name) = KindName::of(entry) {
-                wanted.kind = self.sets.kinds.find(&name).await?;
+                desired.kind = self.sets.kinds.find(&name).await?;
             }
         }
-        let wanted = set.wanted.as_ref();
-        let members = wanted.into_iter().flat_map(Wanted::members);
+        let desired = set.desired.as_ref();
+        let members = desired.into_iter().flat_map(CompiledSet::members);
         let mut members = Vec::from_iter(members.filter_map(|(_, key, kind)| Some((kind?, key))));
         members.dedup_by_key(|(kind, key)| (*kind, key.namespace()));
         let mut watched: BTreeSet<WatchedKind> = members
@@ -375,15 +383,15 @@ impl SetRun<'_> {
             .filter_map(|(kind, key)| WatchedKind::of(kind, key))
             .collect();
         for (key, _) in set.members.inventory() {
-            if wanted.is_none_or(|wanted| wanted.entry_of(key).is_none())
+            if desired.is_none_or(|desired| desired.entry_of(key).is_none())
                 && let Some(kind) = self.sets.kinds.preferred(key).await?
             {
                 watched.extend(WatchedKind::of(&kind, key));
             }
         }
         self.sets.watch(set, watched);
-        let mut wanted = set.wanted.iter_mut().flat_map(Wanted::unserved);
-        set.is_watched = wanted.next().is_none();
+        let mut desired = set.desired.iter_mut().flat_map(CompiledSet::unserved);
+        set.is_watched = desired.next().is_none();
         Ok(())
     }
 }

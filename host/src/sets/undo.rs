@@ -36,7 +36,7 @@ impl StoredHistory {
         let (request, token) = marks::annotation(owner, marks::UNDO)?.rsplit_once(':')?;
         // An empty history has nothing to restore, so it needs no token. It only skips the revision numbers of a leftover annotation.
         let is_empty = self.history.latest() == 0;
-        Undo::parse(request).filter(|_| is_empty || key.is_seal(&self.token_parts(request), token))
+        Undo::parse(request).filter(|_| is_empty || key.verify(&self.token_parts(request), token))
     }
 
     /// Returns the parts that a token covers. The name binds the token to the Configurator and the owner. The digest invalidates it in a new
@@ -61,7 +61,7 @@ impl StoredHistory {
         };
         Some(SetRequest {
             set,
-            taken: request.taken.clone(),
+            taken_names: request.taken_names.clone(),
             ..*request
         })
     }
@@ -174,7 +174,7 @@ impl SetRun<'_> {
             .seal(&stored.name, &bytes)
             .map_err(invalid)?;
         let value = Document::of(&sealed).map_err(|error| invalid(error.to_string()))?;
-        self.write_ready().await;
+        self.wait_for_permit().await;
         let (secret, _) = self
             .sets
             .stores
@@ -186,7 +186,7 @@ impl SetRun<'_> {
     }
 
     pub(super) async fn delete_history(self, owner: &str) -> Result<(), Fault> {
-        self.write_ready().await;
+        self.wait_for_permit().await;
         let name = secret_name(self.run.configurator(), owner);
         self.sets.stores.secrets.delete(&name).await.map(drop)
     }

@@ -25,13 +25,13 @@ use crate::objects;
 use crate::watched::LazyObject;
 
 /// The number of namespaces from which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
-const WIDE_FROM: usize = 8;
+const CLUSTER_WIDE_THRESHOLD: usize = 8;
 /// The page size of a listing.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 /// The number of listings after a refused watch before the host tries to watch the kind again.
-const LISTINGS: u32 = 10;
+const LISTINGS_BEFORE_RETRY: u32 = 10;
 /// The maximum number of events that a worker applies before it polls its other sources.
-const BATCH: usize = 32;
+const MAX_BATCH: usize = 32;
 
 type WatchResult = watcher::Result<Event<LazyObject>>;
 
@@ -40,7 +40,7 @@ pub(crate) struct WatchOptions {
     /// The uid of the Configurator.
     pub(crate) configurator: String,
     /// True if members can be in several namespaces.
-    pub(crate) is_wide: bool,
+    pub(crate) spans_namespaces: bool,
     /// The maximum number of watches. Further kinds and namespaces are listed periodically.
     pub(crate) max_watches: usize,
     /// The time between two listings.
@@ -54,14 +54,14 @@ pub(crate) struct MemberWatches {
     client: Client,
     options: WatchOptions,
     /// The kinds and namespaces in which the sets have members.
-    wanted: HashSet<WatchedKind>,
+    desired: HashSet<WatchedKind>,
     /// The groups and kinds that the host may not watch cluster-wide.
-    narrow: HashSet<(String, String)>,
+    cluster_wide_denied: HashSet<(String, String)>,
     watches: HashMap<WatchedKind, Watch>,
 }
 
 struct Watch {
-    means: Means,
+    source: EventSource,
     events: Fuse<BoxStream<'static, WatchResult>>,
     /// The objects of the listing in progress.
     listing: HashSet<MemberKey>,
@@ -69,7 +69,7 @@ struct Watch {
 
 /// The source of the events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Means {
+enum EventSource {
     /// The server streams the events.
     Watch,
     /// The objects are listed periodically, because the watch limit is reached.
@@ -89,62 +89,62 @@ impl MemberWatches {
         Self {
             client,
             options,
-            wanted: HashSet::new(),
-            narrow: HashSet::new(),
+            desired: HashSet::new(),
+            cluster_wide_denied: HashSet::new(),
             watches: HashMap::new(),
         }
     }
 
     /// Replaces the set of watched kinds.
-    pub(crate) fn watch(&mut self, all: HashSet<WatchedKind>) {
-        self.wanted = all;
-        self.arrange();
+    pub(crate) fn watch(&mut self, kinds: HashSet<WatchedKind>) {
+        self.desired = kinds;
+        self.sync_watches();
     }
 
     /// Starts and stops watches to match the desired kinds.
-    fn arrange(&mut self) {
+    fn sync_watches(&mut self) {
         let needed = self.needed();
         self.watches.retain(|watched, _| needed.contains(watched));
         // A refused watch is retried later, so it keeps its slot.
-        let has_place = |watch: &&Watch| watch.means != Means::Listings;
-        let watches = self.watches.values().filter(has_place).count();
-        let mut room = self.options.max_watches.saturating_sub(watches);
+        let has_slot = |watch: &&Watch| watch.source != EventSource::Listings;
+        let watches = self.watches.values().filter(has_slot).count();
+        let mut free_slots = self.options.max_watches.saturating_sub(watches);
         for watched in needed {
-            let means = match self.watches.get(&watched).map(|watch| watch.means) {
-                Some(Means::Watch | Means::Refused) => continue,
-                Some(Means::Listings) if room == 0 => continue,
-                Some(Means::Listings) | None if room > 0 => Means::Watch,
-                Some(Means::Listings) | None => Means::Listings,
+            let source = match self.watches.get(&watched).map(|watch| watch.source) {
+                Some(EventSource::Watch | EventSource::Refused) => continue,
+                Some(EventSource::Listings) if free_slots == 0 => continue,
+                Some(EventSource::Listings) | None if free_slots > 0 => EventSource::Watch,
+                Some(EventSource::Listings) | None => EventSource::Listings,
             };
-            if means == Means::Watch {
-                room -= 1;
+            if source == EventSource::Watch {
+                free_slots -= 1;
             }
-            self.begin(watched, means);
+            self.start(watched, source);
         }
     }
 
     /// Returns the watches that the desired kinds need.
     fn needed(&self) -> BTreeSet<WatchedKind> {
-        let mut needed: BTreeSet<WatchedKind> = self.wanted.iter().cloned().collect();
-        if !self.options.is_wide {
+        let mut needed: BTreeSet<WatchedKind> = self.desired.iter().cloned().collect();
+        if !self.options.spans_namespaces {
             return needed;
         }
         let mut namespaces: HashMap<WatchedKind, usize> = HashMap::new();
-        for watched in needed.iter().filter(|of| !of.namespace.is_empty()) {
-            *namespaces.entry(watched.everywhere()).or_default() += 1;
+        for watched in needed.iter().filter(|kind| !kind.namespace.is_empty()) {
+            *namespaces.entry(watched.in_all_namespaces()).or_default() += 1;
         }
         for (everywhere, number) in namespaces {
-            let is_many = number >= WIDE_FROM
-                || number > WIDE_FROM / 2 && self.watches.contains_key(&everywhere);
-            if is_many && !self.narrow.contains(&everywhere.group_kind()) {
-                needed.retain(|watched| watched.everywhere() != everywhere);
+            let is_many = number >= CLUSTER_WIDE_THRESHOLD
+                || number > CLUSTER_WIDE_THRESHOLD / 2 && self.watches.contains_key(&everywhere);
+            if is_many && !self.cluster_wide_denied.contains(&everywhere.group_kind()) {
+                needed.retain(|watched| watched.in_all_namespaces() != everywhere);
                 needed.insert(everywhere);
             }
         }
         needed
     }
 
-    fn begin(&mut self, watched: WatchedKind, means: Means) {
+    fn start(&mut self, watched: WatchedKind, source: EventSource) {
         let resource = ApiResource {
             group: watched.group.clone(),
             version: watched.version.clone(),
@@ -158,15 +158,17 @@ impl MemberWatches {
             namespace => Api::namespaced_with(client, namespace, &resource),
         };
         let selector = format!("{CONFIGURATOR}={}", self.options.configurator);
-        let events = match means {
-            Means::Watch => watch_kind(api, watcher::Config::default().labels(&selector))
+        let events = match source {
+            EventSource::Watch => watch_kind(api, watcher::Config::default().labels(&selector))
                 .backoff(WatchBackoff::new(self.options.seed))
                 .boxed(),
-            Means::Listings => listings(api, selector, &self.options, u32::MAX).boxed(),
-            Means::Refused => listings(api, selector, &self.options, LISTINGS).boxed(),
+            EventSource::Listings => listings(api, selector, &self.options, u32::MAX).boxed(),
+            EventSource::Refused => {
+                listings(api, selector, &self.options, LISTINGS_BEFORE_RETRY).boxed()
+            }
         };
         let watch = Watch {
-            means,
+            source,
             events: events.fuse(),
             listing: HashSet::new(),
         };
@@ -191,14 +193,14 @@ impl MemberWatches {
                 }
             }
             match ended {
-                Some(watched) => self.begin(watched, Means::Watch),
+                Some(watched) => self.start(watched, EventSource::Watch),
                 None => return Poll::Pending,
             }
         }
     }
 
     /// Applies an event, and the events that its watch has ready. Returns the owners that need a run because of them.
-    pub(crate) fn take_in(
+    pub(crate) fn apply_batch(
         &mut self,
         first: MemberEvent,
         sets: &Sets,
@@ -206,7 +208,7 @@ impl MemberWatches {
     ) -> Vec<ObjectRef> {
         let MemberEvent { watched, event } = first;
         let mut owners = self.apply(&watched, event, sets, now);
-        for _ in 1..BATCH {
+        for _ in 1..MAX_BATCH {
             let watch = self.watches.get_mut(&watched);
             let Some(event) = watch.and_then(|watch| watch.events.next().now_or_never()?) else {
                 break;
@@ -233,17 +235,17 @@ impl MemberWatches {
             }
             Ok(Event::InitApply(object)) => {
                 watch.listing.insert(key_of(watched, &object));
-                show(watched, object, sets, now).into_iter().collect()
+                observe(watched, object, sets, now).into_iter().collect()
             }
             Ok(Event::InitDone) => {
                 let listed = std::mem::take(&mut watch.listing);
-                sets.listed(watched, listed, now)
+                sets.apply_listing(watched, listed, now)
             }
-            Ok(Event::Apply(object)) => show(watched, object, sets, now).into_iter().collect(),
+            Ok(Event::Apply(object)) => observe(watched, object, sets, now).into_iter().collect(),
             Ok(Event::Delete(object)) => {
                 let key = key_of(watched, &object);
                 let id = object.label(marks::PART_OF);
-                id.and_then(|id| sets.show(&id, key, MemberObservation::Unselected, now))
+                id.and_then(|id| sets.observe(&id, key, MemberObservation::Unselected, now))
                     .into_iter()
                     .collect()
             }
@@ -258,10 +260,10 @@ impl MemberWatches {
     /// periodic listings.
     fn on_error(&mut self, watched: WatchedKind, error: &watcher::Error) {
         let is_refusal = matches!(watch_status(error), Some(401 | 403 | 405));
-        let means = self.watches.get(&watched).map(|watch| watch.means);
-        let message = objects::explained(error);
-        if is_refusal && means == Some(Means::Watch) {
-            let is_wide = !self.wanted.contains(&watched);
+        let source = self.watches.get(&watched).map(|watch| watch.source);
+        let message = objects::describe_error(error);
+        if is_refusal && source == Some(EventSource::Watch) {
+            let is_wide = !self.desired.contains(&watched);
             tracing::info!(
                 plural = watched.plural,
                 group = watched.group,
@@ -271,10 +273,10 @@ impl MemberWatches {
                 "the host may not watch the members of sets; it falls back to watching each namespace, or to polling"
             );
             if is_wide {
-                self.narrow.insert(watched.group_kind());
-                self.arrange();
+                self.cluster_wide_denied.insert(watched.group_kind());
+                self.sync_watches();
             } else {
-                self.begin(watched, Means::Refused);
+                self.start(watched, EventSource::Refused);
             }
             return;
         }
@@ -323,7 +325,7 @@ fn listings(
 
 /// Lists all objects that a selector selects.
 async fn list(api: &Api<LazyObject>, selector: &str) -> Result<Vec<LazyObject>, kube::Error> {
-    let mut params = ListParams::default().labels(selector).limit(PAGE);
+    let mut params = ListParams::default().labels(selector).limit(PAGE_SIZE);
     let mut objects = Vec::new();
     loop {
         let page = api.list(&params).await?;
@@ -335,7 +337,7 @@ async fn list(api: &Api<LazyObject>, selector: &str) -> Result<Vec<LazyObject>, 
     }
 }
 
-fn show(
+fn observe(
     watched: &WatchedKind,
     mut object: LazyObject,
     sets: &Sets,
@@ -344,8 +346,8 @@ fn show(
     let key = key_of(watched, &object);
     let id = object.label(marks::PART_OF)?;
     let api_version = api_version(&watched.group, &watched.version);
-    object.complete(&api_version, &watched.kind);
-    sets.show(&id, key, MemberObservation::Watched(Box::new(object)), now)
+    object.add_type_meta(&api_version, &watched.kind);
+    sets.observe(&id, key, MemberObservation::Watched(Box::new(object)), now)
 }
 
 fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {
@@ -395,14 +397,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_may_not_be_watched_is_listed() {
+    async fn a_kind_that_may_not_be_watched_is_listed() {
         let client = Client::new(tower::service_fn(serve), "default");
         let clock = Arc::new(VirtualClock::starting_at(Timestamp::default()));
         let mut watches = MemberWatches::new(
             client,
             WatchOptions {
                 configurator: "uid".to_owned(),
-                is_wide: true,
+                spans_namespaces: true,
                 max_watches: 100,
                 interval: Duration::from_secs(60),
                 clock,
@@ -416,29 +418,33 @@ mod tests {
             plural: "configmaps".to_owned(),
             namespace: format!("shop-{number}"),
         };
-        watches.watch((0..WIDE_FROM).map(kind).collect());
+        watches.watch((0..CLUSTER_WIDE_THRESHOLD).map(kind).collect());
         assert_eq!(watches.watches.len(), 1);
         let mut listed = 0;
-        while listed < WIDE_FROM {
+        while listed < CLUSTER_WIDE_THRESHOLD {
             let MemberEvent { watched, event } =
                 std::future::poll_fn(|context| watches.poll(context)).await;
-            let means = watches.watches[&watched].means;
+            let source = watches.watches[&watched].source;
             match event {
                 Err(error) => watches.on_error(watched, &error),
-                Ok(Event::InitDone) if means == Means::Refused => listed += 1,
+                Ok(Event::InitDone) if source == EventSource::Refused => listed += 1,
                 Ok(_) => {}
             }
         }
-        assert_eq!(watches.watches.len(), WIDE_FROM);
-        let means = watches.watches.values().map(|watch| watch.means);
-        assert!(means.into_iter().all(|means| means == Means::Refused));
+        assert_eq!(watches.watches.len(), CLUSTER_WIDE_THRESHOLD);
+        let source = watches.watches.values().map(|watch| watch.source);
+        assert!(
+            source
+                .into_iter()
+                .all(|source| source == EventSource::Refused)
+        );
         // With fewer namespaces, each is watched as before.
         watches.watch(HashSet::from([kind(0)]));
         assert_eq!(watches.watches.len(), 1);
     }
 
     #[test]
-    fn there_are_no_more_watches_than_allowed() {
+    fn the_number_of_watches_stays_within_the_limit() {
         let silent = tower::service_fn(async |_: Request<Body>| {
             std::future::pending::<Result<Response<Body>, Infallible>>().await
         });
@@ -450,7 +456,7 @@ mod tests {
             Client::new(silent, "default"),
             WatchOptions {
                 configurator: "uid".to_owned(),
-                is_wide: false,
+                spans_namespaces: false,
                 max_watches: 2,
                 interval: Duration::from_secs(60),
                 clock: Arc::new(VirtualClock::starting_at(Timestamp::default())),
@@ -464,27 +470,30 @@ mod tests {
             plural: name.to_lowercase(),
             namespace: "shop".to_owned(),
         };
-        let count = |watches: &MemberWatches, means: Means| {
+        let count = |watches: &MemberWatches, source: EventSource| {
             let all = watches.watches.values();
-            all.filter(|watch| watch.means == means).count()
+            all.filter(|watch| watch.source == source).count()
         };
         watches.watch(["A", "B", "C"].iter().map(kind).collect());
-        assert_eq!(count(&watches, Means::Watch), 2);
-        assert_eq!(count(&watches, Means::Listings), 1);
+        assert_eq!(count(&watches, EventSource::Watch), 2);
+        assert_eq!(count(&watches, EventSource::Listings), 1);
         // The slot of an ended watch is reused.
         let ended = watches.watches.iter();
-        let ended = ended.filter(|(_, watch)| watch.means == Means::Watch);
+        let ended = ended.filter(|(_, watch)| watch.source == EventSource::Watch);
         let ended = ended.map(|(watched, _)| watched.clone()).next().unwrap();
-        let mut left = watches.wanted.clone();
-        left.remove(&ended);
-        watches.watch(left.clone());
-        assert_eq!(count(&watches, Means::Watch), 2);
-        assert_eq!(count(&watches, Means::Listings), 0);
+        let mut remaining = watches.desired.clone();
+        remaining.remove(&ended);
+        watches.watch(remaining.clone());
+        assert_eq!(count(&watches, EventSource::Watch), 2);
+        assert_eq!(count(&watches, EventSource::Listings), 0);
         // A refused watch is retried later, so it keeps its slot.
-        watches.begin(left.iter().next().unwrap().clone(), Means::Refused);
-        left.insert(ended);
-        watches.watch(left);
-        assert_eq!(count(&watches, Means::Watch), 1);
-        assert_eq!(count(&watches, Means::Listings), 1);
+        watches.start(
+            remaining.iter().next().unwrap().clone(),
+            EventSource::Refused,
+        );
+        remaining.insert(ended);
+        watches.watch(remaining);
+        assert_eq!(count(&watches, EventSource::Watch), 1);
+        assert_eq!(count(&watches, EventSource::Listings), 1);
     }
 }

@@ -8,9 +8,9 @@ use tokio::sync::Semaphore;
 const CLIENT_QUEUES: usize = 2;
 
 /// Admits actions to send their requests. An action prepares its requests first, while earlier actions wait for the server.
-pub(super) struct Starts(Semaphore);
+pub(super) struct StartPermits(Semaphore);
 
-impl Starts {
+impl StartPermits {
     /// Allows `parallel` actions to start.
     pub(super) fn new(parallel: usize) -> Self {
         Self(Semaphore::new(parallel.min(Semaphore::MAX_PERMITS)))
@@ -25,12 +25,12 @@ impl Starts {
     }
 }
 
-/// Runs at most `parallel` actions at a time. Each must [wait](Starts::wait) once.
+/// Runs at most `parallel` actions at a time. Each must [wait](StartPermits::wait) once.
 ///
 /// While the window is full, further actions start only when a quarter has ended. Their requests then share system calls, and one plan covers them.
 pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
-    starts: &'a Starts,
+    starts: &'a StartPermits,
     parallel: usize,
     /// The number of free slots that are not yet offered to waiting actions.
     free: usize,
@@ -39,7 +39,7 @@ pub(super) struct Window<'a, F: Future> {
 }
 
 impl<'a, F: Future> Window<'a, F> {
-    pub(super) fn new(starts: &'a Starts, parallel: usize) -> Self {
+    pub(super) fn new(starts: &'a StartPermits, parallel: usize) -> Self {
         Self {
             actions: FuturesUnordered::new(),
             starts,
@@ -125,18 +125,18 @@ mod tests {
 
     #[tokio::test]
     async fn waiting_actions_start_when_a_quarter_of_the_window_has_ended() {
-        let (starts, started) = (Starts::new(8), Cell::new(0));
+        let (starts, started) = (StartPermits::new(8), Cell::new(0));
         let mut window = Window::new(&starts, 8);
-        let (mut answers, awaited): (Vec<_>, Vec<_>) = (0..window.capacity())
+        let (mut responders, awaited): (Vec<_>, Vec<_>) = (0..window.capacity())
             .map(|_| oneshot::channel::<()>())
             .unzip();
-        window.extend(awaited.into_iter().map(async |answer| {
+        window.extend(awaited.into_iter().map(async |response| {
             starts.wait().await;
             started.set(started.get() + 1);
-            answer.await
+            response.await
         }));
         for expected in [(false, 8), (true, 10), (false, 10), (true, 12)] {
-            answers.remove(0).send(()).unwrap();
+            responders.remove(0).send(()).unwrap();
             let (outcomes, is_due) = window.next().await;
             assert_eq!((outcomes.len(), (is_due, started.get())), (1, expected));
         }
@@ -144,7 +144,7 @@ mod tests {
 
     #[tokio::test]
     async fn actions_are_prepared_but_not_started_during_the_first_write() {
-        let (starts, stage) = (Starts::new(1), Cell::new("added"));
+        let (starts, stage) = (StartPermits::new(1), Cell::new("added"));
         let mut window = Window::new(&starts, 1);
         window.extend([async {
             stage.set("prepared");

@@ -36,9 +36,9 @@ const HOSTS: &str = "configurator.dev/hosts";
 /// The informational annotation with the kind, namespace and name of the Configurator.
 const CONFIGURATOR: &str = "configurator.dev/configurator";
 /// The time after which a seen version of a Lease is forgotten. It is longer than one and a half times any duration of a Lease.
-const FORGET: Duration = Duration::from_secs(24 * 3600);
+const SEEN_VERSION_TTL: Duration = Duration::from_secs(24 * 3600);
 /// The maximum number of attempts to change a Lease that other hosts change at the same time.
-const ATTEMPTS: u32 = 5;
+const MAX_ATTEMPTS: u32 = 5;
 
 /// Acquires and releases the claims of one group of hosts.
 pub(crate) struct ClaimClient {
@@ -72,7 +72,7 @@ impl ClaimFault {
 
 /// A claim as it was read.
 #[derive(Default)]
-struct Claimed {
+struct ClaimState {
     version: Option<String>,
     /// The group that holds the claim, or `None` if it is unclaimed.
     group: Option<String>,
@@ -80,7 +80,7 @@ struct Claimed {
     transitions: i32,
 }
 
-impl Claimed {
+impl ClaimState {
     fn of(lease: &Lease) -> Self {
         let spec = lease.spec.clone().unwrap_or_default();
         let hosts = lease.annotations().get(HOSTS);
@@ -125,36 +125,36 @@ impl ClaimClient {
         uid: &str,
     ) -> Result<(), ClaimFault> {
         let tenure = self.shards.tenure();
-        let enters = self.shards.has_any();
-        let made = repeated(|| self.try_claim(key, uid, enters)).await;
-        match &made {
-            Ok(()) if enters => claim.enter(tenure),
+        let joins = self.shards.has_any();
+        let result = retry_on_conflict(|| self.try_claim(key, uid, joins)).await;
+        match &result {
+            Ok(()) if joins => claim.join(tenure),
             Ok(()) => claim.stand_by(),
             Err(ClaimFault::Elsewhere(_)) => claim.lose(),
             Err(ClaimFault::Api(_) | ClaimFault::Store(_)) => {}
         }
-        made
+        result
     }
 
-    async fn try_claim(&self, key: &ObjectRef, uid: &str, enters: bool) -> Result<(), ClaimFault> {
+    async fn try_claim(&self, key: &ObjectRef, uid: &str, joins: bool) -> Result<(), ClaimFault> {
         let name = name_of(uid);
         let found = self.leases.get_opt(&name).await?;
-        let own = &self.shards.sharding.name;
-        let mut claimed = found.as_ref().map(Claimed::of).unwrap_or_default();
-        if let Some(group) = claimed.group.as_ref().filter(|group| *group != own) {
-            let left = self.leases_of(group, &claimed.hosts).await?;
-            if !self.have_run_out(group, &left) {
+        let own_group = &self.shards.sharding.name;
+        let mut claimed = found.as_ref().map(ClaimState::of).unwrap_or_default();
+        if let Some(group) = claimed.group.as_ref().filter(|group| *group != own_group) {
+            let leases = self.leases_of(group, &claimed.hosts).await?;
+            if !self.have_expired(group, &leases) {
                 return Err(ClaimFault::Elsewhere(group.clone()));
             }
-            if enters {
-                self.take(group, &left).await?;
+            if joins {
+                self.revoke(group, &leases).await?;
             }
             claimed.hosts.clear();
         }
-        if !enters {
+        if !joins {
             return Ok(());
         }
-        self.forget_ended(&mut claimed.hosts).await?;
+        self.remove_departed_hosts(&mut claimed.hosts).await?;
         claimed.hosts.insert(self.shards.identity().to_owned());
         let body = self.body(key, &name, &claimed);
         if found.is_some() {
@@ -178,7 +178,7 @@ impl ClaimClient {
         claim: &ConfiguratorClaim,
         uid: &str,
     ) -> Result<(), ClaimFault> {
-        let released = repeated(|| self.try_release(uid)).await;
+        let released = retry_on_conflict(|| self.try_release(uid)).await;
         if released.is_ok() {
             claim.stand_by();
         }
@@ -190,13 +190,13 @@ impl ClaimClient {
         let Some(lease) = self.leases.get_opt(&name).await? else {
             return Ok(());
         };
-        let mut claimed = Claimed::of(&lease);
+        let mut claimed = ClaimState::of(&lease);
         if claimed.group.as_ref() != Some(&self.shards.sharding.name)
             || !claimed.hosts.remove(self.shards.identity())
         {
             return Ok(());
         }
-        self.forget_ended(&mut claimed.hosts).await?;
+        self.remove_departed_hosts(&mut claimed.hosts).await?;
         if claimed.hosts.is_empty() {
             return Ok(leases::delete(&self.leases, &name, claimed.version).await?);
         }
@@ -215,8 +215,8 @@ impl ClaimClient {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn list(&self) -> Result<Vec<PartialObjectMeta<Lease>>, kube::Error> {
-        let own = format!("{LABEL}={}", self.shards.sharding.name);
-        let params = ListParams::default().labels(&own);
+        let selector = format!("{LABEL}={}", self.shards.sharding.name);
+        let params = ListParams::default().labels(&selector);
         Ok(self.leases.list_metadata(&params).await?.items)
     }
 
@@ -224,7 +224,7 @@ impl ClaimClient {
     ///
     /// # Errors
     /// Fails if an API request fails.
-    pub(crate) async fn remove_others(
+    pub(crate) async fn delete_orphaned(
         &self,
         claims: Vec<PartialObjectMeta<Lease>>,
         uids: &BTreeSet<String>,
@@ -262,29 +262,29 @@ impl ClaimClient {
 
     /// Returns whether each of these Leases has been unchanged for 1.5 times its duration. A request of its holder can be in flight for that
     /// long.
-    fn have_run_out(&self, group: &str, leases: &[Lease]) -> bool {
+    fn have_expired(&self, group: &str, leases: &[Lease]) -> bool {
         let now = Instant::now();
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        seen.retain(|_, (_, since)| now.duration_since(*since) < FORGET);
+        seen.retain(|_, (_, seen_at)| now.duration_since(*seen_at) < SEEN_VERSION_TTL);
         let mut all_expired = true;
         for lease in leases {
             let version = lease.resource_version().unwrap_or_default();
             let name = format!("{group}/{}", lease.name_any());
-            let (known, since) = seen.entry(name).or_insert_with(|| (version.clone(), now));
+            let (known, seen_at) = seen.entry(name).or_insert_with(|| (version.clone(), now));
             if *known != version {
-                (*known, *since) = (version, now);
+                (*known, *seen_at) = (version, now);
             }
             let seconds = lease.spec.as_ref();
             let seconds = seconds.and_then(|spec| spec.lease_duration_seconds);
             let seconds = seconds.and_then(|seconds| u64::try_from(seconds).ok());
             let lease = seconds.map_or(self.shards.sharding.lease, Duration::from_secs);
-            all_expired &= now.duration_since(*since) >= lease * 3 / 2;
+            all_expired &= now.duration_since(*seen_at) >= lease * 3 / 2;
         }
         all_expired
     }
 
     /// Revokes these expired Leases, and raises the fences of the shard Leases among them.
-    async fn take(&self, group: &str, leases: &[Lease]) -> Result<(), ClaimFault> {
+    async fn revoke(&self, group: &str, leases: &[Lease]) -> Result<(), ClaimFault> {
         for lease in leases {
             let name = lease.name_any();
             let Some(shard) = leases::shard_of(group, &name) else {
@@ -316,18 +316,18 @@ impl ClaimClient {
     }
 
     /// Removes the hosts of this group that hold no Lease.
-    async fn forget_ended(&self, hosts: &mut BTreeSet<String>) -> Result<(), kube::Error> {
+    async fn remove_departed_hosts(&self, hosts: &mut BTreeSet<String>) -> Result<(), kube::Error> {
         let members = self.shards.members();
         let is_unknown = |host: &String| host != self.shards.identity() && !members.contains(host);
         if hosts.iter().any(is_unknown) {
-            let left = self.leases_of(&self.shards.sharding.name, hosts).await?;
-            let there: BTreeSet<&str> = left.iter().filter_map(holder).collect();
-            hosts.retain(|host| !is_unknown(host) || there.contains(host.as_str()));
+            let leases = self.leases_of(&self.shards.sharding.name, hosts).await?;
+            let holders: BTreeSet<&str> = leases.iter().filter_map(holder).collect();
+            hosts.retain(|host| !is_unknown(host) || holders.contains(host.as_str()));
         }
         Ok(())
     }
 
-    fn body(&self, key: &ObjectRef, name: &str, claimed: &Claimed) -> Value {
+    fn body(&self, key: &ObjectRef, name: &str, claimed: &ClaimState) -> Value {
         let group = &self.shards.sharding.name;
         let now = wall_clock(&self.shards.clock);
         let mut spec = json!({"holderIdentity": group, "renewTime": now});
@@ -357,15 +357,15 @@ impl ClaimClient {
 }
 
 /// Repeats an attempt if other hosts have changed the Lease between its read and its write.
-async fn repeated<F>(mut attempt: impl FnMut() -> F) -> Result<(), ClaimFault>
+async fn retry_on_conflict<F>(mut attempt: impl FnMut() -> F) -> Result<(), ClaimFault>
 where
     F: Future<Output = Result<(), ClaimFault>>,
 {
     let mut attempts = 1;
     loop {
         match attempt().await {
-            Err(fault) if fault.is_conflict() && attempts < ATTEMPTS => attempts += 1,
-            done => return done,
+            Err(fault) if fault.is_conflict() && attempts < MAX_ATTEMPTS => attempts += 1,
+            result => return result,
         }
     }
 }

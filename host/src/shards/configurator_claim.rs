@@ -22,31 +22,31 @@ pub(super) const FIRST_TENURE: u64 = 3;
 #[derive(Clone)]
 pub(crate) struct ConfiguratorClaim {
     shards: Arc<Shards>,
-    known: Arc<AtomicU64>,
+    state: Arc<AtomicU64>,
 }
 
 impl ConfiguratorClaim {
     pub(super) fn new(shards: Arc<Shards>) -> Self {
         Self {
             shards,
-            known: Arc::new(AtomicU64::new(UNKNOWN)),
+            state: Arc::new(AtomicU64::new(UNKNOWN)),
         }
     }
 
     /// Returns whether this host may run the Configurator.
     pub(crate) fn is_held(&self) -> bool {
-        self.known.load(Ordering::SeqCst) == self.shards.tenure()
+        self.state.load(Ordering::SeqCst) == self.shards.tenure()
     }
 
     /// Returns whether no other group has claimed the Configurator. `false` until the claim has been read.
     pub(crate) fn is_open(&self) -> bool {
-        let known = self.known.load(Ordering::SeqCst);
-        known != UNKNOWN && known != ELSEWHERE
+        let state = self.state.load(Ordering::SeqCst);
+        state != UNKNOWN && state != ELSEWHERE
     }
 
     /// Returns whether the claim must be read or acquired, because it has not been read yet or this host has gained shards.
     pub(crate) fn is_due(&self) -> bool {
-        match self.known.load(Ordering::SeqCst) {
+        match self.state.load(Ordering::SeqCst) {
             UNKNOWN => true,
             ELSEWHERE => false,
             _ => !self.is_held() && self.shards.has_any(),
@@ -54,7 +54,7 @@ impl ConfiguratorClaim {
     }
 
     /// Records that this host has added itself to the claim. `tenure` is the tenure in which that attempt started.
-    pub(super) fn enter(&self, tenure: u64) {
+    pub(super) fn join(&self, tenure: u64) {
         self.set(tenure);
     }
 
@@ -68,20 +68,20 @@ impl ConfiguratorClaim {
         self.set(ELSEWHERE);
     }
 
-    fn set(&self, known: u64) {
-        if self.known.swap(known, Ordering::SeqCst) != known {
+    fn set(&self, state: u64) {
+        if self.state.swap(state, Ordering::SeqCst) != state {
             self.shards.changed.send_replace(());
         }
     }
 
     /// Returns the number of shards of the group.
-    pub(crate) fn number(&self) -> u16 {
-        self.shards.number()
+    pub(crate) fn shard_count(&self) -> u16 {
+        self.shards.shard_count()
     }
 
     /// Returns the shard of the object with this uid.
-    pub(crate) fn of(&self, uid: &str) -> u16 {
-        self.shards.of(uid)
+    pub(crate) fn shard_of(&self, uid: &str) -> u16 {
+        self.shards.shard_of(uid)
     }
 
     /// Returns the shards in which this host can start runs of the Configurator.

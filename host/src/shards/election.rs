@@ -41,11 +41,11 @@ pub(crate) struct Election {
     clock: SharedClock,
     metrics: Arc<Metrics>,
     started: Instant,
-    under_way: FuturesUnordered<BoxFuture<'static, Done>>,
+    in_flight: FuturesUnordered<BoxFuture<'static, Completion>>,
     listing: Vec<(LeaseId, Lease)>,
     /// The shards whose end the ring awaits. The ring is notified once each is quiet.
     ending: BTreeSet<u16>,
-    listing_asked: QueryMarker,
+    listing_marker: QueryMarker,
     /// The fence of each shard, as it was read before the shard was claimed.
     previous_fences: BTreeMap<u16, CurrentFence>,
     /// The task that each shard waits for before it starts runs, such as raising its fence.
@@ -57,16 +57,16 @@ pub(crate) struct Election {
 }
 
 /// The result of an asynchronous operation.
-enum Done {
+enum Completion {
     Written {
         lease: LeaseId,
         sent: (Instant, Timestamp),
         outcome: Result<Written, WriteError>,
     },
     /// The current state of a Lease, read after a write failed with a conflict.
-    Looked {
+    Fetched {
         lease: LeaseId,
-        asked: QueryMarker,
+        marker: QueryMarker,
         found: Result<Option<api::Lease>, kube::Error>,
     },
     /// The fence of a shard was raised. `is_behind` is true if the Lease is older than the previous fence.
@@ -78,7 +78,7 @@ enum Done {
     /// No other host works in the shard any longer.
     Settled { shard: u16, fence: Fence },
     /// The operation was canceled.
-    Abandoned,
+    Canceled,
 }
 
 /// A Lease that was written.
@@ -121,14 +121,14 @@ impl Election {
     ) -> Self {
         let ring = Ring::new(shards.ring_options());
         Self {
-            listing_asked: ring.asked(),
+            listing_marker: ring.query_marker(),
             ring,
             leases: Api::namespaced(client, &shards.sharding.namespace),
             store,
             clock: shards.clock.clone(),
             metrics,
             started: Instant::now(),
-            under_way: FuturesUnordered::new(),
+            in_flight: FuturesUnordered::new(),
             listing: Vec::new(),
             ending: BTreeSet::new(),
             previous_fences: BTreeMap::new(),
@@ -152,14 +152,14 @@ impl Election {
         let mut events = watch();
         let drain = tasks.drain_token().clone();
         let mut is_leaving = false;
-        let quiet = self.shards.clone();
+        let shards = self.shards.clone();
         loop {
             let now = self.now();
             self.unsettled.retain(|_, until| now < *until);
             let is_quiet =
                 |shard: &u16| self.shards.is_quiet(*shard) && !self.unsettled.contains_key(shard);
             for shard in self.ending.extract_if(.., is_quiet) {
-                self.ring.quiet(shard);
+                self.ring.mark_idle(shard);
             }
             let rolled_back = self.ring.take_rolled_back();
             if !rolled_back.is_empty() {
@@ -172,11 +172,11 @@ impl Election {
                 // The claims of Configurators are Leases too.
                 self.shards.renew_tenure();
             }
-            if self.ring.is_gone(now) {
+            if self.ring.has_left(now) {
                 return;
             }
             for action in self.ring.act(now) {
-                self.carry_out(action);
+                self.execute(action);
             }
             self.shards.note_members(&self.ring.members(now));
             tokio::select! {
@@ -185,8 +185,8 @@ impl Election {
                     is_leaving = true;
                     self.ring.leave();
                 }
-                Some(done) = self.under_way.next(), if !self.under_way.is_empty() => self.on_done(done),
-                () = quiet.quiet.notified() => {}
+                Some(completion) = self.in_flight.next(), if !self.in_flight.is_empty() => self.on_completion(completion),
+                () = shards.quiet.notified() => {}
                 Some(event) = events.next() => self.on_event(event),
                 () = self.clock.sleep(self.ring.tick()) => {}
             }
@@ -195,20 +195,20 @@ impl Election {
 
     /// Returns the milliseconds since the start, on a monotonic clock.
     fn now(&self) -> Timestamp {
-        let since = self.started.elapsed().as_millis();
-        Timestamp::from_millis(i64::try_from(since).unwrap_or(i64::MAX))
+        let elapsed = self.started.elapsed().as_millis();
+        Timestamp::from_millis(i64::try_from(elapsed).unwrap_or(i64::MAX))
     }
 
     fn on_event(&mut self, event: watcher::Result<Event<api::Lease>>) {
         match event {
             Ok(Event::Init) => {
                 self.listing.clear();
-                self.listing_asked = self.ring.asked();
+                self.listing_marker = self.ring.query_marker();
             }
             Ok(Event::InitApply(lease)) => self.listing.extend(self.read(&lease)),
             Ok(Event::InitDone) => {
                 let listed = std::mem::take(&mut self.listing);
-                self.ring.listed(listed, self.listing_asked, self.now());
+                self.ring.listed(listed, self.listing_marker, self.now());
             }
             Ok(Event::Apply(lease)) => {
                 if let Some((id, lease)) = self.read(&lease) {
@@ -226,10 +226,10 @@ impl Election {
         }
     }
 
-    fn on_done(&mut self, done: Done) {
+    fn on_completion(&mut self, completion: Completion) {
         let now = self.now();
-        match done {
-            Done::Written {
+        match completion {
+            Completion::Written {
                 lease,
                 sent,
                 outcome,
@@ -253,56 +253,56 @@ impl Election {
                         i64::try_from(sent.0.duration_since(self.started).as_millis())
                             .unwrap_or_default(),
                     );
-                    self.ring.wrote(&lease, written, sent, now);
+                    self.ring.on_written(&lease, written, sent, now);
                 }
                 Err(error) if error.is_conflict() => {
                     let leases = self.leases.clone();
                     let name = self.name_of(&lease);
-                    let asked = self.ring.asked();
-                    let look = async move {
+                    let marker = self.ring.query_marker();
+                    let fetch = async move {
                         let found = leases.get_opt(&name).await;
-                        Done::Looked {
+                        Completion::Fetched {
                             lease,
-                            asked,
+                            marker,
                             found,
                         }
                     };
-                    self.under_way.push(look.boxed());
+                    self.in_flight.push(fetch.boxed());
                 }
                 Err(error) => {
                     tracing::warn!(lease = self.name_of(&lease), %error, "the Lease could not be written; the host retries");
-                    self.ring.failed(&lease, now);
+                    self.ring.on_write_failed(&lease, now);
                 }
             },
-            Done::Looked {
+            Completion::Fetched {
                 lease,
-                asked,
+                marker: asked,
                 found,
             } => {
                 match found {
                     Ok(Some(found)) => {
                         if let Some((id, found)) = self.read(&found) {
-                            self.ring.found(id, found, asked, now);
+                            self.ring.on_read(id, found, asked, now);
                         }
                     }
                     Ok(None) => self.ring.gone(&lease),
                     Err(error) => tracing::warn!(%error, "a Lease cannot be read"),
                 }
-                self.ring.failed(&lease, now);
+                self.ring.on_write_failed(&lease, now);
             }
-            Done::Fenced {
+            Completion::Fenced {
                 shard,
                 fence,
                 is_behind: false,
             }
-            | Done::Settled { shard, fence } => {
+            | Completion::Settled { shard, fence } => {
                 self.unfenced.remove(&shard);
                 self.unsettled.remove(&shard);
                 tracing::info!(shard, "this host now holds the shard");
-                self.shards.begin(shard, fence);
-                self.count();
+                self.shards.acquire(shard, fence);
+                self.update_metrics();
             }
-            Done::Fenced {
+            Completion::Fenced {
                 shard,
                 fence,
                 is_behind: true,
@@ -310,27 +310,31 @@ impl Election {
                 let message = "the config store knows of a later owner of the shard than its Lease: the control plane was restored from a backup, or the Lease was deleted. The host waits until no other host can be working in the shard";
                 self.warn_about(&LeaseId::Shard(shard), message);
                 let sharding = &self.shards.sharding;
-                let span = sharding.lease + sharding.patience();
+                let span = sharding.lease + sharding.max_request_timeout();
                 self.unsettled.insert(shard, now.after(span));
                 let clock = self.clock.clone();
-                self.begin_fencing(shard, async move {
+                self.start_fencing(shard, async move {
                     clock.sleep(span).await;
-                    Done::Settled { shard, fence }
+                    Completion::Settled { shard, fence }
                 });
             }
-            Done::Abandoned => {}
+            Completion::Canceled => {}
         }
     }
 
     /// Starts a task that must finish before the shard starts runs. The task is canceled if the shard is lost.
-    fn begin_fencing(&mut self, shard: u16, fencing: impl Future<Output = Done> + Send + 'static) {
+    fn start_fencing(
+        &mut self,
+        shard: u16,
+        fencing: impl Future<Output = Completion> + Send + 'static,
+    ) {
         let (fencing, handle) = abortable(fencing);
         self.unfenced.insert(shard, handle);
-        let fencing = async move { fencing.await.unwrap_or(Done::Abandoned) };
-        self.under_way.push(fencing.boxed());
+        let fencing = async move { fencing.await.unwrap_or(Completion::Canceled) };
+        self.in_flight.push(fencing.boxed());
     }
 
-    fn call_off(&mut self, shard: u16) {
+    fn cancel_fencing(&mut self, shard: u16) {
         if let Some(handle) = self.unfenced.remove(&shard) {
             handle.abort();
         }
@@ -355,7 +359,7 @@ impl Election {
         self.publisher.publish(event);
     }
 
-    fn carry_out(&mut self, action: RingAction) {
+    fn execute(&mut self, action: RingAction) {
         match action {
             RingAction::Claim {
                 lease,
@@ -363,12 +367,12 @@ impl Election {
                 transitions,
             } => {
                 let version = seen.as_ref().map(|seen| seen.version.as_str());
-                let body = self.claim(&lease, version, transitions);
+                let body = self.claim_body(&lease, version, transitions);
                 let leases = self.leases.clone();
                 let name = self.name_of(&lease);
                 let store = self.store.clone();
                 let fence = match &lease {
-                    LeaseId::Shard(shard) if self.ring.ends(*shard).is_none() => {
+                    LeaseId::Shard(shard) if self.ring.expires_at(*shard).is_none() => {
                         Some(self.fence_name(*shard))
                     }
                     LeaseId::Shard(_) | LeaseId::Host(_) => None,
@@ -427,16 +431,16 @@ impl Election {
                     })
                 });
             }
-            RingAction::Begin { shard, transitions } => self.raise(shard, transitions),
+            RingAction::Start { shard, transitions } => self.raise(shard, transitions),
             RingAction::Drain(shard) => {
                 tracing::info!(
                     shard,
                     "the host releases the shard when its runs have ended"
                 );
-                self.call_off(shard);
+                self.cancel_fencing(shard);
                 self.ending.insert(shard);
                 self.shards.drain(shard);
-                self.count();
+                self.update_metrics();
             }
             RingAction::Lose(shard) => {
                 tracing::warn!(
@@ -444,15 +448,15 @@ impl Election {
                     "the shard was lost: its Lease was not renewed in time, or another host has it"
                 );
                 self.metrics.shard_lost();
-                self.call_off(shard);
+                self.cancel_fencing(shard);
                 self.ending.insert(shard);
                 self.shards.lose(shard);
-                self.count();
+                self.update_metrics();
             }
         }
     }
 
-    fn count(&self) {
+    fn update_metrics(&self) {
         self.metrics.shards(self.shards.held().len());
     }
 
@@ -470,23 +474,23 @@ impl Election {
             let mut failures = 0;
             loop {
                 let raising = async {
-                    let known = match previous_fence.take() {
-                        Some(known) => known,
+                    let current = match previous_fence.take() {
+                        Some(current) => current,
                         None => {
-                            let asked = Instant::now();
+                            let read_at = Instant::now();
                             let read = CurrentFence::read(store.as_ref(), &name).await?;
-                            shards.renewed_after(shard, asked).await;
+                            shards.renewed_after(shard, read_at).await;
                             read
                         }
                     };
-                    let fence = known.next(shards.identity(), transitions);
-                    let is_raised = fence.raise(store.as_ref(), &known).await?;
-                    let is_behind = known.is_ahead_of(&fence);
+                    let fence = current.next(shards.identity(), transitions);
+                    let is_raised = fence.raise(store.as_ref(), &current).await?;
+                    let is_behind = current.is_ahead_of(&fence);
                     Ok::<_, Fault>(is_raised.then_some((fence, is_behind)))
                 };
                 match raising.await {
                     Ok(Some((fence, is_behind))) => {
-                        break Done::Fenced {
+                        break Completion::Fenced {
                             shard,
                             fence,
                             is_behind,
@@ -497,13 +501,13 @@ impl Election {
                         failures += 1;
                         tracing::warn!(shard, %fault, "the shard waits for the config store");
                         let wait = Duration::from_millis(500 << failures.min(3));
-                        let chance = failures ^ u64::from(shard);
-                        clock.sleep(jittered(wait, chance)).await;
+                        let seed = failures ^ u64::from(shard);
+                        clock.sleep(jittered(wait, seed)).await;
                     }
                 }
             }
         };
-        self.begin_fencing(shard, raise);
+        self.start_fencing(shard, raise);
     }
 
     fn fence_name(&self, shard: u16) -> String {
@@ -516,21 +520,21 @@ impl Election {
         write: impl Future<Output = Result<Written, WriteError>> + Send + 'static,
     ) {
         let sent = (Instant::now(), self.clock.now());
-        let patience = self.shards.sharding.lease / 3;
+        let timeout = self.shards.sharding.lease / 3;
         let write = async move {
-            let outcome = tokio::time::timeout(patience, write).await;
+            let outcome = tokio::time::timeout(timeout, write).await;
             let outcome = outcome
                 .unwrap_or_else(|elapsed| Err(kube::Error::Service(Box::new(elapsed)).into()));
-            Done::Written {
+            Completion::Written {
                 lease,
                 sent,
                 outcome,
             }
         };
-        self.under_way.push(write.boxed());
+        self.in_flight.push(write.boxed());
     }
 
-    fn claim(&self, lease: &LeaseId, version: Option<&str>, transitions: u32) -> Value {
+    fn claim_body(&self, lease: &LeaseId, version: Option<&str>, transitions: u32) -> Value {
         let now = wall_clock(&self.clock);
         let sharding = &self.shards.sharding;
         let mut spec = json!({

@@ -64,7 +64,7 @@ impl Sharding {
 
     /// Returns the maximum duration of a request. The host sends no request that may take longer. The time left on a lease just before its
     /// renewal exceeds this, even if the renewal is late.
-    fn patience(&self) -> Duration {
+    fn max_request_timeout(&self) -> Duration {
         self.lease / 2
     }
 
@@ -76,7 +76,7 @@ impl Sharding {
         if self.lease < Duration::from_secs(2) || self.lease.subsec_nanos() != 0 {
             return Err(ShardingError::Lease(self.lease));
         }
-        for (what, name) in [
+        for (setting, name) in [
             ("name", &self.name),
             ("namespace", &self.namespace),
             ("host", &self.host),
@@ -88,7 +88,7 @@ impl Sharding {
                 && name.bytes().last().is_some_and(is_plain);
             if !is_label {
                 return Err(ShardingError::Name {
-                    what,
+                    setting,
                     name: name.clone(),
                 });
             }
@@ -108,11 +108,11 @@ pub enum ShardingError {
     Lease(Duration),
     /// A name is not valid for Leases.
     #[error(
-        "the {what} {name:?} must have at most 63 lower-case letters, digits and dashes, with no dash at either end"
+        "the {setting} {name:?} must have at most 63 lower-case letters, digits and dashes, with no dash at either end"
     )]
     Name {
         /// The setting that holds the name.
-        what: &'static str,
+        setting: &'static str,
         /// The invalid name.
         name: String,
     },
@@ -137,7 +137,7 @@ struct Shard {
     /// The send time of the last successful renewal, on two clocks, because one of them stops while the system is suspended.
     renewed: (Instant, Timestamp),
     fence: Fence,
-    under_way: usize,
+    in_flight: usize,
     lost: CancellationToken,
 }
 
@@ -161,20 +161,20 @@ pub(crate) struct Shards {
 }
 
 impl Shards {
-    /// Creates the state of a host that holds no shards yet. `chance` is a random number that makes the host's name unique.
+    /// Creates the state of a host that holds no shards yet. `random` is a random number that makes the host's name unique.
     pub(crate) fn new(
         sharding: Sharding,
         clock: SharedClock,
-        chance: u64,
+        random: u64,
     ) -> Result<Arc<Self>, ShardingError> {
         sharding.check()?;
-        let identity = format!("{}-{:08x}", sharding.host, chance >> 32);
+        let identity = format!("{}-{:08x}", sharding.host, random >> 32);
         let now = (Instant::now(), clock.now());
         let shard = |_| Shard {
             ownership: ShardOwnership::Elsewhere,
             renewed: now,
             fence: Fence::default(),
-            under_way: 0,
+            in_flight: 0,
             lost: CancellationToken::new(),
         };
         let shards = (0..sharding.shards).map(shard).collect();
@@ -197,12 +197,12 @@ impl Shards {
     }
 
     /// Returns the number of shards.
-    pub(crate) fn number(&self) -> u16 {
+    pub(crate) fn shard_count(&self) -> u16 {
         self.sharding.shards
     }
 
     /// Returns the shard of the object with this uid.
-    pub(crate) fn of(&self, uid: &str) -> u16 {
+    pub(crate) fn shard_of(&self, uid: &str) -> u16 {
         shard_of(uid, self.sharding.shards)
     }
 
@@ -217,7 +217,7 @@ impl Shards {
 
     /// Returns whether this host holds the shard of this uid.
     pub(crate) fn holds_shard_of(&self, uid: &str) -> bool {
-        let number = usize::from(self.of(uid));
+        let number = usize::from(self.shard_of(uid));
         let shards = self.shards();
         shards
             .get(number)
@@ -246,7 +246,7 @@ impl Shards {
 
     /// Returns the claim to the shards of these objects.
     pub(crate) fn claim<'a>(self: &Arc<Self>, uids: impl IntoIterator<Item = &'a str>) -> Claim {
-        let numbers: BTreeSet<u16> = uids.into_iter().map(|uid| self.of(uid)).collect();
+        let numbers: BTreeSet<u16> = uids.into_iter().map(|uid| self.shard_of(uid)).collect();
         Claim::new(self.clone(), numbers)
     }
 
@@ -292,7 +292,7 @@ impl Shards {
             host: self.identity.clone(),
             shards: self.sharding.shards,
             lease: self.sharding.lease,
-            patience: self.sharding.patience(),
+            request_timeout: self.sharding.max_request_timeout(),
         }
     }
 
@@ -312,13 +312,13 @@ impl Shards {
         self.renewed.send_replace(());
     }
 
-    /// Waits until a renewal of the shard's Lease that was sent after `asked` has succeeded.
-    async fn renewed_after(&self, number: u16, asked: Instant) {
+    /// Waits until a renewal of the shard's Lease that was sent after `after` has succeeded.
+    async fn renewed_after(&self, number: u16, after: Instant) {
         let mut renewed = self.renewed.subscribe();
         let is_renewed = || {
             let shards = self.shards();
             let shard = shards.get(usize::from(number));
-            shard.is_some_and(|shard| shard.renewed.0 > asked)
+            shard.is_some_and(|shard| shard.renewed.0 > after)
         };
         while !is_renewed() {
             // The sender lives as long as `self`.
@@ -327,12 +327,13 @@ impl Shards {
     }
 
     /// Marks the shard as held, so that runs may start.
-    fn begin(&self, number: u16, fence: Fence) {
+    fn acquire(&self, number: u16, fence: Fence) {
         let mut shards = self.shards();
         // A draining shard does not count: it may have been released, and its Lease claimed again by now.
-        let is_here =
-            |shard: &Shard| shard.ownership == ShardOwnership::Held && !self.left(shard).is_zero();
-        if !shards.iter().any(is_here) {
+        let is_live = |shard: &Shard| {
+            shard.ownership == ShardOwnership::Held && !self.remaining_lease(shard).is_zero()
+        };
+        if !shards.iter().any(is_live) {
             self.tenure.fetch_add(1, Ordering::SeqCst);
         }
         if let Some(shard) = shards.get_mut(usize::from(number)) {
@@ -370,14 +371,14 @@ impl Shards {
         let shards = self.shards();
         shards
             .get(usize::from(number))
-            .is_none_or(|shard| shard.ownership != ShardOwnership::Held && shard.under_way == 0)
+            .is_none_or(|shard| shard.ownership != ShardOwnership::Held && shard.in_flight == 0)
     }
 
     /// Returns the time left on the shard's lease.
-    fn left(&self, shard: &Shard) -> Duration {
+    fn remaining_lease(&self, shard: &Shard) -> Duration {
         let (instant, time) = shard.renewed;
-        let passed = instant.elapsed().max(self.clock.now().since(time));
-        self.sharding.lease.saturating_sub(passed)
+        let elapsed = instant.elapsed().max(self.clock.now().since(time));
+        self.sharding.lease.saturating_sub(elapsed)
     }
 }
 
@@ -396,9 +397,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
-        let good = Sharding::new("configurator", "pod-7");
-        assert_eq!(good.check(), Ok(()));
+    fn invalid_settings_are_refused() {
+        let valid = Sharding::new("configurator", "pod-7");
+        assert_eq!(valid.check(), Ok(()));
         type Change = fn(&mut Sharding);
         let changes: [(Change, &str); 5] = [
             (|it| it.shards = 0, "0 shards: there can be 1 to 256"),
@@ -417,7 +418,7 @@ mod tests {
             ),
         ];
         for (change, expected) in changes {
-            let mut sharding = good.clone();
+            let mut sharding = valid.clone();
             change(&mut sharding);
             assert_eq!(sharding.check().unwrap_err().to_string(), expected);
         }

@@ -12,7 +12,7 @@ use super::{ConfiguratorClaim, Elsewhere, ShardOwnership, Shards};
 use crate::sinks::Scope;
 use crate::sinks::configstore::Fence;
 
-/// The shards of some objects. A claim grants nothing by itself. [`begin`](Self::begin) returns the permit.
+/// The shards of some objects. A claim grants nothing by itself. [`acquire`](Self::acquire) returns the permit.
 #[derive(Clone)]
 pub(crate) struct Claim {
     shards: Arc<Shards>,
@@ -48,15 +48,15 @@ impl Claim {
     /// Returns a permit for the claim, or `None` if `claim` is `None`, as it is without sharding.
     ///
     /// # Errors
-    /// Fails if [`begin`](Self::begin) returns no permit.
+    /// Fails if [`acquire`](Self::acquire) returns no permit.
     pub(super) fn permit(claim: Option<Self>) -> Result<Option<Permit>, Elsewhere> {
-        let permit = claim.map(|claim| claim.begin().ok_or(Elsewhere));
+        let permit = claim.map(|claim| claim.acquire().ok_or(Elsewhere));
         permit.transpose()
     }
 
     /// Returns a permit to start work. Returns `None` if this host does not hold all of the shards, or if its group has not claimed the
     /// Configurator.
-    pub(crate) fn begin(&self) -> Option<Permit> {
+    pub(crate) fn acquire(&self) -> Option<Permit> {
         let mut shards = self.shards.shards();
         let configurator = self.configurator.as_ref();
         if !configurator.is_none_or(ConfiguratorClaim::is_held) {
@@ -76,7 +76,7 @@ impl Claim {
         };
         for number in &self.numbers {
             if let Some(shard) = shards.get_mut(usize::from(*number)) {
-                shard.under_way += 1;
+                shard.in_flight += 1;
                 permit.lost.push(shard.lost.clone());
                 permit.fences.push(shard.fence.clone());
             }
@@ -101,24 +101,24 @@ impl Permit {
     /// Without a renewal this never returns, but [`lost`](Self::lost) does.
     pub(crate) async fn ready(&self, timeout: Option<Duration>) -> Duration {
         let shards = &self.claim.shards;
-        let most = shards.sharding.patience();
-        let timeout = timeout.map_or(most, |timeout| timeout.min(most));
+        let max_timeout = shards.sharding.max_request_timeout();
+        let timeout = timeout.map_or(max_timeout, |timeout| timeout.min(max_timeout));
         let mut renewed = shards.renewed.subscribe();
-        while !self.has_left(timeout) {
+        while !self.has_time_for(timeout) {
             // The sender lives as long as `self`.
             let _ = renewed.changed().await;
         }
         timeout
     }
 
-    fn has_left(&self, timeout: Duration) -> bool {
+    fn has_time_for(&self, timeout: Duration) -> bool {
         let Claim {
             shards, numbers, ..
         } = &self.claim;
-        let known = shards.shards();
+        let states = shards.shards();
         numbers.iter().all(|number| {
-            let shard = known.get(usize::from(*number));
-            shard.is_some_and(|shard| shards.left(shard) >= timeout)
+            let shard = states.get(usize::from(*number));
+            shard.is_some_and(|shard| shards.remaining_lease(shard) >= timeout)
         })
     }
 
@@ -148,14 +148,14 @@ impl Drop for Permit {
             shards, numbers, ..
         } = &self.claim;
         let mut is_quiet = false;
-        let mut known = shards.shards();
+        let mut states = shards.shards();
         for number in numbers {
-            if let Some(shard) = known.get_mut(usize::from(*number)) {
-                shard.under_way = shard.under_way.saturating_sub(1);
-                is_quiet |= shard.under_way == 0 && shard.ownership != ShardOwnership::Held;
+            if let Some(shard) = states.get_mut(usize::from(*number)) {
+                shard.in_flight = shard.in_flight.saturating_sub(1);
+                is_quiet |= shard.in_flight == 0 && shard.ownership != ShardOwnership::Held;
             }
         }
-        drop(known);
+        drop(states);
         if is_quiet {
             shards.quiet.notify_one();
         }

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{Operation, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 
 use super::{Scope, Sink, misrouted};
 
@@ -48,7 +48,7 @@ impl Sink for Extensions {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Extension(request) = operation.operation() else {
             return Err(misrouted(operation, SinkName::Extension));
         };
@@ -56,8 +56,8 @@ impl Sink for Extensions {
         let timeout = scope.timeout.unwrap_or(DEFAULT_TIMEOUT);
         let executing = self.get(extension)?.execute(operation, scope);
         match tokio::time::timeout(timeout, executing).await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(fault)) => Err(of_extension(fault)),
+            Ok(Ok(response)) => Ok(response),
+            Ok(Err(fault)) => Err(attribute_to_extension(fault)),
             Err(_) => Err(Fault::new(
                 FaultKind::ExtensionUnavailable,
                 format!("the extension {extension:?}: no answer within {timeout:?}"),
@@ -73,7 +73,7 @@ impl Sink for Extensions {
 
 /// Maps an extension's "unavailable" fault to the extension itself. Otherwise the host would hold back requests to the unrelated server that
 /// the fault names.
-fn of_extension(fault: Fault) -> Fault {
+fn attribute_to_extension(fault: Fault) -> Fault {
     let kind = match fault.kind.sink() {
         Some(_) => FaultKind::ExtensionUnavailable,
         None => fault.kind,

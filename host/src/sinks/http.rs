@@ -11,13 +11,13 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::capability::host_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{HttpRequest, Operation, SinkName};
-use configurator_core::result::{Answer, HttpResponse};
+use configurator_core::result::{HttpResponse, SinkResponse};
 use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
 
 use super::{Scope, Sink, is_safe, misrouted};
 use crate::network::{
     ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    InnerHost, NameResolver, NetworkError, Reach, SystemNames, authority,
+    InnerHost, NameResolver, NetworkError, Reach, SystemResolver, authority,
 };
 
 /// The timeout for one attempt, if the request sets none.
@@ -56,7 +56,7 @@ impl Default for HttpOptions {
             servers: DEFAULT_SERVERS,
             idle_connections: DEFAULT_IDLE_CONNECTIONS,
             idle_timeout: DEFAULT_IDLE_TIMEOUT,
-            names: Arc::new(SystemNames),
+            names: Arc::new(SystemResolver),
         }
     }
 }
@@ -81,7 +81,7 @@ impl HttpSink {
         }
     }
 
-    async fn run(&self, request: &HttpRequest, scope: &Scope) -> Result<Answer, Fault> {
+    async fn run(&self, request: &HttpRequest, scope: &Scope) -> Result<SinkResponse, Fault> {
         // Messages show only the host of a URL, because the rest may hold credentials.
         let url: reqwest::Url = request
             .url
@@ -91,14 +91,14 @@ impl HttpSink {
         let checked = host_of(&request.url).ok_or_else(|| {
             generic("the URL must be http or https, with a host and without credentials".into())
         })?;
-        let seen = authority(&url);
-        if checked != seen {
+        let target_host = authority(&url);
+        if checked != target_host {
             return Err(generic(format!(
-                "the host of the URL is ambiguous: {checked:?} is {seen:?}"
+                "the host of the URL is ambiguous: {checked:?} is {target_host:?}"
             )));
         }
         let client = self.clients.client(&scope.configurator.to_string(), &url);
-        let client = client.map_err(|error| unreachable(&seen, &error))?;
+        let client = client.map_err(|error| unreachable(&target_host, &error))?;
         let method = reqwest::Method::from_bytes(request.method.as_bytes())
             .map_err(|_| generic(format!("{:?} is not an HTTP method", request.method)))?;
         let mut outgoing = client.request(method, url);
@@ -121,10 +121,10 @@ impl HttpSink {
             if error.is_builder() {
                 Fault {
                     kind: FaultKind::ResourceGeneric,
-                    ..unavailable(&seen, error)
+                    ..unavailable(&target_host, error)
                 }
             } else {
-                unavailable(&seen, error)
+                unavailable(&target_host, error)
             }
         })?;
         let status = response.status().as_u16();
@@ -142,18 +142,18 @@ impl HttpSink {
         while let Some(chunk) = response
             .chunk()
             .await
-            .map_err(|error| unavailable(&seen, error))?
+            .map_err(|error| unavailable(&target_host, error))?
         {
             let size = body.len() + chunk.len();
             if size > MAX_BODY {
                 return Err(generic(format!(
-                    "the answer of {seen} has more than {MAX_BODY} bytes"
+                    "the answer of {target_host} has more than {MAX_BODY} bytes"
                 )));
             }
-            scope.answer.fit(size as u64).await?;
+            scope.reservation.grow_to(size as u64).await?;
             body.extend_from_slice(&chunk);
         }
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: Vec::new(),
             http_response: Some(HttpResponse {
                 status,
@@ -171,26 +171,26 @@ fn header(
     name: &str,
     value: &str,
 ) -> Result<(HeaderName, HeaderValue), Fault> {
-    let found = HeaderName::from_bytes(name.as_bytes())
+    let header_name = HeaderName::from_bytes(name.as_bytes())
         .map_err(|_| generic(format!("{name:?} is not a valid header name")))?;
     let value = HeaderValue::from_str(value).map_err(|_| {
         generic(format!(
-            "the header `{found}` has a value with a control character"
+            "the header `{header_name}` has a value with a control character"
         ))
     })?;
-    if found == HOST {
+    if header_name == HOST {
         return Err(generic(
             "a request cannot set the header `host`: it follows from the URL".into(),
         ));
     }
     // The client would cut the body to this length, or wait for the rest of it.
     let length = request.body.as_ref().map_or(0, Vec::len);
-    if found == CONTENT_LENGTH && value != length.to_string() {
+    if header_name == CONTENT_LENGTH && value != length.to_string() {
         return Err(generic(format!(
             "the header `content-length` is not the length of the body, {length}"
         )));
     }
-    Ok((found, value))
+    Ok((header_name, value))
 }
 
 /// Converts a connection error to a fault. A forbidden address is omitted, because it would reveal the layout of the internal network.
@@ -203,7 +203,7 @@ fn unreachable(host: &str, error: &NetworkError) -> Fault {
 }
 
 fn unavailable(host: &str, error: reqwest::Error) -> Fault {
-    if let Some(reason) = NetworkError::within(&error) {
+    if let Some(reason) = NetworkError::find_in(&error) {
         return unreachable(host, reason);
     }
     let error = error.without_url();
@@ -228,7 +228,7 @@ impl Sink for HttpSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Http(request) = operation.operation() else {
             return Err(misrouted(operation, SinkName::Http));
         };

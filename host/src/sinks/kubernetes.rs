@@ -19,7 +19,7 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::SinkName;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use http::response::Parts;
 use http::{Request, header};
 use http_body_util::BodyExt;
@@ -31,20 +31,20 @@ use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;
 use super::{Scope, Sink, misrouted};
-use crate::answers::AnswerReservation;
-use crate::cluster::{Cluster, Requests};
+use crate::cluster::{Cluster, RequestSender};
 use crate::kubernetes_faults::{StatusBody, classify, classify_error};
+use crate::response_budget::ResponseReservation;
 
 /// The timeout for one attempt, if the request sets none.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The timeout for a probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum size of one response, in bytes. For a list, the limit covers all its pages.
-pub const MAX_ANSWER: usize = 64 << 20;
+pub const MAX_RESPONSE_SIZE: usize = 64 << 20;
 
 /// Executes requests against a Kubernetes API.
 pub struct KubernetesSink {
-    requests: Requests,
+    requests: RequestSender,
     throttle: Throttle,
     versions: Versions,
     subresources: Subresources,
@@ -87,48 +87,50 @@ impl KubernetesSink {
         self
     }
 
-    /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `what` names the request in
-    /// messages. The response reserves memory on top of the `held` bytes that were read earlier.
+    /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `description` names the request in
+    /// messages. The response reserves memory on top of the `already_read` bytes that were read earlier.
     async fn exchange(
         &self,
-        what: &str,
+        description: &str,
         outgoing: Request<Body>,
-        room: &AnswerReservation,
-        held: usize,
+        reservation: &ResponseReservation,
+        already_read: usize,
     ) -> Result<(Parts, Pieces), Fault> {
-        if let Some((left, why)) = self.throttle.left() {
+        if let Some((remaining, reason)) = self.throttle.remaining() {
             let fault = Fault::new(
                 FaultKind::ApiServerUnavailable,
                 format!(
-                    "{what}: not sent, because the server has asked the host to back off: {why}"
+                    "{description}: not sent, because the server has asked the host to back off: {reason}"
                 ),
             );
-            return Err(fault.with_retry_after(Some(left)));
+            return Err(fault.with_retry_after(Some(remaining)));
         }
         let response = self
             .requests
             .send(outgoing)
             .await
-            .map_err(|error| classify_error(what, &error))?;
+            .map_err(|error| classify_error(description, &error))?;
         let (parts, mut body) = response.into_parts();
         let announced = parts.headers.get(header::CONTENT_LENGTH);
         let announced = announced.and_then(|length| length.to_str().ok()?.parse().ok());
         let mut pieces = Pieces::default();
         let mut size = announced.unwrap_or(0);
         loop {
-            if size > MAX_ANSWER {
+            if size > MAX_RESPONSE_SIZE {
                 return Err(generic(format!(
-                    "{what}: the answer has more than {MAX_ANSWER} bytes"
+                    "{description}: the answer has more than {MAX_RESPONSE_SIZE} bytes"
                 )));
             }
-            room.fit(held.saturating_add(size) as u64).await?;
+            reservation
+                .grow_to(already_read.saturating_add(size) as u64)
+                .await?;
             let Some(frame) = body.frame().await else {
                 break;
             };
             let frame = frame.map_err(|error| {
                 Fault::new(
                     FaultKind::ApiServerUnavailable,
-                    format!("{what}: the response was interrupted: {error}"),
+                    format!("{description}: the response was interrupted: {error}"),
                 )
             })?;
             if let Ok(data) = frame.into_data() {
@@ -142,7 +144,7 @@ impl KubernetesSink {
     /// Parses a body. A large body is parsed in the background, on behalf of `owner`.
     async fn read<T: Send + 'static>(
         &self,
-        what: &(impl fmt::Display + Sync + ?Sized),
+        description: &(impl fmt::Display + Sync + ?Sized),
         body: Pieces,
         owner: Owner,
         read: impl FnOnce(Pieces) -> Result<T, Fault> + Send + 'static,
@@ -151,7 +153,7 @@ impl KubernetesSink {
             .background
             .run_for(body.size(), owner, move || read(body));
         let read = read.await;
-        read.map_err(|error| generic(format!("{what}: {error}")))?
+        read.map_err(|error| generic(format!("{description}: {error}")))?
     }
 
     /// Parses the error details of an unsuccessful response.
@@ -163,23 +165,32 @@ impl KubernetesSink {
         status_body.await.ok().flatten().unwrap_or_default()
     }
 
-    async fn ask_version(&self) -> Result<(), Fault> {
-        const WHAT: &str = "get /version";
+    async fn get_version(&self) -> Result<(), Fault> {
+        const DESCRIPTION: &str = "get /version";
         let outgoing = Request::get("/version")
             .body(Body::empty())
-            .map_err(|error| generic(format!("{WHAT}: {error}")))?;
-        let room = AnswerReservation::default();
-        let (parts, body) = self.exchange(WHAT, outgoing, &room, 0).await?;
+            .map_err(|error| generic(format!("{DESCRIPTION}: {error}")))?;
+        let reservation = ResponseReservation::default();
+        let (parts, body) = self
+            .exchange(DESCRIPTION, outgoing, &reservation, 0)
+            .await?;
         if parts.status.is_success() {
             return Ok(());
         }
         let status_body = self.read_status(body, Owner::default()).await;
-        let fault = classify(WHAT, false, parts.status, &parts.headers, &status_body);
+        let fault = classify(
+            DESCRIPTION,
+            false,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        );
         // A `Retry-After` on a normal request applies only to that request. On a probe, it applies to the whole server.
         let status = parts.status;
-        self.throttle.note(status.as_u16(), fault.retry_after, || {
-            status_body.describe(status)
-        });
+        self.throttle
+            .record(status.as_u16(), fault.retry_after, || {
+                status_body.describe(status)
+            });
         Err(fault)
     }
 }
@@ -190,7 +201,7 @@ impl Sink for KubernetesSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Some(call) = operation.kubernetes() else {
             return Err(misrouted(operation, SinkName::Kubernetes));
         };
@@ -199,7 +210,7 @@ impl Sink for KubernetesSink {
             sink: self,
             call,
             may_read: operation.may_read(),
-            room: &scope.answer,
+            reservation: &scope.reservation,
             owner: scope.owner,
             service_account: scope.service_account.as_ref(),
             configurator: self.identifies_requests.then_some(&scope.configurator),
@@ -215,7 +226,7 @@ impl Sink for KubernetesSink {
     }
 
     async fn probe(&self) -> Result<(), Fault> {
-        tokio::time::timeout(PROBE_TIMEOUT, self.ask_version())
+        tokio::time::timeout(PROBE_TIMEOUT, self.get_version())
             .await
             .unwrap_or_else(|_| {
                 Err(Fault::new(

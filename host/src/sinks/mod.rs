@@ -18,11 +18,11 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::partition::Partition;
 use configurator_core::request::{ObjectRef, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 
 use self::configstore::{Companion, Fence};
-use crate::answers::AnswerReservation;
+use crate::response_budget::ResponseReservation;
 
 /// Executes the operations of one server.
 ///
@@ -37,7 +37,7 @@ pub trait Sink: Send + Sync + 'static {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault>;
+    ) -> Result<SinkResponse, Fault>;
 
     /// Checks that the server is reachable.
     async fn probe(&self) -> Result<(), Fault>;
@@ -65,7 +65,7 @@ pub struct Scope {
     /// The timeout for one attempt. `None` uses the sink's default.
     pub timeout: Option<Duration>,
     /// The memory reservation for the response.
-    pub answer: AnswerReservation,
+    pub reservation: ResponseReservation,
     /// The fences that must hold for a config store write to succeed.
     pub fences: Vec<Fence>,
     /// Additional keys to write in the same config store transaction.
@@ -119,7 +119,7 @@ pub struct AbsentSink(pub SinkName);
 
 #[async_trait]
 impl Sink for AbsentSink {
-    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<SinkResponse, Fault> {
         Err(Fault::new(
             FaultKind::UnsupportedResourceOperation,
             format!("this host has no {} sink", self.0),

@@ -33,9 +33,9 @@ impl KubernetesPartitions {
 #[async_trait]
 impl Partitions for KubernetesPartitions {
     async fn of_namespace(&self, namespace: &str) -> Result<Partition, Fault> {
-        let what = format!("get the namespace {namespace}");
+        let description = format!("get the namespace {namespace}");
         let uid = namespace_uid(&self.0, namespace).await;
-        let uid = uid.map_err(|error| fault_of(&what, false, &error))?;
+        let uid = uid.map_err(|error| fault_of(&description, false, &error))?;
         Ok(Partition::of_namespace(namespace, &uid))
     }
 }
@@ -67,10 +67,10 @@ impl Partitions for NoPartitions {
 pub(super) async fn partition(
     partitions: &dyn Partitions,
     named: Option<&str>,
-    own: &Partition,
+    default: &Partition,
 ) -> Result<Partition, Fault> {
     match named {
-        None => Ok(own.clone()),
+        None => Ok(default.clone()),
         Some(namespace) => partitions.of_namespace(namespace).await,
     }
 }

@@ -18,7 +18,7 @@ pub struct Throttle {
 #[derive(Debug)]
 struct RetryAfter {
     until: Instant,
-    why: String,
+    reason: String,
 }
 
 impl Throttle {
@@ -31,8 +31,13 @@ impl Throttle {
         }
     }
 
-    /// Records a response's status and its `Retry-After`, if any. `why` returns the server's message. The latest deadline wins.
-    pub fn note(&self, status: u16, retry_after: Option<Duration>, why: impl FnOnce() -> String) {
+    /// Records a response's status and its `Retry-After`, if any. `reason` returns the server's message. The latest deadline wins.
+    pub fn record(
+        &self,
+        status: u16,
+        retry_after: Option<Duration>,
+        reason: impl FnOnce() -> String,
+    ) {
         // With other statuses, `Retry-After` applies only to that request.
         let (429 | 503, Some(wait)) = (status, retry_after) else {
             return;
@@ -40,17 +45,20 @@ impl Throttle {
         let until = Instant::now() + wait.min(self.max_wait);
         let mut pause = self.pause.lock().unwrap_or_else(PoisonError::into_inner);
         if pause.as_ref().is_none_or(|pause| pause.until <= until) {
-            *pause = Some(RetryAfter { until, why: why() });
+            *pause = Some(RetryAfter {
+                until,
+                reason: reason(),
+            });
         }
     }
 
     /// Returns the remaining wait and its reason.
-    pub fn left(&self) -> Option<(Duration, String)> {
+    pub fn remaining(&self) -> Option<(Duration, String)> {
         let pause = self.pause.lock().unwrap_or_else(PoisonError::into_inner);
         let pause = pause.as_ref()?;
-        let left = pause.until.saturating_duration_since(Instant::now());
+        let remaining = pause.until.saturating_duration_since(Instant::now());
         // The host's clocks count whole milliseconds. Add one, so that no caller retries too early.
-        (!left.is_zero()).then(|| (left + Duration::from_millis(1), pause.why.clone()))
+        (!remaining.is_zero()).then(|| (remaining + Duration::from_millis(1), pause.reason.clone()))
     }
 }
 
@@ -62,14 +70,14 @@ mod tests {
     async fn the_longest_retry_after_applies_up_to_its_cap_and_expires() {
         let throttle = Throttle::new(Duration::from_secs(5));
         let seconds = |seconds| Some(Duration::from_secs(seconds));
-        throttle.note(429, None, || "no Retry-After".into());
-        throttle.note(500, seconds(9), || "only for the request".into());
-        assert_eq!(throttle.left(), None);
-        throttle.note(429, seconds(u64::MAX), || "long".into());
-        throttle.note(503, seconds(2), || "short".into());
-        let left = Duration::from_millis(5001);
-        assert_eq!(throttle.left(), Some((left, "long".into())));
+        throttle.record(429, None, || "no Retry-After".into());
+        throttle.record(500, seconds(9), || "only for the request".into());
+        assert_eq!(throttle.remaining(), None);
+        throttle.record(429, seconds(u64::MAX), || "long".into());
+        throttle.record(503, seconds(2), || "short".into());
+        let remaining = Duration::from_millis(5001);
+        assert_eq!(throttle.remaining(), Some((remaining, "long".into())));
         tokio::time::advance(Duration::from_secs(5)).await;
-        assert_eq!(throttle.left(), None);
+        assert_eq!(throttle.remaining(), None);
     }
 }

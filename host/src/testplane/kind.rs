@@ -50,7 +50,7 @@ impl TestKind {
     /// Returns the kind of a test. `None` for any other object.
     #[must_use]
     pub fn of(object: &Value) -> Option<Self> {
-        let is_kind = |one: &Self| one.kind == text(object, "/kind");
+        let is_kind = |candidate: &Self| candidate.kind == text(object, "/kind");
         let found = [INTEGRATION_TEST, LOAD_TEST].into_iter().find(is_kind);
         found.filter(|_| text(object, "/apiVersion") == API_VERSION)
     }

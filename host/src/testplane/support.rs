@@ -116,10 +116,10 @@ pub fn with_faults(api: Client) -> Client {
 /// Confines the tests of a namespace to that namespace, regardless of what their rules grant.
 fn check_namespace(namespace: &str, scope: &Scope) -> Result<(), Fault> {
     match scope.configurator.namespace.as_str() {
-        own if own.is_empty() || own == namespace => Ok(()),
-        own => {
+        own_namespace if own_namespace.is_empty() || own_namespace == namespace => Ok(()),
+        own_namespace => {
             let message = format!(
-                "a test of the namespace {own} can name only Configurators and objects of that namespace"
+                "a test of the namespace {own_namespace} can name only Configurators and objects of that namespace"
             );
             Err(Fault::new(FaultKind::ResourcePermission, message))
         }

@@ -122,17 +122,17 @@ impl Store {
         matches!(self.engine, Engine::Memory(_))
     }
 
-    /// Calls `look` with one consistent state of the whole store.
+    /// Calls `inspect` with one consistent state of the whole store.
     ///
-    /// In a file, `look` sees a snapshot from the start of the call while writers continue. In memory, writers wait, so `look` should be
+    /// In a file, `inspect` sees a snapshot from the start of the call while writers continue. In memory, writers wait, so `inspect` should be
     /// quick.
     ///
     /// # Errors
-    /// Fails if the file cannot be read. In that case `look` is not called.
-    pub fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
+    /// Fails if the file cannot be read. In that case `inspect` is not called.
+    pub fn read<T>(&self, inspect: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
         match &self.engine {
-            Engine::Memory(memory) => Ok(memory.read(look)),
-            Engine::File(file) => file.read(look),
+            Engine::Memory(memory) => Ok(memory.read(inspect)),
+            Engine::File(file) => file.read(inspect),
         }
     }
 

@@ -30,9 +30,9 @@ impl Memory {
         }
     }
 
-    pub(crate) fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> T {
+    pub(crate) fn read<T>(&self, inspect: impl FnOnce(&dyn Read) -> T) -> T {
         // A poisoned lock is harmless, because only `write` changes the state, and it cannot panic partway through the change.
-        look(&*self.state.read().unwrap_or_else(PoisonError::into_inner))
+        inspect(&*self.state.read().unwrap_or_else(PoisonError::into_inner))
     }
 
     pub(crate) fn write<T, E>(

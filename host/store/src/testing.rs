@@ -18,7 +18,7 @@ use std::thread::JoinHandle;
 use crate::{OpenError, StorageBackend, Store, StoreOptions};
 
 /// The number of bytes that a disk writes atomically. A larger write can be torn.
-const SECTOR: usize = 512;
+const SECTOR_BYTES: usize = 512;
 
 /// An in-memory disk with one file. Clones share the same disk.
 ///
@@ -157,9 +157,9 @@ impl Disk {
     /// Schedules one operation to fail after `after` other operations. Returns its number among [all operations](Self::operations).
     pub fn fail(&self, after: u64, fault: Fault) -> u64 {
         let mut state = self.state();
-        let at = state.operations + after;
-        state.faults.push((at, fault));
-        at
+        let number = state.operations + after;
+        state.faults.push((number, fault));
+        number
     }
 
     /// Repairs the disk and cancels all scheduled faults.
@@ -189,21 +189,21 @@ impl Disk {
     }
 
     /// Simulates a power loss and restores the power. A random subset of the unsynced sectors survives.
-    pub fn power_loss(&self, dice: &mut SeededRng) {
+    pub fn power_loss(&self, rng: &mut SeededRng) {
         self.kill();
         let mut state = self.state();
         let mut image = std::mem::take(&mut state.durable);
         // The approximate percentage of unsynced data that survives.
-        let share = *dice.pick(&[0, 100, 50, 50, 10, 90]);
+        let percent = *rng.pick(&[0, 100, 50, 50, 10, 90]);
         for change in std::mem::take(&mut state.unsynced) {
             match change {
                 Change::Length(length) => {
-                    if dice.below(100) < share {
+                    if rng.below(100) < percent {
                         image.resize(length, 0);
                     }
                 }
                 Change::Write(offset, data) => {
-                    write_some_sectors(&mut image, offset, &data, share, dice);
+                    write_some_sectors(&mut image, offset, &data, percent, rng);
                 }
             }
         }
@@ -221,12 +221,12 @@ impl Disk {
 ///
 /// The guard uses a thread. It has no effect if the store cannot start a transaction.
 #[derive(Debug)]
-pub struct Hold {
+pub struct WriterBlocker {
     release: Option<mpsc::Sender<()>>,
     holder: Option<JoinHandle<()>>,
 }
 
-impl Hold {
+impl WriterBlocker {
     /// Blocks until the writer has started to wait.
     pub fn start(store: &Store) -> Self {
         let (release, released) = mpsc::channel::<()>();
@@ -248,7 +248,7 @@ impl Hold {
     }
 }
 
-impl Drop for Hold {
+impl Drop for WriterBlocker {
     fn drop(&mut self) {
         self.release = None;
         if let Some(holder) = self.holder.take() {
@@ -263,8 +263,8 @@ fn put(file: &mut Vec<u8>, offset: usize, data: &[u8]) {
     if file.len() < end {
         file.resize(end, 0);
     }
-    if let Some(place) = file.get_mut(offset..end) {
-        place.copy_from_slice(data);
+    if let Some(target) = file.get_mut(offset..end) {
+        target.copy_from_slice(data);
     }
 }
 
@@ -274,11 +274,11 @@ fn write_some_sectors(
     offset: usize,
     data: &[u8],
     percent: u64,
-    dice: &mut SeededRng,
+    rng: &mut SeededRng,
 ) {
-    for (number, sector) in data.chunks(SECTOR).enumerate() {
-        if dice.below(100) < percent {
-            put(file, offset + number * SECTOR, sector);
+    for (number, sector) in data.chunks(SECTOR_BYTES).enumerate() {
+        if rng.below(100) < percent {
+            put(file, offset + number * SECTOR_BYTES, sector);
         }
     }
 }
@@ -288,8 +288,11 @@ impl State {
     fn next_fault(&mut self) -> Option<Fault> {
         let number = self.operations;
         self.operations += 1;
-        let at = self.faults.iter().position(|(scheduled, _)| *scheduled == number)?;
-        let (_, fault) = self.faults.swap_remove(at);
+        let index = self
+            .faults
+            .iter()
+            .position(|(scheduled, _)| *scheduled == number)?;
+        let (_, fault) = self.faults.swap_remove(index);
         self.powered_off = fault == Fault::PowerOff;
         self.broken = fault == Fault::Permanent;
         Some(fault)
@@ -304,7 +307,7 @@ impl State {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.refuse()?;
+        self.ensure_working()?;
         let fault = self.next_fault();
         match fault {
             None => {
@@ -330,19 +333,19 @@ impl State {
 
     /// Persists about half of the unsynced sectors. The others never reach the disk.
     fn lose_unsynced(&mut self) {
-        let mut dice = SeededRng::new(self.operations);
+        let mut rng = SeededRng::new(self.operations);
         for change in std::mem::take(&mut self.unsynced) {
             match change {
                 Change::Length(_) => self.unsynced.push(change),
                 Change::Write(offset, data) => {
-                    write_some_sectors(&mut self.durable, offset, &data, 50, &mut dice);
+                    write_some_sectors(&mut self.durable, offset, &data, 50, &mut rng);
                 }
             }
         }
     }
 
     /// Fails if the disk is broken or powered off.
-    fn refuse(&self) -> io::Result<()> {
+    fn ensure_working(&self) -> io::Result<()> {
         if self.powered_off || self.broken {
             return Err(broken());
         }
@@ -378,7 +381,7 @@ impl StorageBackend for Handle {
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         let state = self.state()?;
-        state.refuse()?;
+        state.ensure_working()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         let part = state
             .cache
@@ -390,7 +393,7 @@ impl StorageBackend for Handle {
 
     fn set_len(&self, length: u64) -> io::Result<()> {
         let mut state = self.state()?;
-        state.refuse()?;
+        state.ensure_working()?;
         let length = usize::try_from(length).map_err(io::Error::other)?;
         if state.full && length > state.cache.len() {
             return Err(io::ErrorKind::StorageFull.into());
@@ -408,14 +411,14 @@ impl StorageBackend for Handle {
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let mut state = self.state()?;
-        state.refuse()?;
+        state.ensure_working()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         let fault = state.next_fault();
-        let arrived = match fault {
+        let written = match fault {
             None => data,
             Some(_) => data.get(..data.len() / 2).unwrap_or_default(),
         };
-        state.change(Change::Write(offset, arrived.to_vec()));
+        state.change(Change::Write(offset, written.to_vec()));
         match fault {
             None => Ok(()),
             Some(_) => Err(broken()),

@@ -61,7 +61,7 @@ async fn concurrent_increments_lose_nothing_and_callbacks_keep_the_order() {
 }
 
 #[tokio::test]
-async fn a_refusal_leaves_no_trace() {
+async fn a_refused_transaction_writes_nothing() {
     let folder = tempfile::tempdir().unwrap();
     for store in [
         Store::memory(),
@@ -80,7 +80,7 @@ async fn a_refusal_leaves_no_trace() {
 }
 
 #[tokio::test]
-async fn what_was_written_is_there_after_a_restart() {
+async fn written_data_survives_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.redb");
     let store = open(&path).unwrap();
@@ -136,9 +136,9 @@ fn damaged_files_are_refused() {
     }
     std::fs::remove_file(&path).unwrap();
     drop(open(&path).unwrap());
-    let whole = std::fs::read(&path).unwrap();
-    for length in [1, 100, 4096, whole.len() / 2, whole.len() - 1] {
-        std::fs::write(&path, &whole[..length]).unwrap();
+    let intact = std::fs::read(&path).unwrap();
+    for length in [1, 100, 4096, intact.len() / 2, intact.len() - 1] {
+        std::fs::write(&path, &intact[..length]).unwrap();
         if let Err(error) = open(&path) {
             assert!(
                 matches!(error, OpenError::Damaged { .. }),
@@ -154,10 +154,10 @@ fn damaged_files_are_refused() {
 
 /// A process that exited while creating the file has left a temporary file with arbitrary content.
 #[test]
-fn a_file_is_made_aside_and_whole() {
+fn a_leftover_temporary_file_is_replaced() {
     let folder = tempfile::tempdir().unwrap();
-    let aside = folder.path().join(format!("a.{}.new", std::process::id()));
-    std::fs::write(&aside, vec![0; 100_000]).unwrap();
+    let temporary = folder.path().join(format!("a.{}.new", std::process::id()));
+    std::fs::write(&temporary, vec![0; 100_000]).unwrap();
     let path = folder.path().join("a.redb");
     drop(open(&path).unwrap());
     let files: Vec<_> = std::fs::read_dir(folder.path())
@@ -236,7 +236,7 @@ fn a_killed_process_loses_nothing_that_it_reported() {
 
 #[cfg(unix)]
 #[test]
-fn a_file_may_be_a_link_to_one_that_is_still_to_be_made() {
+fn the_path_may_be_a_dangling_symlink() {
     let folder = tempfile::tempdir().unwrap();
     let link = folder.path().join("link.redb");
     let file = folder.path().join("elsewhere.redb");

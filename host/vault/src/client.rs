@@ -14,13 +14,13 @@ use crate::failure::{Cause, VaultFailure};
 use crate::options::VaultOptions;
 
 pub use error::VaultError;
-pub use reply::Reply;
+pub use response::VaultResponse;
 
 mod error;
-mod reply;
+mod response;
 
 /// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
-const MAX_ANSWER: usize = 8 << 20;
+const MAX_RESPONSE_SIZE: usize = 8 << 20;
 /// The timeout for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum number of redirects per request.
@@ -112,14 +112,16 @@ impl Client {
 
     /// Sends a request to the node that responded last, then to the others, until one accepts it. A request that a node may have started is
     /// never sent to another node.
-    pub async fn send(&self, request: Request<'_>) -> Result<Reply, VaultFailure> {
+    pub async fn send(&self, request: Request<'_>) -> Result<VaultResponse, VaultFailure> {
         let mut nodes: VecDeque<Url> = self.nodes().into();
         let mut failures = Vec::new();
         let mut redirects = 0;
         while let Some(node) = nodes.pop_front() {
             match self.send_to(&node, request).await {
-                Ok(reply) if matches!(reply.status, 307 | 308) && redirects < MAX_REDIRECTS => {
-                    match self.redirected(&node, &reply, request.path) {
+                Ok(response)
+                    if matches!(response.status, 307 | 308) && redirects < MAX_REDIRECTS =>
+                {
+                    match self.redirect_target(&node, &response, request.path) {
                         Ok(active) => {
                             redirects += 1;
                             nodes.retain(|other| *other != active);
@@ -128,14 +130,16 @@ impl Client {
                         Err(failure) => failures.push(failure),
                     }
                 }
-                Ok(reply) if !reply.is_success() && reply.to_failure().is_of_the_node() => {
-                    failures.push(reply.to_failure());
+                Ok(response)
+                    if !response.is_success() && response.to_failure().allows_failover() =>
+                {
+                    failures.push(response.to_failure());
                 }
-                Ok(reply) => {
+                Ok(response) => {
                     *self.preferred() = Some(node);
-                    return Ok(reply);
+                    return Ok(response);
                 }
-                Err(failure) if failure.is_of_the_node() => failures.push(failure),
+                Err(failure) if failure.allows_failover() => failures.push(failure),
                 Err(failure) => {
                     self.prefer_next(&node);
                     return Err(failure);
@@ -157,8 +161,8 @@ impl Client {
         for node in self.nodes() {
             match self.send_to(&node, health).await {
                 // The codes for an active node, a standby (which redirects to the active node), and a performance standby.
-                Ok(reply) if matches!(reply.status, 200 | 429 | 473) => return Ok(()),
-                Ok(reply) => failures.push(reply.to_failure()),
+                Ok(response) if matches!(response.status, 200 | 429 | 473) => return Ok(()),
+                Ok(response) => failures.push(response.to_failure()),
                 Err(failure) => failures.push(failure),
             }
         }
@@ -198,18 +202,22 @@ impl Client {
             .addresses
             .iter()
             .position(|address| address == node)
-            .map_or(0, |at| at + 1);
+            .map_or(0, |index| index + 1);
         *self.preferred() = self.addresses.get(next).cloned();
     }
 
-    async fn send_to(&self, node: &Url, request: Request<'_>) -> Result<Reply, VaultFailure> {
-        let address = shown(node);
+    async fn send_to(
+        &self,
+        node: &Url,
+        request: Request<'_>,
+    ) -> Result<VaultResponse, VaultFailure> {
+        let address = display_address(node);
         let throttle = self.throttle(node);
-        if let Some((left, why)) = throttle.left() {
+        if let Some((remaining, reason)) = throttle.remaining() {
             return Err(VaultFailure {
                 cause: Cause::Throttled,
-                text: format!("{why}; it has asked the host to back off"),
-                retry_after: Some(left),
+                text: format!("{reason}; it has asked the host to back off"),
+                retry_after: Some(remaining),
             });
         }
         let mut url = node.clone();
@@ -254,7 +262,7 @@ impl Client {
             .map(|seconds| Duration::from_secs(seconds).min(self.max_retry_after));
         let location = header(LOCATION);
         let status = response.status().as_u16();
-        let mut reply = Reply {
+        let mut vault_response = VaultResponse {
             status,
             body: Vec::new(),
             address,
@@ -262,67 +270,74 @@ impl Client {
             location,
             token: request.token.cloned(),
         };
-        let read = self.receive(&mut response, &mut reply).await;
-        throttle.note(status, retry_after, || reply.to_failure().text);
-        read.map(|()| reply)
+        let read = self.receive(&mut response, &mut vault_response).await;
+        throttle.record(status, retry_after, || vault_response.to_failure().text);
+        read.map(|()| vault_response)
     }
 
     /// Reads the body.
     async fn receive(
         &self,
         response: &mut reqwest::Response,
-        reply: &mut Reply,
+        vault_response: &mut VaultResponse,
     ) -> Result<(), VaultFailure> {
-        let address = &reply.address;
+        let address = &vault_response.address;
         while let Some(chunk) = response
             .chunk()
             .await
             .map_err(|error| self.failed(address, error))?
         {
-            if reply.body.len() + chunk.len() > MAX_ANSWER {
+            if vault_response.body.len() + chunk.len() > MAX_RESPONSE_SIZE {
                 return Err(VaultFailure {
                     cause: Cause::TooLong,
-                    text: format!("Vault at {address} answers with more than {MAX_ANSWER} bytes"),
+                    text: format!(
+                        "Vault at {address} answers with more than {MAX_RESPONSE_SIZE} bytes"
+                    ),
                     retry_after: None,
                 });
             }
-            reply.body.extend_from_slice(&chunk);
+            vault_response.body.extend_from_slice(&chunk);
         }
         Ok(())
     }
 
     /// Returns the node that a standby redirects to. The request carries the token, so the operator must have configured that node, or both
     /// nodes must use TLS. Only the node's address is taken from the redirect. The request itself is unchanged.
-    fn redirected(&self, node: &Url, reply: &Reply, path: &str) -> Result<Url, VaultFailure> {
-        let refused = |why: String| VaultFailure {
+    fn redirect_target(
+        &self,
+        node: &Url,
+        response: &VaultResponse,
+        path: &str,
+    ) -> Result<Url, VaultFailure> {
+        let refused = |reason: String| VaultFailure {
             cause: Cause::Redirect,
-            text: format!("Vault at {} {why}", reply.address),
-            retry_after: reply.retry_after,
+            text: format!("Vault at {} {reason}", response.address),
+            retry_after: response.retry_after,
         };
-        let location = reply.location.as_deref().unwrap_or_default();
-        let named = node
+        let location = response.location.as_deref().unwrap_or_default();
+        let target = node
             .join(location)
             .ok()
             .and_then(|url| base_of(&url, path))
             .filter(|active| active != node)
             .ok_or_else(|| refused("redirects requests, but not to an active node".into()))?;
-        let is_safe = node.scheme() == "https" && named.scheme() == "https";
-        if is_safe || self.addresses.contains(&named) {
-            Ok(named)
+        let is_safe = node.scheme() == "https" && target.scheme() == "https";
+        if is_safe || self.addresses.contains(&target) {
+            Ok(target)
         } else {
             Err(refused(format!(
                 "is a standby, and the active node at {} is not trusted with the token: use https, or list it in `addresses`",
-                shown(&named)
+                display_address(&target)
             )))
         }
     }
 
     fn failed(&self, address: &str, error: reqwest::Error) -> VaultFailure {
         let (cause, text) = if error.is_connect() {
-            let why = causes(error);
+            let reason = causes(error);
             (
                 Cause::Connect,
-                format!("Vault at {address} cannot be reached: {why}"),
+                format!("Vault at {address} cannot be reached: {reason}"),
             )
         } else if error.is_timeout() {
             let timeout = self.timeout;
@@ -331,10 +346,10 @@ impl Client {
                 format!("Vault at {address} did not answer within {timeout:?}"),
             )
         } else {
-            let why = causes(error);
+            let reason = causes(error);
             (
                 Cause::Broken,
-                format!("Vault at {address} closed the connection: {why}"),
+                format!("Vault at {address} closed the connection: {reason}"),
             )
         };
         VaultFailure {
@@ -394,7 +409,7 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
     };
     if url.scheme() == "http" && !is_loopback {
         tracing::warn!(
-            address = shown(&url),
+            address = display_address(&url),
             "the connection to Vault is not encrypted: anyone on the network path can read tokens and secrets"
         );
     }
@@ -407,8 +422,10 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
 /// Returns the node's base URL from a URL for this path. The node may encode the path differently.
 fn base_of(url: &Url, path: &str) -> Option<Url> {
     let decoded = |text| percent_decode_str(text).decode_utf8().ok();
-    let asked = decoded(url.path())?;
-    let base = asked.strip_suffix(&*decoded(path)?)?.strip_suffix("/v1/")?;
+    let requested = decoded(url.path())?;
+    let base = requested
+        .strip_suffix(&*decoded(path)?)?
+        .strip_suffix("/v1/")?;
     let mut node = url.clone();
     node.set_path(base);
     node.set_query(None);
@@ -418,7 +435,7 @@ fn base_of(url: &Url, path: &str) -> Option<Url> {
 }
 
 /// Formats a node for messages.
-fn shown(node: &Url) -> String {
+fn display_address(node: &Url) -> String {
     let host = node.host_str().unwrap_or_default();
     match node.port() {
         Some(port) => format!("{}://{host}:{port}", node.scheme()),

@@ -63,10 +63,10 @@ pub struct VaultFailure {
 }
 
 impl VaultFailure {
-    /// Converts this error to the fault of a step. `what` names the step in the message.
-    pub fn fault(&self, step: Step, what: &str) -> Fault {
+    /// Converts this error to the fault of a step. `subject` names the step in the message.
+    pub fn fault(&self, step: Step, subject: &str) -> Fault {
         let kind = kind_of(step, self.cause);
-        let fault = Fault::new(kind, format!("{what}: {}", self.text));
+        let fault = Fault::new(kind, format!("{subject}: {}", self.text));
         let fault = match self.cause {
             Cause::Status(status, _) => fault.with_status(status),
             Cause::Connect
@@ -81,7 +81,7 @@ impl VaultFailure {
     }
 
     /// Returns whether the node did nothing with the request, so that another node may serve it.
-    pub fn is_of_the_node(&self) -> bool {
+    pub fn allows_failover(&self) -> bool {
         match self.cause {
             Cause::Connect | Cause::Throttled | Cause::Redirect => true,
             Cause::Status(status, hint) => {
@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_answer_and_error_has_a_kind() {
+    fn every_response_and_error_has_a_kind() {
         let mut table = String::new();
         let plain = [
             200, 301, 307, 400, 401, 403, 404, 405, 408, 409, 412, 413, 422, 429, 472, 473, 500,

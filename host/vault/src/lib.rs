@@ -21,12 +21,12 @@ use serde_json::value::RawValue;
 use tokio::sync::OnceCell;
 
 pub use self::client::VaultError;
-use self::client::{Client, Reply, Request};
+use self::client::{Client, Request, VaultResponse};
 use self::failure::{ErrorHint, Step, VaultFailure};
-use self::name::{is_path, path_of, plain};
+use self::name::{encode_path, is_path, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
 use configurator_host::clock::{Clock, SystemClock};
-use configurator_host::sinks::secretstore::{Secret, SecretStore, other_version, random};
+use configurator_host::sinks::secretstore::{Secret, SecretStore, random, version_conflict};
 
 use self::session::Sessions;
 
@@ -47,15 +47,15 @@ pub struct VaultSecretStore {
 }
 
 /// The result of looking up a name.
-enum Found {
+enum Lookup {
     /// A secret.
     Secret(Secret),
     /// No secret exists. `last` is the version of the deleted secret, or 0 if the name was never used.
-    None { last: u64 },
+    None { last_version: u64 },
 }
 
 /// The result of a write with check-and-set.
-enum Written {
+enum WriteOutcome {
     /// The write succeeded with this version.
     Version(u64),
     /// Another client wrote first.
@@ -76,13 +76,13 @@ struct Stored<'a> {
 
 /// The body of a 404. For a deleted secret, it contains the version. For a secret that never existed, it contains an empty error list.
 #[derive(Deserialize)]
-struct Absent {
-    data: Option<Gone>,
+struct NotFoundBody {
+    data: Option<DeletedSecret>,
     errors: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]
-struct Gone {
+struct DeletedSecret {
     metadata: Metadata,
 }
 
@@ -165,105 +165,106 @@ impl VaultSecretStore {
     }
 
     /// Looks up the secret with this name.
-    async fn read(&self, what: &str, name: &str) -> Result<Found, Fault> {
+    async fn read(&self, subject: &str, name: &str) -> Result<Lookup, Fault> {
         self.is_checked
-            .get_or_try_init(|| self.check_mount(what, name))
+            .get_or_try_init(|| self.check_mount(subject, name))
             .await?;
-        let reply = self
-            .ask(what, &Method::GET, &self.path("data", name), None)
+        let response = self
+            .send(subject, &Method::GET, &self.path("data", name), None)
             .await?;
-        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
-        match reply.status {
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
+        match response.status {
             200 => {
-                let stored: Data<Stored<'_>> = reply.read().map_err(failed)?;
+                let stored: Data<Stored<'_>> = response.read().map_err(failed)?;
                 let Some(Stored { data, metadata }) = stored.data else {
-                    return Err(failed(reply.unreadable()));
+                    return Err(failed(response.unreadable()));
                 };
-                Ok(Found::Secret(Secret {
+                Ok(Lookup::Secret(Secret {
                     version: metadata.version,
                     value: value_of(data).map_err(|error| {
                         Fault::new(
                             FaultKind::ResourceGeneric,
-                            format!("{what}: the value is {error}"),
+                            format!("{subject}: the value is {error}"),
                         )
                     })?,
                 }))
             }
-            404 if reply.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(what)),
+            404 if response.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(subject)),
             404 => {
-                let absent: Absent = reply.read().map_err(failed)?;
+                let absent: NotFoundBody = response.read().map_err(failed)?;
                 match absent {
-                    Absent {
-                        data: Some(gone), ..
-                    } => Ok(Found::None {
-                        last: gone.metadata.version,
+                    NotFoundBody {
+                        data: Some(deleted),
+                        ..
+                    } => Ok(Lookup::None {
+                        last_version: deleted.metadata.version,
                     }),
-                    Absent {
+                    NotFoundBody {
                         errors: Some(errors),
                         ..
-                    } if errors.is_empty() => Ok(Found::None { last: 0 }),
+                    } if errors.is_empty() => Ok(Lookup::None { last_version: 0 }),
                     // The 404 did not come from the KV engine, so it does not prove that the secret is missing.
-                    Absent { .. } => Err(failed(reply.unreadable())),
+                    NotFoundBody { .. } => Err(failed(response.unreadable())),
                 }
             }
-            _ => Err(refusal(what, &reply)),
+            _ => Err(refusal(subject, &response)),
         }
     }
 
     /// Checks that the mount is KV version 2. Version 1 responds the same way to a missing name, and overwrites existing secrets. A wrong
     /// mount affects the whole host and no object change can fix it, so the store counts as unavailable until it is corrected.
-    async fn check_mount(&self, what: &str, name: &str) -> Result<(), Fault> {
-        let path = format!("sys/internal/ui/mounts/{}", plain(&self.mount));
-        let reply = self.ask(what, &Method::GET, &path, None).await?;
-        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
-        if reply.status == 403 {
+    async fn check_mount(&self, subject: &str, name: &str) -> Result<(), Fault> {
+        let path = format!("sys/internal/ui/mounts/{}", encode_path(&self.mount));
+        let response = self.send(subject, &Method::GET, &path, None).await?;
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
+        if response.status == 403 {
             // Vault returns 403 both for a missing mount and for a mount on which the token has no permissions.
-            let reply = self
-                .ask(what, &Method::GET, &self.path("data", name), None)
+            let response = self
+                .send(subject, &Method::GET, &self.path("data", name), None)
                 .await?;
-            return Err(match reply.error_hint() {
-                ErrorHint::NoHandler => self.no_mount(what),
-                _ if reply.is_success() || reply.status == 404 => Fault::new(
+            return Err(match response.error_hint() {
+                ErrorHint::NoHandler => self.no_mount(subject),
+                _ if response.is_success() || response.status == 404 => Fault::new(
                     FaultKind::ResourcePermission,
                     format!(
-                        "{what}: cannot look up the Vault engine at {}/: allow reading {path}",
+                        "{subject}: cannot look up the Vault engine at {}/: allow reading {path}",
                         self.mount
                     ),
                 ),
-                _ => refusal(what, &reply),
+                _ => refusal(subject, &response),
             });
         }
-        if !reply.is_success() {
-            return Err(refusal(what, &reply));
+        if !response.is_success() {
+            return Err(refusal(subject, &response));
         }
-        let mount: Data<Mount> = reply.read().map_err(failed)?;
+        let mount: Data<Mount> = response.read().map_err(failed)?;
         let Some(mount) = mount.data else {
-            return Err(failed(reply.unreadable()));
+            return Err(failed(response.unreadable()));
         };
         if mount.path.trim_end_matches('/') != self.mount {
-            return Err(self.no_mount(what));
+            return Err(self.no_mount(subject));
         }
         let version = mount.options.and_then(|options| options.version);
         match (mount.engine.as_str(), version.as_deref()) {
             ("kv", Some("2")) => Ok(()),
-            ("kv" | "generic", _) => Err(self.no_versions(what)),
+            ("kv" | "generic", _) => Err(self.unversioned_mount(subject)),
             (engine, _) => Err(unavailable(format!(
-                "{what}: the engine that Vault has mounted at {}/ is {engine:?}; a KV engine of version 2 is needed",
+                "{subject}: the engine that Vault has mounted at {}/ is {engine:?}; a KV engine of version 2 is needed",
                 self.mount
             ))),
         }
     }
 
-    fn no_mount(&self, what: &str) -> Fault {
+    fn no_mount(&self, subject: &str) -> Fault {
         unavailable(format!(
-            "{what}: Vault has nothing mounted at {mount}/: mount a KV engine of version 2 there with `vault secrets enable -path={mount} kv-v2`, or correct the setting `mount`",
+            "{subject}: Vault has nothing mounted at {mount}/: mount a KV engine of version 2 there with `vault secrets enable -path={mount} kv-v2`, or correct the setting `mount`",
             mount = self.mount
         ))
     }
 
-    fn no_versions(&self, what: &str) -> Fault {
+    fn unversioned_mount(&self, subject: &str) -> Fault {
         unavailable(format!(
-            "{what}: the KV engine that Vault has mounted at {mount}/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning {mount}`, or correct the setting `mount`",
+            "{subject}: the KV engine that Vault has mounted at {mount}/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning {mount}`, or correct the setting `mount`",
             mount = self.mount
         ))
     }
@@ -273,72 +274,72 @@ impl VaultSecretStore {
         self.path("metadata", folder.trim_end_matches('/'))
     }
 
-    /// Writes a value with check-and-set on version `last`.
+    /// Writes a value with check-and-set on version `last_version`.
     async fn write(
         &self,
-        what: &str,
+        subject: &str,
         name: &str,
-        last: u64,
+        last_version: u64,
         value: &Document,
-    ) -> Result<Written, Fault> {
-        let body = json!({"options": {"cas": last}, "data": {"json": value.as_str()}});
+    ) -> Result<WriteOutcome, Fault> {
+        let body = json!({"options": {"cas": last_version}, "data": {"json": value.as_str()}});
         let path = self.path("data", name);
-        let reply = self
-            .ask(what, &Method::POST, &path, Some(&body.to_string()))
+        let response = self
+            .send(subject, &Method::POST, &path, Some(&body.to_string()))
             .await?;
-        if reply.status == 204 {
+        if response.status == 204 {
             // This response comes from version 1, which has been mounted here since the check.
-            return Err(self.no_versions(what));
+            return Err(self.unversioned_mount(subject));
         }
-        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
-        if reply.is_success() {
-            let written: Data<Metadata> = reply.read().map_err(failed)?;
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
+        if response.is_success() {
+            let written: Data<Metadata> = response.read().map_err(failed)?;
             return match written.data {
-                Some(Metadata { version }) => Ok(Written::Version(version)),
-                None => Err(failed(reply.unreadable())),
+                Some(Metadata { version }) => Ok(WriteOutcome::Version(version)),
+                None => Err(failed(response.unreadable())),
             };
         }
-        match reply.error_hint() {
-            ErrorHint::CheckAndSet => Ok(Written::Conflict(failed(reply.to_failure()))),
-            ErrorHint::NoHandler => Err(self.no_mount(what)),
+        match response.error_hint() {
+            ErrorHint::CheckAndSet => Ok(WriteOutcome::Conflict(failed(response.to_failure()))),
+            ErrorHint::NoHandler => Err(self.no_mount(subject)),
             ErrorHint::Upgrading
             | ErrorHint::NoActiveNode
             | ErrorHint::MaxTtlReached
-            | ErrorHint::Unspecific => Err(refusal(what, &reply)),
+            | ErrorHint::Unspecific => Err(refusal(subject, &response)),
         }
     }
 
-    async fn list(&self, what: &str, folder: &str) -> Result<Vec<String>, Fault> {
+    async fn list(&self, subject: &str, folder: &str) -> Result<Vec<String>, Fault> {
         let list = Method::from_bytes(b"LIST")
             .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?;
-        let reply = self.ask(what, &list, folder, None).await?;
-        match reply.status {
+        let response = self.send(subject, &list, folder, None).await?;
+        match response.status {
             200 => {
-                let listed: Data<Keys> = reply
+                let listed: Data<Keys> = response
                     .read()
-                    .map_err(|failure: VaultFailure| failure.fault(Step::Request, what))?;
+                    .map_err(|failure: VaultFailure| failure.fault(Step::Request, subject))?;
                 Ok(listed.data.map(|listed| listed.keys).unwrap_or_default())
             }
-            404 if reply.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(what)),
+            404 if response.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(subject)),
             404 => Ok(Vec::new()),
-            _ => Err(refusal(what, &reply)),
+            _ => Err(refusal(subject, &response)),
         }
     }
 
     fn path(&self, kind: &str, name: &str) -> String {
-        let below = path_of(&self.prefix, name);
-        format!("{}/{kind}/{below}", plain(&self.mount))
+        let secret_path = path_of(&self.prefix, name);
+        format!("{}/{kind}/{secret_path}", encode_path(&self.mount))
     }
 
     /// Sends a request with the current login. If Vault refuses it because the login has ended, logs in again and resends it. This is safe
     /// because Vault did not execute the request.
-    async fn ask(
+    async fn send(
         &self,
-        what: &str,
+        subject: &str,
         method: &Method,
         path: &str,
         body: Option<&str>,
-    ) -> Result<Reply, Fault> {
+    ) -> Result<VaultResponse, Fault> {
         let session = self.sessions.current().await?;
         let send = async |session: &session::Session| {
             let request = Request {
@@ -347,12 +348,12 @@ impl VaultSecretStore {
                 token: Some(session.token()),
                 body,
             };
-            let reply = self.client.send(request).await;
-            reply.map_err(|failure| failure.fault(Step::Request, what))
+            let response = self.client.send(request).await;
+            response.map_err(|failure| failure.fault(Step::Request, subject))
         };
-        let reply = send(&session).await?;
-        if reply.status != 403 || self.sessions.is_known(&session).await? {
-            return Ok(reply);
+        let response = send(&session).await?;
+        if response.status != 403 || self.sessions.is_accepted(&session).await? {
+            return Ok(response);
         }
         tracing::info!("Vault no longer accepts the login; logging in again");
         self.sessions.forget(&session);
@@ -365,25 +366,25 @@ impl VaultSecretStore {
 impl SecretStore for VaultSecretStore {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
         match self.read(&format!("get secret {name:?}"), name).await? {
-            Found::Secret(secret) => Ok(Some(secret)),
-            Found::None { .. } => Ok(None),
+            Lookup::Secret(secret) => Ok(Some(secret)),
+            Lookup::None { .. } => Ok(None),
         }
     }
 
     async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault> {
-        let what = format!("create secret {name:?}");
+        let subject = format!("create secret {name:?}");
         let mut conflict = None;
         for _ in 0..MAX_CONFLICTS {
-            let last = match self.read(&what, name).await? {
-                Found::Secret(secret) => return Ok((secret, false)),
-                Found::None { last } => last,
+            let last_version = match self.read(&subject, name).await? {
+                Lookup::Secret(secret) => return Ok((secret, false)),
+                Lookup::None { last_version } => last_version,
             };
-            match self.write(&what, name, last, &value).await? {
-                Written::Version(version) => return Ok((Secret { version, value }, true)),
-                Written::Conflict(fault) => conflict = Some(fault),
+            match self.write(&subject, name, last_version, &value).await? {
+                WriteOutcome::Version(version) => return Ok((Secret { version, value }, true)),
+                WriteOutcome::Conflict(fault) => conflict = Some(fault),
             }
         }
-        Err(conflict.unwrap_or_else(|| Fault::new(FaultKind::ResourceGeneric, what)))
+        Err(conflict.unwrap_or_else(|| Fault::new(FaultKind::ResourceGeneric, subject)))
     }
 
     async fn update(
@@ -392,56 +393,56 @@ impl SecretStore for VaultSecretStore {
         version: u64,
         value: Document,
     ) -> Result<(Secret, bool), Fault> {
-        let what = format!("update secret {name:?}");
-        let last = match self.read(&what, name).await? {
-            Found::Secret(secret) if secret.version == version => version,
-            Found::Secret(secret) if secret.value == value => return Ok((secret, false)),
-            Found::Secret(secret) => return Err(other_version(name, version, secret.version)),
-            Found::None { last } if version == 0 => last,
-            Found::None { .. } => return Err(other_version(name, version, 0)),
+        let subject = format!("update secret {name:?}");
+        let last_version = match self.read(&subject, name).await? {
+            Lookup::Secret(secret) if secret.version == version => version,
+            Lookup::Secret(secret) if secret.value == value => return Ok((secret, false)),
+            Lookup::Secret(secret) => return Err(version_conflict(name, version, secret.version)),
+            Lookup::None { last_version } if version == 0 => last_version,
+            Lookup::None { .. } => return Err(version_conflict(name, version, 0)),
         };
-        match self.write(&what, name, last, &value).await? {
-            Written::Version(version) => Ok((Secret { version, value }, true)),
-            Written::Conflict(fault) => Err(fault),
+        match self.write(&subject, name, last_version, &value).await? {
+            WriteOutcome::Version(version) => Ok((Secret { version, value }, true)),
+            WriteOutcome::Conflict(fault) => Err(fault),
         }
     }
 
     async fn delete(&self, name: &str) -> Result<bool, Fault> {
-        let what = format!("delete secret {name:?}");
-        let Found::Secret(Secret { version, .. }) = self.read(&what, name).await? else {
+        let subject = format!("delete secret {name:?}");
+        let Lookup::Secret(Secret { version, .. }) = self.read(&subject, name).await? else {
             return Ok(false);
         };
         // Delete only this version, so that a later write by another client is kept.
         let body = json!({"versions": [version]}).to_string();
-        let reply = self
-            .ask(
-                &what,
+        let response = self
+            .send(
+                &subject,
                 &Method::POST,
                 &self.path("delete", name),
                 Some(&body),
             )
             .await?;
-        if reply.is_success() {
+        if response.is_success() {
             Ok(true)
         } else {
-            Err(refusal(&what, &reply))
+            Err(refusal(&subject, &response))
         }
     }
 
     async fn delete_all(&self, folder: &str) -> Result<(), Fault> {
-        let what = format!("delete the secrets below {folder:?}");
+        let subject = format!("delete the secrets below {folder:?}");
         let mut folders = vec![self.folder(folder)];
         while let Some(folder) = folders.pop() {
-            for key in self.list(&what, &folder).await? {
-                let path = format!("{folder}/{}", plain(key.trim_end_matches('/')));
+            for key in self.list(&subject, &folder).await? {
+                let path = format!("{folder}/{}", encode_path(key.trim_end_matches('/')));
                 if key.ends_with('/') {
                     folders.push(path);
                     continue;
                 }
                 // This deletes all versions of the secret.
-                let reply = self.ask(&what, &Method::DELETE, &path, None).await?;
-                if !reply.is_success() && reply.status != 404 {
-                    return Err(refusal(&what, &reply));
+                let response = self.send(&subject, &Method::DELETE, &path, None).await?;
+                if !response.is_success() && response.status != 404 {
+                    return Err(refusal(&subject, &response));
                 }
             }
         }
@@ -449,23 +450,23 @@ impl SecretStore for VaultSecretStore {
     }
 
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault> {
-        let what = format!("list the secrets below {folder:?}");
-        let keys = self.list(&what, &self.folder(folder)).await?;
+        let subject = format!("list the secrets below {folder:?}");
+        let keys = self.list(&subject, &self.folder(folder)).await?;
         let folders = keys.iter().filter_map(|key| key.strip_suffix('/'));
         Ok(folders.map(str::to_owned).collect())
     }
 
     async fn probe(&self) -> Result<(), Fault> {
-        const WHAT: &str = "the secret store";
-        let failed = |failure: VaultFailure| failure.fault(Step::Login, WHAT);
+        const SUBJECT: &str = "the secret store";
+        let failed = |failure: VaultFailure| failure.fault(Step::Login, SUBJECT);
         self.client.probe().await.map_err(failed)?;
         // The health check does not cover the login, the active node or the storage backend.
         let session = self.sessions.current().await?;
-        if !self.sessions.is_known(&session).await? {
+        if !self.sessions.is_accepted(&session).await? {
             self.sessions.forget(&session);
             self.sessions.current().await?;
         }
-        match self.check_mount(WHAT, "probe").await {
+        match self.check_mount(SUBJECT, "probe").await {
             Err(fault) if fault.kind == FaultKind::SecretstoreUnavailable => Err(fault),
             // Permission errors are reported per request.
             _ => Ok(()),
@@ -484,9 +485,9 @@ fn unavailable(message: String) -> Fault {
 }
 
 /// Returns the fault for an unsuccessful response.
-fn refusal(what: &str, reply: &Reply) -> Fault {
-    let mut fault = reply.to_failure().fault(Step::Request, what);
-    if reply.status == 403 {
+fn refusal(subject: &str, response: &VaultResponse) -> Fault {
+    let mut fault = response.to_failure().fault(Step::Request, subject);
+    if response.status == 403 {
         fault.message += "; a policy of the host's token has to allow it";
     }
     fault
@@ -494,10 +495,10 @@ fn refusal(what: &str, reply: &Reply) -> Fault {
 
 /// Extracts the value from the fields of a secret.
 fn value_of(data: &RawValue) -> Result<Document, configurator_core::document::DocumentError> {
-    let ours = serde_json::from_str::<Field>(data.get())
+    let wrapped = serde_json::from_str::<Field>(data.get())
         .ok()
         .and_then(|field| Document::parse(field.json).ok());
-    match ours {
+    match wrapped {
         Some(value) => Ok(value),
         None => Document::parse(data.get()),
     }

@@ -10,49 +10,49 @@ const UNRESERVED: &[u8] = b"-._~";
 /// A name that is valid in Vault is used as its path. Anything that Vault rejects or normalizes is percent-encoded: empty segments, `.` and
 /// `..`, and bytes other than printable ASCII. `%` is encoded too. Two names therefore never share a path, and no name escapes the prefix.
 pub fn path_of(prefix: &str, name: &str) -> String {
-    let mut path = plain(prefix);
+    let mut path = encode_path(prefix);
     for segment in name.split('/') {
         if !path.is_empty() {
             path.push('/');
         }
-        path += &escaped(&held(segment));
+        path += &url_segment(&storage_segment(segment));
     }
     path
 }
 
 /// URL-encodes a path that the operator configured.
-pub fn plain(path: &str) -> String {
-    let segments: Vec<String> = path.split('/').map(escaped).collect();
+pub fn encode_path(path: &str) -> String {
+    let segments: Vec<String> = path.split('/').map(url_segment).collect();
     segments.join("/")
 }
 
 /// Returns whether a path that the operator configured is valid in Vault.
 pub fn is_path(path: &str) -> bool {
     path.split('/')
-        .all(|segment| !segment.is_empty() && held(segment) == segment)
+        .all(|segment| !segment.is_empty() && storage_segment(segment) == segment)
 }
 
 /// Encodes a segment for storage in Vault.
-fn held(segment: &str) -> String {
+fn storage_segment(segment: &str) -> String {
     if segment.is_empty() {
         // No other segment encodes to this, because `%` is otherwise always followed by two digits.
         return "%".into();
     }
     let has_dots = segment == "." || segment.contains("..");
-    encoded(segment, |byte| match byte {
+    percent_encode(segment, |byte| match byte {
         b'%' => false,
         b'.' => !has_dots,
         _ => byte.is_ascii_graphic(),
     })
 }
 
-fn escaped(segment: &str) -> String {
-    encoded(segment, |byte| {
+fn url_segment(segment: &str) -> String {
+    percent_encode(segment, |byte| {
         byte.is_ascii_alphanumeric() || UNRESERVED.contains(&byte)
     })
 }
 
-fn encoded(text: &str, is_kept: impl Fn(u8) -> bool) -> String {
+fn percent_encode(text: &str, is_kept: impl Fn(u8) -> bool) -> String {
     let mut out = String::with_capacity(text.len());
     for byte in text.bytes() {
         if is_kept(byte) {
@@ -99,7 +99,7 @@ mod tests {
     ];
 
     #[test]
-    fn a_name_is_its_path_unless_vault_cannot_hold_it() {
+    fn a_name_is_its_path_unless_it_is_invalid_in_vault() {
         let table: String = NAMES
             .into_iter()
             .map(|name| format!("{name:?}: {}\n", path_of("p", name)))
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn two_names_never_share_a_path_and_none_is_changed_on_the_way() {
+    fn paths_are_unique_and_survive_url_parsing() {
         let mut paths = BTreeMap::new();
         for name in NAMES.into_iter().chain(["%", "%2E%2E", "a%2Fb"]) {
             let path = path_of("p", name);

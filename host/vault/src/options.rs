@@ -211,13 +211,16 @@ mod tests {
 
     use super::*;
 
-    #[expect(clippy::needless_pass_by_value, reason = "callers pass expectations by value")]
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "callers pass expectations by value"
+    )]
     fn check(text: &str, expected: Expect) {
-        let shown = match serde_json::from_str::<VaultOptions>(text) {
+        let actual = match serde_json::from_str::<VaultOptions>(text) {
             Ok(options) => format!("{options:#?}"),
             Err(error) => error.to_string(),
         };
-        expected.assert_eq(&shown);
+        expected.assert_eq(&actual);
     }
 
     #[test]
@@ -295,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_sense_is_named() {
+    fn invalid_options_are_reported() {
         check(
             r#"{"address": "https://a", "auth": {"method": "token", "token": 12345}}"#,
             expect!["a secret must be a string; write it in quotes at line 1 column 69"],

@@ -7,7 +7,7 @@ use std::time::Duration;
 use configurator_core::backoff::{mix, spread};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::time::Timestamp;
-use configurator_host::clock::{SharedClock, until};
+use configurator_host::clock::{SharedClock, sleep_until};
 use configurator_host::tasks::{TaskKind, Tasks};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::Notify;
 
-use crate::client::{Client, Reply, Request};
+use crate::client::{Client, Request, VaultResponse};
 use crate::failure::{ErrorHint, Step, VaultFailure};
 use crate::name;
 use crate::options::{SecretText, VaultAuth};
@@ -52,7 +52,7 @@ struct State {
     /// The login in progress. It is canceled when its last waiter is dropped.
     login: Option<WeakShared<Login>>,
     logins: u64,
-    is_kept: bool,
+    is_renewing: bool,
 }
 
 type Login = BoxFuture<'static, Result<Arc<Session>, Fault>>;
@@ -70,8 +70,8 @@ pub struct Session {
 #[derive(Clone, Copy)]
 struct Lease {
     /// The lease duration granted at login.
-    whole: Duration,
-    ends: Timestamp,
+    initial_duration: Duration,
+    expires_at: Timestamp,
     /// The time of the next renewal. `None` if the lease cannot be extended.
     renew_at: Option<Timestamp>,
 }
@@ -110,7 +110,7 @@ impl Session {
     }
 
     fn is_alive(&self, now: Timestamp) -> bool {
-        self.lease.is_none_or(|lease| now < lease.ends)
+        self.lease.is_none_or(|lease| now < lease.expires_at)
     }
 }
 
@@ -138,12 +138,16 @@ impl Sessions {
         let login = {
             let mut state = self.state();
             let now = self.clock.now();
-            if let Some(session) = state.session.as_ref().filter(|one| one.is_alive(now)) {
+            if let Some(session) = state
+                .session
+                .as_ref()
+                .filter(|current| current.is_alive(now))
+            {
                 return Ok(session.clone());
             }
-            let under_way = state.login.as_ref().and_then(WeakShared::upgrade);
+            let in_flight = state.login.as_ref().and_then(WeakShared::upgrade);
             // The result of a finished login is only for the callers that waited for it.
-            match under_way.filter(|login| login.peek().is_none()) {
+            match in_flight.filter(|login| login.peek().is_none()) {
                 Some(login) => login,
                 None => {
                     let this = self.clone();
@@ -158,11 +162,13 @@ impl Sessions {
 
     /// Returns whether Vault still accepts the session's token. Vault returns the same error for an expired token as for a request that the
     /// token's policies forbid.
-    pub async fn is_known(&self, session: &Session) -> Result<bool, Fault> {
+    pub async fn is_accepted(&self, session: &Session) -> Result<bool, Fault> {
         match self.look_up(&session.token).await {
-            Ok(reply) if reply.is_success() => Ok(true),
-            Ok(reply) if reply.status == 403 => Ok(false),
-            Ok(reply) => Err(reply.to_failure().fault(Step::Login, "look up the token")),
+            Ok(response) if response.is_success() => Ok(true),
+            Ok(response) if response.status == 403 => Ok(false),
+            Ok(response) => Err(response
+                .to_failure()
+                .fault(Step::Login, "look up the token")),
             Err(failure) => Err(failure.fault(Step::Login, "look up the token")),
         }
     }
@@ -173,7 +179,7 @@ impl Sessions {
         if state
             .session
             .as_ref()
-            .is_some_and(|one| one.number == session.number)
+            .is_some_and(|current| current.number == session.number)
         {
             state.session = None;
         }
@@ -187,11 +193,11 @@ impl Sessions {
 
     async fn log_in(self: Arc<Self>) -> Result<Arc<Session>, Fault> {
         // Vault starts the lease when it responds, so this earlier time is conservative.
-        let asked = self.clock.now();
+        let requested_at = self.clock.now();
         let (token, grant) = match &self.auth {
             VaultAuth::Token { token, token_file } => {
                 let token = credential(token.as_ref(), token_file.as_deref())?;
-                self.take(token).await?
+                self.validate_token(token).await?
             }
             VaultAuth::AppRole {
                 mount,
@@ -216,36 +222,37 @@ impl Sessions {
         let mut state = self.state();
         state.logins += 1;
         let number = state.logins;
-        let whole = grant.lease();
+        let initial_duration = grant.lease();
         let session = Arc::new(Session {
             number,
             token,
-            lease: self.lease(&grant, whole, asked, number),
+            lease: self.lease(&grant, initial_duration, requested_at, number),
         });
         state.session = Some(session.clone());
         let is_renewed = session.lease.is_some_and(|lease| lease.renew_at.is_some());
-        if is_renewed && !state.is_kept {
-            state.is_kept = true;
-            self.tasks.spawn(TaskKind::Session, self.clone().keep());
+        if is_renewed && !state.is_renewing {
+            state.is_renewing = true;
+            self.tasks
+                .spawn(TaskKind::Session, self.clone().keep_renewing());
         }
         drop(state);
         self.changed.notify_one();
-        tracing::info!(lease = ?session.lease.map(|lease| lease.whole), renewed = is_renewed, "logged in to Vault");
+        tracing::info!(lease = ?session.lease.map(|lease| lease.initial_duration), renewed = is_renewed, "logged in to Vault");
         Ok(session)
     }
 
     /// Validates an existing token with Vault, and returns it with its lifetime.
-    async fn take(&self, secret: SecretText) -> Result<(HeaderValue, Grant), Fault> {
-        const WHAT: &str = "the token for Vault";
-        let token = header(&secret, WHAT)?;
-        let failed = |failure: &VaultFailure| failure.fault(Step::Login, WHAT);
-        let reply = self
+    async fn validate_token(&self, secret: SecretText) -> Result<(HeaderValue, Grant), Fault> {
+        const SUBJECT: &str = "the token for Vault";
+        let token = header(&secret, SUBJECT)?;
+        let failed = |failure: &VaultFailure| failure.fault(Step::Login, SUBJECT);
+        let response = self
             .look_up(&token)
             .await
             .map_err(|failure| failed(&failure))?;
-        if !reply.is_success() {
-            let mut fault = failed(&reply.to_failure());
-            if reply.status == 403 {
+        if !response.is_success() {
+            let mut fault = failed(&response.to_failure());
+            if response.status == 403 {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
                 fault.status = None;
@@ -253,7 +260,7 @@ impl Sessions {
             }
             return Err(fault);
         }
-        let looked_up: LookedUp = reply.read().map_err(|failure| failed(&failure))?;
+        let looked_up: LookedUp = response.read().map_err(|failure| failed(&failure))?;
         Ok((token, looked_up.data))
     }
 
@@ -264,27 +271,27 @@ impl Sessions {
         secret: &SecretText,
         body: &str,
     ) -> Result<(HeaderValue, Grant), Fault> {
-        let what = format!("the login at Vault's auth/{mount}");
+        let subject = format!("the login at Vault's auth/{mount}");
         let failed = |failure: &VaultFailure| {
-            let mut fault = failure.fault(Step::Login, &what);
+            let mut fault = failure.fault(Step::Login, &subject);
             fault.message = fault.message.replace(secret.reveal(), "…");
             fault
         };
         let request = Request {
             method: &Method::POST,
-            path: &format!("auth/{}/login", name::plain(mount)),
+            path: &format!("auth/{}/login", name::encode_path(mount)),
             token: None,
             body: Some(body),
         };
-        let reply = self
+        let response = self
             .client
             .send(request)
             .await
             .map_err(|failure| failed(&failure))?;
-        if !reply.is_success() {
-            let mut fault = failed(&reply.to_failure());
+        if !response.is_success() {
+            let mut fault = failed(&response.to_failure());
             // Vault responds with 500 to some invalid credentials.
-            if matches!(reply.status, 400..=404 | 500) {
+            if matches!(response.status, 400..=404 | 500) {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
                 fault.status = None;
@@ -292,18 +299,18 @@ impl Sessions {
             }
             return Err(fault);
         }
-        let grant = reply
+        let grant = response
             .read::<LoggedIn>()
             .map_err(|failure| failed(&failure))?
             .auth;
         let token = grant
             .client_token
             .as_ref()
-            .ok_or_else(|| failed(&reply.unreadable()))?;
-        Ok((header(token, &what)?, grant))
+            .ok_or_else(|| failed(&response.unreadable()))?;
+        Ok((header(token, &subject)?, grant))
     }
 
-    async fn look_up(&self, token: &HeaderValue) -> Result<Reply, VaultFailure> {
+    async fn look_up(&self, token: &HeaderValue) -> Result<VaultResponse, VaultFailure> {
         self.client
             .send(Request {
                 method: &Method::GET,
@@ -315,14 +322,14 @@ impl Sessions {
     }
 
     /// Renews the current session whenever its renewal is due.
-    async fn keep(self: Arc<Self>) {
+    async fn keep_renewing(self: Arc<Self>) {
         loop {
             let session = self.state().session.clone();
-            let renew_at = session.as_ref().and_then(|one| one.lease?.renew_at);
+            let renew_at = session.as_ref().and_then(|current| current.lease?.renew_at);
             tokio::select! {
                 biased;
                 () = self.changed.notified() => {}
-                () = until(self.clock.clone(), renew_at) => {
+                () = sleep_until(self.clock.clone(), renew_at) => {
                     if let Some(session) = session {
                         self.renew(&session).await;
                     }
@@ -332,43 +339,50 @@ impl Sessions {
     }
 
     async fn renew(&self, session: &Session) {
-        let asked = self.clock.now();
+        let requested_at = self.clock.now();
         let request = Request {
             method: &Method::POST,
             path: RENEW,
             token: Some(&session.token),
             body: Some("{}"),
         };
-        let answer = match self.client.send(request).await {
-            Ok(reply) if reply.is_success() => reply.read::<LoggedIn>(),
-            Ok(reply)
-                if matches!(reply.status, 400..=404)
-                    || reply.error_hint() == ErrorHint::MaxTtlReached =>
+        let result = match self.client.send(request).await {
+            Ok(response) if response.is_success() => response.read::<LoggedIn>(),
+            Ok(response)
+                if matches!(response.status, 400..=404)
+                    || response.error_hint() == ErrorHint::MaxTtlReached =>
             {
-                return self.on_refused_renewal(session, &reply).await;
+                return self.on_refused_renewal(session, &response).await;
             }
-            Ok(reply) => Err(reply.to_failure()),
+            Ok(response) => Err(response.to_failure()),
             Err(failure) => Err(failure),
         };
-        let Some(known) = session.lease else { return };
-        let lease = match answer {
+        let Some(previous) = session.lease else {
+            return;
+        };
+        let lease = match result {
             Ok(LoggedIn { auth }) => {
                 tracing::debug!(
                     seconds = auth.lease_duration,
                     "the login at Vault was renewed"
                 );
-                self.lease(&auth, known.whole, asked, session.number)
+                self.lease(
+                    &auth,
+                    previous.initial_duration,
+                    requested_at,
+                    session.number,
+                )
             }
             Err(failure) => {
                 let fault = failure.fault(Step::Login, "renew the token");
                 let now = self.clock.now();
-                let wait = (known.ends.since(now) / 4)
+                let wait = (previous.expires_at.since(now) / 4)
                     .max(failure.retry_after.unwrap_or(MIN_WAIT))
                     .max(MIN_WAIT);
                 tracing::warn!(%fault, ?wait, "the login at Vault was not renewed; retrying");
                 Some(Lease {
-                    renew_at: Some(now.after(wait)).filter(|at| *at < known.ends),
-                    ..known
+                    renew_at: Some(now.after(wait)).filter(|at| *at < previous.expires_at),
+                    ..previous
                 })
             }
         };
@@ -376,9 +390,9 @@ impl Sessions {
     }
 
     /// Handles a refused renewal. Discards the session if its token has expired, and otherwise uses it until it does.
-    async fn on_refused_renewal(&self, session: &Session, refusal: &Reply) {
+    async fn on_refused_renewal(&self, session: &Session, refusal: &VaultResponse) {
         let fault = refusal.to_failure().fault(Step::Login, "renew the token");
-        if self.is_known(session).await.unwrap_or(true) {
+        if self.is_accepted(session).await.unwrap_or(true) {
             tracing::warn!(%fault, "the login at Vault cannot be renewed; the host logs in again after it expires");
             let lease = session.lease.map(|lease| Lease {
                 renew_at: None,
@@ -396,7 +410,7 @@ impl Sessions {
         if let Some(current) = state
             .session
             .as_mut()
-            .filter(|one| one.number == session.number)
+            .filter(|stored| stored.number == session.number)
         {
             *current = Arc::new(Session {
                 lease,
@@ -405,20 +419,26 @@ impl Sessions {
         }
     }
 
-    /// Returns the lease for a grant made at `at`, with a renewal after about two thirds of its duration. A lease much shorter than the
+    /// Returns the lease for a grant made at `granted_at`, with a renewal after about two thirds of its duration. A lease much shorter than the
     /// first has reached the token's maximum lifetime and is not renewed.
-    fn lease(&self, grant: &Grant, whole: Duration, at: Timestamp, number: u64) -> Option<Lease> {
+    fn lease(
+        &self,
+        grant: &Grant,
+        initial_duration: Duration,
+        granted_at: Timestamp,
+        number: u64,
+    ) -> Option<Lease> {
         let granted = grant.lease();
         if granted.is_zero() {
             return None;
         }
-        let can_grow = grant.renewable && granted * 2 > whole;
-        let seed = self.seed ^ mix(number) ^ at.as_millis().unsigned_abs();
+        let can_grow = grant.renewable && granted * 2 > initial_duration;
+        let seed = self.seed ^ mix(number) ^ granted_at.as_millis().unsigned_abs();
         let wait = granted * 3 / 5 + spread(granted / 10, seed);
         Some(Lease {
-            whole,
-            ends: at.after(granted),
-            renew_at: can_grow.then(|| at.after(wait)),
+            initial_duration,
+            expires_at: granted_at.after(granted),
+            renew_at: can_grow.then(|| granted_at.after(wait)),
         })
     }
 }
@@ -439,19 +459,23 @@ fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretTe
         (None, None) => String::new().into(),
     };
     if credential.reveal().is_empty() {
-        let place = file.map_or_else(String::new, |file| format!(" in {}", file.display()));
+        let location = file.map_or_else(String::new, |file| format!(" in {}", file.display()));
         return Err(unavailable(format!(
-            "the credential for Vault{place} is empty"
+            "the credential for Vault{location} is empty"
         )));
     }
     Ok(credential)
 }
 
-fn header(token: &SecretText, what: &str) -> Result<HeaderValue, Fault> {
+fn header(token: &SecretText, subject: &str) -> Result<HeaderValue, Fault> {
     let mut value = HeaderValue::from_str(token.reveal())
         .ok()
         .filter(|value| !value.is_empty())
-        .ok_or_else(|| unavailable(format!("{what}: the value provided is not a valid token")))?;
+        .ok_or_else(|| {
+            unavailable(format!(
+                "{subject}: the value provided is not a valid token"
+            ))
+        })?;
     value.set_sensitive(true);
     Ok(value)
 }

@@ -10,7 +10,7 @@ use configurator_guest::module::Module;
 use configurator_host::objects::text;
 use configurator_host::observer::RunObserver;
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World, read};
+use configurator_tests::world::{StoreLocation, World, read};
 use futures::{StreamExt as _, TryStreamExt as _};
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams};
@@ -26,8 +26,8 @@ const CLUSTERS: usize = 200;
 const CHANGES: usize = 11;
 const DELETIONS: usize = 50;
 /// Longer than the interval within which member changes trigger another run.
-const REST: Duration = Duration::from_millis(2500);
-const PATIENCE: Duration = Duration::from_secs(600);
+const PAUSE: Duration = Duration::from_millis(2500);
+const TIMEOUT: Duration = Duration::from_secs(600);
 const VERSION: &str = "clusters.configurator.dev/v1alpha1";
 const DELETION_ORDER: [&str; 7] = ["proxy", "data", "data", "data", "data", "cache", "meta"];
 const DEFINITION: &str = "
@@ -47,7 +47,7 @@ spec:
 struct Reconciles(Arc<Mutex<Vec<String>>>);
 
 impl RunObserver for Reconciles {
-    fn calling(&self, run: &Run, call: &Call, _: &Module) {
+    fn before_call(&self, run: &Run, call: &Call, _: &Module) {
         if call.handler == "assure-meta" {
             self.0
                 .lock()
@@ -62,7 +62,7 @@ type Deleted = Arc<Mutex<BTreeMap<String, Vec<String>>>>;
 
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let (reconciles, deleted) = (Reconciles::default(), Deleted::default());
-    let world = World::start_at(&Place::default(), |builder| {
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder.observer(reconciles.clone())
     })
     .await?;
@@ -94,7 +94,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         world.apply(&json!({"apiVersion": VERSION, "kind": "Cluster", "metadata": {"name": name}, "spec": spec})).await?;
     }
     for name in &names {
-        until(&clusters, name, is_running).await?;
+        wait_for(&clusters, name, is_running).await?;
     }
     row(
         &format!("{CLUSTERS} Clusters of 3 components and 4 shards become Running"),
@@ -102,10 +102,10 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     );
     let take = || std::mem::take(&mut *reconciles.0.lock().unwrap());
     while !take().is_empty() {
-        tokio::time::sleep(REST).await;
+        tokio::time::sleep(PAUSE).await;
     }
 
-    let (mut totals, mut each) = (Vec::new(), Vec::new());
+    let (mut totals, mut per_reconcile) = (Vec::new(), Vec::new());
     let patch =
         Patch::Merge(json!({"spec": {"componentSpecs": [{"name": "cache", "replicas": 2}]}}));
     for name in &names[..CHANGES] {
@@ -113,7 +113,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         clusters
             .patch(name, &PatchParams::default(), &patch)
             .await?;
-        tokio::time::sleep(REST).await;
+        tokio::time::sleep(PAUSE).await;
         let (total, owners) = ((cpu_time() - cpu).as_secs_f64() * 1e3, take());
         ensure!(
             is_running(Some(&clusters.get(name).await?)),
@@ -124,11 +124,11 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
             "a change of {name} has reconciled {owners:?}"
         );
         totals.push(total);
-        each.push(total / owners.len() as f64);
+        per_reconcile.push(total / owners.len() as f64);
     }
     figures.push((
         "cluster cpu per reconcile, with the API, ms".into(),
-        median(each),
+        median(per_reconcile),
     ));
     figures.push((
         "cluster cpu from one change to Running, with the API, ms".into(),
@@ -144,10 +144,10 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     )
     .await?;
     for name in &names[..DELETIONS] {
-        until(&clusters, name, |cluster| cluster.is_none()).await?;
+        wait_for(&clusters, name, |cluster| cluster.is_none()).await?;
     }
-    let took = start.elapsed();
-    tokio::time::sleep(REST).await;
+    let elapsed = start.elapsed();
+    tokio::time::sleep(PAUSE).await;
     let deleted = deleted.lock().unwrap().clone();
     ensure!(
         deleted.len() == DELETIONS && deleted.values().all(|order| *order == DELETION_ORDER),
@@ -155,7 +155,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     );
     row(
         &format!("{DELETIONS} of them are deleted at once, each in its order"),
-        &format!("{took:.1?}"),
+        &format!("{elapsed:.1?}"),
     );
     world.kill().await
 }
@@ -170,12 +170,12 @@ fn is_observed(object: &DynamicObject) -> bool {
     object.data["status"]["observedGeneration"].as_i64() == object.metadata.generation
 }
 
-async fn until(
+async fn wait_for(
     api: &Api<DynamicObject>,
     name: &str,
-    holds: fn(Option<&DynamicObject>) -> bool,
+    condition: fn(Option<&DynamicObject>) -> bool,
 ) -> Result<()> {
-    tokio::time::timeout(PATIENCE, await_condition(api.clone(), name, holds)).await??;
+    tokio::time::timeout(TIMEOUT, await_condition(api.clone(), name, condition)).await??;
     Ok(())
 }
 
@@ -183,21 +183,21 @@ async fn report_running(components: Api<DynamicObject>, deleted: Deleted) -> Res
     let mut events = watcher(components.clone(), watcher::Config::default()).boxed();
     while let Some(event) = events.try_next().await? {
         match event {
-            watcher::Event::Apply(one) | watcher::Event::InitApply(one)
-                if !is_observed(&one) && one.metadata.deletion_timestamp.is_none() =>
+            watcher::Event::Apply(component) | watcher::Event::InitApply(component)
+                if !is_observed(&component) && component.metadata.deletion_timestamp.is_none() =>
             {
-                let status = json!({"status": {"phase": "Running", "observedGeneration": one.metadata.generation}});
+                let status = json!({"status": {"phase": "Running", "observedGeneration": component.metadata.generation}});
                 components
                     .patch_status(
-                        &one.name_any(),
+                        &component.name_any(),
                         &PatchParams::default(),
                         &Patch::Merge(status),
                     )
                     .await?;
             }
-            watcher::Event::Delete(one) => {
+            watcher::Event::Delete(component) => {
                 let [cluster, group] = ["instance", "component"]
-                    .map(|label| one.labels()[&format!("app.kubernetes.io/{label}")].clone());
+                    .map(|label| component.labels()[&format!("app.kubernetes.io/{label}")].clone());
                 deleted
                     .lock()
                     .unwrap()

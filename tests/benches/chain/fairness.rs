@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_tests::poison::{self, OF, Poison, percentile};
-use configurator_tests::world::Place;
+use configurator_tests::poison::{self, CONFIGURATORS, Poison, percentile};
+use configurator_tests::world::StoreLocation;
 
 /// The number of healthy objects per Configurator (there are two) from which one percentile is computed.
 const HEALTHY: usize = 200;
@@ -15,9 +15,9 @@ const ROUNDS: usize = 3;
 /// The percentile across all series that is reported. A single disk or machine stall determines the 99th percentile of a series, and a
 /// shared machine has periods with many stalls. Stalls only add latency, and they hit some series but not others, with or without poison.
 /// Poison affects every series, so the quieter series show the latency that it adds.
-const QUIETER: usize = 25;
+const SERIES_PERCENTILE: usize = 25;
 /// The head start of poisoned objects over healthy ones. The first runs of 50 objects that each list 60 MB take several seconds.
-const BEFORE: Duration = Duration::from_secs(5);
+const HEAD_START: Duration = Duration::from_secs(5);
 /// The numbers of poisoned objects to measure.
 const POISONED: [usize; 3] = [1, 10, 50];
 
@@ -37,25 +37,31 @@ pub async fn measure(names: &[String], figures: &mut Vec<(String, f64)>) -> Resu
         let mut with = POISONED.map(|_| <[Latencies; 2]>::default());
         for _ in 0..ROUNDS {
             add(&mut without, run(kind, 0).await?);
-            for (all, poisoned) in with.iter_mut().zip(POISONED) {
-                let more = run(kind, poisoned).await;
-                add(all, more.with_context(|| format!("{kind:?} {poisoned}"))?);
+            for (totals, poisoned) in with.iter_mut().zip(POISONED) {
+                let round = run(kind, poisoned).await;
+                add(
+                    totals,
+                    round.with_context(|| format!("{kind:?} {poisoned}"))?,
+                );
             }
         }
-        for (index, of) in OF.into_iter().enumerate() {
+        for (index, configurator) in CONFIGURATORS.into_iter().enumerate() {
             let without = &without[index];
             let ratios = with
                 .iter()
-                .map(|one| one[index].percentile(99) / without.percentile(99));
+                .map(|latencies| latencies[index].percentile(99) / without.percentile(99));
             let ratio = ratios.fold(0.0, f64::max);
             worst = worst.max(ratio);
-            let cells: Vec<String> = with.iter().map(|one| cell(&one[index])).collect();
+            let cells: Vec<String> = with
+                .iter()
+                .map(|latencies| cell(&latencies[index]))
+                .collect();
             println!(
-                "| {name} | {of} | {} | {} | {ratio:.2} |",
+                "| {name} | {configurator} | {} | {} | {ratio:.2} |",
                 cell(without),
                 cells.join(" | ")
             );
-            figures.push((format!("{name}, {of}: worst p99 ratio"), ratio));
+            figures.push((format!("{name}, {configurator}: worst p99 ratio"), ratio));
         }
     }
     figures.push(("worst p99 ratio".to_owned(), worst));
@@ -65,11 +71,14 @@ pub async fn measure(names: &[String], figures: &mut Vec<(String, f64)>) -> Resu
 /// Measures on durable embedded stores.
 async fn run(kind: Poison, poisoned: usize) -> Result<[Vec<f64>; 2]> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
     let healthy = SERIES * HEALTHY;
-    poison::latencies(&place, kind, poisoned, healthy, BEFORE, |builder| builder).await
+    poison::latencies(&location, kind, poisoned, healthy, HEAD_START, |builder| {
+        builder
+    })
+    .await
 }
 
 /// The latencies of the healthy objects of all rounds, in the order in which the objects were created.
@@ -80,15 +89,15 @@ impl Latencies {
     /// Returns this percentile of the [quieter](SERIES_PERCENTILE) series.
     fn percentile(&self, percent: usize) -> f64 {
         let series = self.0.chunks(HEALTHY);
-        let of_series: Vec<f64> = series.map(|one| percentile(one, percent)).collect();
-        percentile(&of_series, QUIETER)
+        let per_series: Vec<f64> = series.map(|samples| percentile(samples, percent)).collect();
+        percentile(&per_series, SERIES_PERCENTILE)
     }
 }
 
 /// Adds the latencies of a round.
-fn add(all: &mut [Latencies; 2], more: [Vec<f64>; 2]) {
-    for (all, more) in all.iter_mut().zip(more) {
-        all.0.extend(more);
+fn add(totals: &mut [Latencies; 2], round: [Vec<f64>; 2]) {
+    for (totals, round) in totals.iter_mut().zip(round) {
+        totals.0.extend(round);
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use configurator_tests::configurator;
 use configurator_tests::machine::definition;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use futures::{StreamExt as _, TryStreamExt as _};
 use kube::api::{Api, DynamicObject, ListParams, PostParams};
 use serde::Deserialize;
@@ -20,7 +20,7 @@ use crate::row;
 const FLOWS: usize = 400;
 const STEPS: usize = 10;
 /// The number of rounds per side.
-const TURNS: usize = 5;
+const ROUNDS: usize = 5;
 
 /// The wall time and CPU time of a number of steps.
 struct Cost {
@@ -42,32 +42,32 @@ struct Temporal {
 /// Measures the two sides alternately, so that other load on the machine affects both.
 pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let world = World::start_at(&place, |builder| builder).await?;
+    let world = World::start_at(&location, |builder| builder).await?;
     world.apply(&definition("Walk")).await?;
     world.apply(&walks()).await?;
     world.settled(&["walks"]).await?;
     let api = world.objects("example.org/v1", "Walk", "default").await?;
-    walk(&world, &api, "warm", 50).await?;
+    run_flows(&world, &api, "warm", 50).await?;
     let mut rates = Vec::new();
     let mut per_cpu = Vec::new();
     let mut ratios = Vec::new();
     let mut server = String::new();
-    for turn in 0..TURNS {
-        let own = walk(&world, &api, &format!("turn{turn}"), FLOWS).await?;
-        let own_per_cpu = own.steps / own.cpu.as_secs_f64();
-        rates.push(own.steps / own.wall.as_secs_f64());
-        per_cpu.push(own_per_cpu);
+    for round in 0..ROUNDS {
+        let host = run_flows(&world, &api, &format!("turn{round}"), FLOWS).await?;
+        let host_per_cpu = host.steps / host.cpu.as_secs_f64();
+        rates.push(host.steps / host.wall.as_secs_f64());
+        per_cpu.push(host_per_cpu);
         if let Some(program) = temporal {
-            let theirs = theirs(program)?;
-            ratios.push(own_per_cpu / (theirs.steps / theirs.cpu_seconds));
+            let reference = run_temporal(program)?;
+            ratios.push(host_per_cpu / (reference.steps / reference.cpu_seconds));
             server = format!(
                 "{}: {:.0} steps/s, {:.0} steps per CPU-second",
-                theirs.server,
-                theirs.steps / theirs.seconds,
-                theirs.steps / theirs.cpu_seconds
+                reference.server,
+                reference.steps / reference.seconds,
+                reference.steps / reference.cpu_seconds
             );
         }
     }
@@ -91,8 +91,13 @@ pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) 
 }
 
 /// Runs `flows` flows to completion and returns their cost.
-async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize) -> Result<Cost> {
-    let before = done(world);
+async fn run_flows(
+    world: &World,
+    api: &Api<DynamicObject>,
+    name: &str,
+    flows: usize,
+) -> Result<Cost> {
+    let before = completed_flows(world);
     let (wall, cpu) = (Instant::now(), cpu_time());
     futures::stream::iter(0..flows)
         .map(|number| async move {
@@ -108,8 +113,11 @@ async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize)
         .try_collect::<()>()
         .await?;
     // Polling the objects would cost as much as running some of the flows.
-    while done(world) < before + flows {
-        ensure!(wall.elapsed() < Duration::from_secs(120), "the flows did not complete in time");
+    while completed_flows(world) < before + flows {
+        ensure!(
+            wall.elapsed() < Duration::from_secs(120),
+            "the flows did not complete in time"
+        );
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     let cost = Cost {
@@ -117,15 +125,15 @@ async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize)
         wall: wall.elapsed(),
         cpu: cpu_time() - cpu,
     };
-    let of_turn = ListParams::default().labels(&format!("turn={name}"));
-    for object in api.list(&of_turn).await? {
+    let selector = ListParams::default().labels(&format!("turn={name}"));
+    for object in api.list(&selector).await? {
         ensure!(object.data["status"]["phase"] == "Done", "{object:?}");
     }
     Ok(cost)
 }
 
 /// Returns the number of completed flows from the host's metrics.
-fn done(world: &World) -> usize {
+fn completed_flows(world: &World) -> usize {
     let line = world.metric(
         "configurator_flows_total{configurator_namespace=\"\",configurator=\"walks\",flow=\"Walk\",outcome=\"completed\"}",
     );
@@ -133,7 +141,7 @@ fn done(world: &World) -> usize {
     count.unwrap_or_default()
 }
 
-fn theirs(program: &Path) -> Result<Temporal> {
+fn run_temporal(program: &Path) -> Result<Temporal> {
     let output = Command::new(program)
         .args(["-workflows", &FLOWS.to_string()])
         .output()

@@ -40,7 +40,10 @@ pub fn measure(figures: &mut Vec<(String, f64)>) {
         &format!("check and plan of a set of {MANY} objects that are ready"),
         &format!("{many:.1} ms at the median"),
     );
-    row(&format!("the same for {FEW} objects"), &format!("{few:.2} ms"));
+    row(
+        &format!("the same for {FEW} objects"),
+        &format!("{few:.2} ms"),
+    );
     figures.push((format!("plan of {MANY} objects, ms"), many));
     figures.push((format!("plan of {MANY} objects to {FEW}"), many / few));
 }
@@ -49,9 +52,9 @@ pub fn measure(figures: &mut Vec<(String, f64)>) {
 /// of the CPU.
 fn plan_ms(sets: &mut [(Vec<Entry>, Members)]) -> f64 {
     let entries: Vec<Vec<Entry>> = sets.iter().map(|(entries, _)| entries.clone()).collect();
-    let mut took = Duration::ZERO;
+    let mut elapsed = Duration::ZERO;
     for (entries, (_, members)) in entries.into_iter().zip(&mut *sets) {
-        let since = Instant::now();
+        let started_at = Instant::now();
         let graph = Graph::new(entries, &Orders::default()).unwrap();
         let input = PlanInput {
             graph: &graph,
@@ -62,11 +65,11 @@ fn plan_ms(sets: &mut [(Vec<Entry>, Members)]) -> f64 {
             now: Timestamp::default(),
         };
         let plan = plan(&input, members);
-        took += since.elapsed();
+        elapsed += started_at.elapsed();
         assert_eq!(plan.state, SetState::Ready);
         black_box(plan);
     }
-    took.as_secs_f64() * 1e3 / sets.len() as f64
+    elapsed.as_secs_f64() * 1e3 / sets.len() as f64
 }
 
 /// The entries of a set, and its members, which are all ready.
@@ -106,11 +109,11 @@ fn set(size: usize) -> (Vec<Entry>, Members) {
 
 fn entry(index: usize) -> Entry {
     let name = |index: usize| format!("entry-{index}");
-    let before = (index / LAYER).checked_sub(1).map(|layer| layer * LAYER);
-    let depends_on = before.map_or_else(Vec::new, |start| {
+    let previous_layer = (index / LAYER).checked_sub(1).map(|layer| layer * LAYER);
+    let depends_on = previous_layer.map_or_else(Vec::new, |start| {
         let steps = 0..DEPENDENCIES;
-        let others = steps.map(|step| start + (index * 7 + step * 31) % LAYER);
-        others.map(name).collect()
+        let dependencies = steps.map(|step| start + (index * 7 + step * 31) % LAYER);
+        dependencies.map(name).collect()
     });
     Entry {
         name: name(index),

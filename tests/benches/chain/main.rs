@@ -23,22 +23,22 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{
     CallLimits, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
 };
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use futures::StreamExt as _;
 use kube::api::{Api, DynamicObject, PostParams};
 use serde_json::{Value, json};
 
+mod baseline;
 mod cluster;
 mod fairness;
 mod flow;
 mod graph;
-mod kept;
 mod measure;
 mod modules;
 mod objects;
@@ -54,7 +54,7 @@ mod workloads;
 use measure::{allocated, count_allocations, cpu_time, resident_bytes, stop_counting};
 
 #[global_allocator]
-static ALLOCATOR: measure::Counting = measure::Counting;
+static ALLOCATOR: measure::CountingAllocator = measure::CountingAllocator;
 
 const PODS: usize = 10_000;
 /// The number of idle Configurators that exist before the memory of additional ones is measured.
@@ -62,27 +62,27 @@ const FIRST_IDLE: usize = 50;
 /// Large enough that the store cache, whose size varies by a megabyte, does not affect the result.
 const IDLE: usize = 800;
 /// The time that Configurators need to become idle.
-const QUIET: Duration = Duration::from_secs(5);
+const SETTLE_TIME: Duration = Duration::from_secs(5);
 /// How many times memory is measured, a second apart.
-const MOMENTS: usize = 5;
+const MEMORY_SAMPLES: usize = 5;
 const CALLS: usize = 20_000;
 
 fn main() -> Result<()> {
     // `cargo bench` adds flags of its own.
-    let wanted: Vec<String> = std::env::args()
+    let arguments: Vec<String> = std::env::args()
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
     // These parts need real servers, so they run only if named explicitly.
-    let is_named = |part: &str| wanted.iter().any(|name| name == part);
-    let is_wanted = |part: &str| wanted.iter().all(|name| name == "keep") || is_named(part);
+    let is_named = |part: &str| arguments.iter().any(|name| name == part);
+    let is_selected = |part: &str| arguments.iter().all(|name| name == "keep") || is_named(part);
     let mut figures = Vec::new();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()?;
     if is_named("modules") {
-        let others = wanted
+        let others = arguments
             .iter()
             .filter_map(|word| word.strip_prefix("module="));
         modules::measure(others)?;
@@ -90,7 +90,7 @@ fn main() -> Result<()> {
     }
     println!("| measurement | figure |\n|---|---|");
     // Runs first, because memory left over from other parts would count as resident.
-    if is_wanted("chain") {
+    if is_selected("chain") {
         let chain = runtime.block_on(chain(false))?;
         row(
             "Pods through both phases, durable",
@@ -124,10 +124,10 @@ fn main() -> Result<()> {
             chain.idle_heap_kib,
         ));
     }
-    if is_wanted("call") {
-        calls(&mut figures)?;
+    if is_selected("call") {
+        measure_calls(&mut figures)?;
     }
-    if is_wanted("host") {
+    if is_selected("host") {
         let host = runtime.block_on(chain(true))?;
         row(
             "the same in memory, with sinks that respond immediately",
@@ -146,7 +146,7 @@ fn main() -> Result<()> {
         runtime.block_on(real::measure(&mut figures))?;
     }
     if is_named("flow") {
-        let temporal = wanted
+        let temporal = arguments
             .iter()
             .find_map(|word| word.strip_prefix("temporal="));
         let temporal = temporal.map(std::path::Path::new);
@@ -156,7 +156,7 @@ fn main() -> Result<()> {
         runtime.block_on(waits::measure(&mut figures))?;
     }
     if is_named("fairness") {
-        let kinds: Vec<String> = wanted
+        let kinds: Vec<String> = arguments
             .iter()
             .filter_map(|word| word.strip_prefix("kind=").map(str::to_owned))
             .collect();
@@ -183,7 +183,7 @@ fn main() -> Result<()> {
     if is_named("applications") {
         workloads::in_virtual_time(&mut figures)?;
     }
-    if let Some(chainsaw) = wanted
+    if let Some(chainsaw) = arguments
         .iter()
         .find_map(|word| word.strip_prefix("chainsaw="))
     {
@@ -197,21 +197,21 @@ fn main() -> Result<()> {
         println!("{name}: {figure:.2}");
     }
     match is_named("keep") {
-        true => kept::keep(&figures),
-        false => kept::compare(&figures),
+        true => baseline::update(&figures),
+        false => baseline::compare(&figures),
     }
 }
 
-fn calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
+fn measure_calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let pod = std::fs::read_to_string(
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
     )?;
-    let root = call(&pod, "pod_config.wasm", "root")?;
+    let root = median_call_us(&pod, "pod_config.wasm", "root")?;
     row(
         "fresh instance and call, root on a Pod of 4 KiB",
         &format!("{root:.1} µs at the median"),
     );
-    let nothing = call(&pod, "nothing.wasm", "root")?;
+    let nothing = median_call_us(&pod, "nothing.wasm", "root")?;
     row(
         "fresh instance and call, a handler that does nothing",
         &format!("{nothing:.1} µs at the median"),
@@ -224,12 +224,12 @@ fn calls(figures: &mut Vec<(String, f64)>) -> Result<()> {
     Ok(())
 }
 
-fn row(what: &str, figure: &str) {
-    println!("| {what} | {figure} |");
+fn row(description: &str, figure: &str) {
+    println!("| {description} | {figure} |");
 }
 
 /// Returns the median time to create an instance and call it on this thread, in microseconds.
-fn call(pod: &str, module: &str, handler: &str) -> Result<f64> {
+fn median_call_us(pod: &str, module: &str, handler: &str) -> Result<f64> {
     let guest = GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
         ..GuestOptions::default()
@@ -237,15 +237,15 @@ fn call(pod: &str, module: &str, handler: &str) -> Result<f64> {
     let module = guest.load_blocking(&std::fs::read(guests::folder()?.join(module))?, module)?;
     let input = HandlerInput::first("root", ResourceObject::One(watched(pod)?));
     let limits = CallLimits::default();
-    let mut took = Vec::with_capacity(CALLS);
+    let mut durations = Vec::with_capacity(CALLS);
     for _ in 0..CALLS {
-        let since = Instant::now();
+        let started_at = Instant::now();
         let report = guest.call_blocking(&module, handler, &input, &limits, no_log());
-        took.push(since.elapsed());
+        durations.push(started_at.elapsed());
         report.result.map_err(|fault| anyhow::anyhow!("{fault}"))?;
     }
-    took.sort_unstable();
-    Ok(took[took.len() / 2].as_secs_f64() * 1e6)
+    durations.sort_unstable();
+    Ok(durations[durations.len() / 2].as_secs_f64() * 1e6)
 }
 
 fn watched(object: &str) -> Result<WatchedObject> {
@@ -255,7 +255,7 @@ fn watched(object: &str) -> Result<WatchedObject> {
     })
 }
 
-struct Chain {
+struct ChainFigures {
     rate: f64,
     cpu_us: f64,
     guest_us: f64,
@@ -265,14 +265,14 @@ struct Chain {
 }
 
 /// Runs all Pods through both phases. If `stubbed` is true, the sinks respond immediately, so only the host is measured.
-async fn chain(stubbed: bool) -> Result<Chain> {
+async fn chain(stubbed: bool) -> Result<ChainFigures> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: (!stubbed).then(|| folder.path().to_owned()),
     };
     let executed = Arc::new(AtomicU64::new(0));
     let counter = executed.clone();
-    let world = World::start_at(&place, move |builder| {
+    let world = World::start_at(&location, move |builder| {
         if stubbed {
             builder.decorate_sinks(move |_| Stub::sinks(counter))
         } else {
@@ -280,7 +280,7 @@ async fn chain(stubbed: bool) -> Result<Chain> {
         }
     })
     .await?;
-    fill(&world).await?;
+    create_objects(&world).await?;
     let (wall, cpu) = (Instant::now(), cpu_time());
     world
         .configure("pod-config", |object| {
@@ -296,17 +296,17 @@ async fn chain(stubbed: bool) -> Result<Chain> {
     // The first Configurators have one-time costs. The API keeps a fixed number of bytes of watch history regardless of the number of
     // Configurators, so fill that history first.
     count_allocations();
-    idle(&world, 0..FIRST_IDLE).await?;
+    add_idle_configurators(&world, 0..FIRST_IDLE).await?;
     fill_history(&world).await?;
-    let before = least_memory().await?;
-    idle(&world, FIRST_IDLE..FIRST_IDLE + IDLE).await?;
-    let after = least_memory().await?;
+    let before = min_memory().await?;
+    add_idle_configurators(&world, FIRST_IDLE..FIRST_IDLE + IDLE).await?;
+    let after = min_memory().await?;
     stop_counting();
-    let for_each = |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE as f64;
-    let idle_kib = for_each(before.resident, after.resident);
-    let idle_heap_kib = for_each(before.heap, after.heap);
+    let per_configurator = |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE as f64;
+    let idle_kib = per_configurator(before.resident, after.resident);
+    let idle_heap_kib = per_configurator(before.heap, after.heap);
     world.stop().await?;
-    Ok(Chain {
+    Ok(ChainFigures {
         rate: PODS as f64 / wall.as_secs_f64(),
         cpu_us: cpu.as_secs_f64() * 1e6 / PODS as f64,
         guest_us,
@@ -317,11 +317,11 @@ async fn chain(stubbed: bool) -> Result<Chain> {
 }
 
 /// Adds Configurators that select no object, and waits until they are idle.
-async fn idle(world: &World, numbers: std::ops::Range<usize>) -> Result<()> {
+async fn add_idle_configurators(world: &World, numbers: std::ops::Range<usize>) -> Result<()> {
     let names: Vec<String> = numbers.map(|number| format!("idle-{number}")).collect();
     for name in &names {
         world
-            .configure("pod-config", |object| be_idle(object, name))
+            .configure("pod-config", |object| make_idle(object, name))
             .await?;
     }
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -329,7 +329,7 @@ async fn idle(world: &World, numbers: std::ops::Range<usize>) -> Result<()> {
         .settled_within(&names, Duration::from_secs(60))
         .await?;
     // During this time the host reviews their permissions and writes their statuses.
-    tokio::time::sleep(QUIET).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     Ok(())
 }
 
@@ -340,21 +340,21 @@ struct Memory {
 }
 
 /// Returns the minimum of several memory samples, because the host does background work even when idle.
-async fn least_memory() -> Result<Memory> {
-    let mut least = Memory {
+async fn min_memory() -> Result<Memory> {
+    let mut minimum = Memory {
         heap: i64::MAX,
         resident: i64::MAX,
     };
-    for _ in 0..MOMENTS {
+    for _ in 0..MEMORY_SAMPLES {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        least.heap = least.heap.min(allocated());
-        least.resident = least.resident.min(i64::try_from(resident_bytes()?)?);
+        minimum.heap = minimum.heap.min(allocated());
+        minimum.resident = minimum.resident.min(i64::try_from(resident_bytes()?)?);
     }
-    Ok(least)
+    Ok(minimum)
 }
 
 /// Names a Configurator, and makes it select no object.
-fn be_idle(configurator: &mut Value, name: &str) {
+fn make_idle(configurator: &mut Value, name: &str) {
     configurator["metadata"]["name"] = json!(name);
     configurator["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"nobody": "has-this"}});
 }
@@ -366,18 +366,18 @@ async fn fill_history(world: &World) -> Result<()> {
     for number in 0..=bound / BYTES {
         world
             .configure("pod-config", |object| {
-                be_idle(object, "changing");
+                make_idle(object, "changing");
                 object["metadata"]["annotations"] =
                     json!({"text": "x".repeat(BYTES), "number": number.to_string()});
             })
             .await?;
     }
-    tokio::time::sleep(QUIET).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     Ok(())
 }
 
 /// Creates ten Nodes, twenty Namespaces with one Deployment each, and their Pods.
-async fn fill(world: &World) -> Result<()> {
+async fn create_objects(world: &World) -> Result<()> {
     let pod: Value = serde_json::from_str(&std::fs::read_to_string(
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
     )?)?;
@@ -457,10 +457,14 @@ impl Stub {
 
 #[async_trait]
 impl Sink for Stub {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         self.executed.fetch_add(1, Ordering::Relaxed);
         if operation.is_mutating() {
-            Ok(Answer::default())
+            Ok(SinkResponse::default())
         } else {
             Err(Fault::new(
                 FaultKind::ResourceNotFound,
@@ -477,6 +481,8 @@ impl Sink for Stub {
 /// Returns the CPU time of all calls so far, including instantiation, in seconds.
 fn guest_time(world: &World) -> Result<f64> {
     let line = world.metric("configurator_call_cpu_seconds_sum");
-    let (_, seconds) = line.rsplit_once(' ').context("the call CPU metric is missing")?;
+    let (_, seconds) = line
+        .rsplit_once(' ')
+        .context("the call CPU metric is missing")?;
     Ok(seconds.parse()?)
 }

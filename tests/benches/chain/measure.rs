@@ -14,7 +14,7 @@ use mimalloc::MiMalloc;
 use rustix::time::{ClockId, clock_gettime};
 
 /// The program's allocator, with optional counting of allocated bytes.
-pub struct Counting;
+pub struct CountingAllocator;
 
 static IS_COUNTING: AtomicBool = AtomicBool::new(false);
 static ALLOCATED: AtomicI64 = AtomicI64::new(0);
@@ -26,7 +26,7 @@ fn count(bytes: usize, sign: i64) {
 }
 
 // SAFETY: every call is forwarded unchanged.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 1);
         // SAFETY: the inner allocator has the same contract, which the caller upholds.
@@ -89,7 +89,7 @@ pub fn children_cpu_time() -> Result<Duration> {
 }
 
 /// Returns the CPU time of the running descendants of this process, with 10 ms resolution.
-pub fn cpu_time_below() -> Result<Duration> {
+pub fn descendants_cpu_time() -> Result<Duration> {
     let (mut parents, mut total) = (vec![std::process::id()], Duration::ZERO);
     while let Some(parent) = parents.pop() {
         for thread in std::fs::read_dir(format!("/proc/{parent}/task"))? {

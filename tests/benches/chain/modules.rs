@@ -18,7 +18,7 @@ use crate::measure::median;
 /// The language names that the program uses.
 const LANGUAGES: [&str; 5] = ["rust", "go", "javascript", "python", "c"];
 /// Languages alternate, so that a temporary load on the machine does not skew a single language.
-const TURNS: usize = 7;
+const ROUNDS: usize = 7;
 const CALLS: usize = 300;
 /// The number of calls per reused instance.
 const REUSE: u32 = 100;
@@ -32,14 +32,14 @@ struct Language {
     start: Vec<f64>,
 }
 
-struct Other {
+struct ExtraModule {
     name: String,
     bytes: ModuleBytes,
     start: Vec<f64>,
 }
 
-/// Prints a table and one line per figure. `others` are module files, for which only the start time is measured.
-pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
+/// Prints a table and one line per figure. `extras` are module files, for which only the start time is measured.
+pub fn measure<'a>(extras: impl Iterator<Item = &'a str>) -> Result<()> {
     let object = std::fs::read_to_string(
         guests::workspace().join("configurators/workload-config/testdata/deployment.json"),
     )?;
@@ -53,27 +53,27 @@ pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
         .into_iter()
         .map(|name| language(&guest, name))
         .collect::<Result<Vec<Language>>>()?;
-    let mut others = others
-        .map(|file| other(&guest, file))
-        .collect::<Result<Vec<Other>>>()?;
-    for turn in 0..TURNS {
-        eprintln!("modules: round {} of {TURNS}", turn + 1);
-        for other in &mut others {
-            other.start.push(start(&cache, &other.bytes)?);
+    let mut extras = extras
+        .map(|file| load_extra(&guest, file))
+        .collect::<Result<Vec<ExtraModule>>>()?;
+    for round in 0..ROUNDS {
+        eprintln!("modules: round {} of {ROUNDS}", round + 1);
+        for extra in &mut extras {
+            extra.start.push(start(&cache, &extra.bytes)?);
         }
         for language in &mut languages {
             language.start.push(start(&cache, &language.bytes)?);
             let fresh = CallLimits::default();
             language
                 .fresh
-                .push(calls(&guest, &language.module, &input, fresh)?);
+                .push(median_call_us(&guest, &language.module, &input, fresh)?);
             let reused = CallLimits {
                 instance_calls: REUSE,
                 ..fresh
             };
             language
                 .reused
-                .push(calls(&guest, &language.module, &input, reused)?);
+                .push(median_call_us(&guest, &language.module, &input, reused)?);
         }
     }
     println!(
@@ -105,7 +105,7 @@ pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
             "start from the cache, median ms, {name}: {start:.1}"
         ));
     }
-    for Other { name, bytes, start } in others {
+    for ExtraModule { name, bytes, start } in extras {
         let start = median(start);
         println!("| {name} | {} | {start:.1} | | |", bytes.len() >> 10);
         figures.push(format!(
@@ -128,7 +128,7 @@ fn language(guest: &GuestRuntime, name: &'static str) -> Result<Language> {
     let folder = guests::folder()?;
     let folder = match name {
         "rust" => folder,
-        other => folder.join(other),
+        subfolder => folder.join(subfolder),
     };
     let path = folder.join("workload_config.wasm");
     let bytes = read(&path)?;
@@ -144,12 +144,12 @@ fn language(guest: &GuestRuntime, name: &'static str) -> Result<Language> {
     })
 }
 
-fn other(guest: &GuestRuntime, file: &str) -> Result<Other> {
+fn load_extra(guest: &GuestRuntime, file: &str) -> Result<ExtraModule> {
     let path = Path::new(file);
     let bytes = read(path)?;
     eprintln!("modules: compiling {file}");
     guest.load_blocking(bytes.clone(), file)?;
-    Ok(Other {
+    Ok(ExtraModule {
         name: path.file_name().unwrap_or_default().display().to_string(),
         bytes,
         start: Vec::new(),
@@ -165,24 +165,24 @@ fn read(path: &Path) -> Result<ModuleBytes> {
 /// Returns the milliseconds that a new runtime needs to load a verified module from the cache and get its description.
 fn start(cache: &tempfile::TempDir, bytes: &ModuleBytes) -> Result<f64> {
     let guest = runtime(cache)?;
-    let since = Instant::now();
+    let started_at = Instant::now();
     guest.load_blocking(bytes.clone(), "a module")?;
-    Ok(since.elapsed().as_secs_f64() * 1e3)
+    Ok(started_at.elapsed().as_secs_f64() * 1e3)
 }
 
 /// Returns the median duration of a call on this thread, in microseconds.
-fn calls(
+fn median_call_us(
     guest: &GuestRuntime,
     module: &Arc<Module>,
     input: &HandlerInput,
     limits: CallLimits,
 ) -> Result<f64> {
-    let mut took = Vec::with_capacity(CALLS);
+    let mut durations = Vec::with_capacity(CALLS);
     for _ in 0..CALLS {
-        let since = Instant::now();
+        let started_at = Instant::now();
         let report = guest.call_blocking(module, "root", input, &limits, no_log());
-        took.push(since.elapsed().as_secs_f64() * 1e6);
+        durations.push(started_at.elapsed().as_secs_f64() * 1e6);
         report.result.map_err(|fault| anyhow::anyhow!("{fault}"))?;
     }
-    Ok(median(took))
+    Ok(median(durations))
 }

@@ -22,7 +22,7 @@ const OBJECTS: usize = 100_000;
 const ROUNDS: usize = 3;
 const NAMESPACE: &str = "objects";
 const FIELDS: [&str; 2] = [".data", ".metadata.labels"];
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Measures memory, and the time from start to ready compared with a bare watcher.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
@@ -31,18 +31,18 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         ..ControlPlaneOptions::default()
     })
     .await?;
-    let client = plane.about().client().await?;
-    let since = Instant::now();
-    fill(&client).await?;
+    let client = plane.info().client().await?;
+    let started_at = Instant::now();
+    create_objects(&client).await?;
     eprintln!(
         "bench: {OBJECTS} ConfigMaps created in {:.0?}",
-        since.elapsed()
+        started_at.elapsed()
     );
 
     let mut bare = Vec::new();
     let mut host = Vec::new();
     for round in 0..ROUNDS {
-        let (listed, _) = list(plane.about().client().await?).await?;
+        let (listed, _) = list(plane.info().client().await?).await?;
         bare.push(listed.as_secs_f64());
         host.push(start(&plane, &format!("idle-{round}"), "Modified").await?);
         eprintln!(
@@ -52,12 +52,12 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     }
     let (bare, host) = (median(bare), median(host));
 
-    let (_, documents) = list(plane.about().client().await?).await?;
+    let (_, documents) = list(plane.info().client().await?).await?;
     count_allocations();
     let (_, world) = start_world(&plane, "counted", "Modified").await?;
     stop_counting();
-    let own = (allocated() as f64 - documents as f64) / OBJECTS as f64;
-    end(world, "counted").await?;
+    let overhead = (allocated() as f64 - documents as f64) / OBJECTS as f64;
+    tear_down(world, "counted").await?;
     let with_runs = start(&plane, "run", "Added").await?;
 
     row(
@@ -73,11 +73,11 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         &format!("{with_runs:.2} s"),
     );
     figures.push(("start to ready, ratio to bare watcher".into(), host / bare));
-    figures.push(("bytes of our own per idle object".into(), own));
+    figures.push(("bytes of our own per idle object".into(), overhead));
     Ok(())
 }
 
-async fn fill(client: &Client) -> Result<()> {
+async fn create_objects(client: &Client) -> Result<()> {
     let namespace: Namespace = serde_json::from_value(json!({"metadata": {"name": NAMESPACE}}))?;
     Api::all(client.clone())
         .create(&PostParams::default(), &namespace)
@@ -110,7 +110,7 @@ async fn list(client: Client) -> Result<(Duration, usize)> {
     let mut events = pin!(watcher(api, watcher::Config::default().streaming_lists()));
     let mut sample = None;
     let mut found = 0;
-    let since = Instant::now();
+    let started_at = Instant::now();
     while let Some(event) = events.next().await {
         match event? {
             Event::InitApply(object) => {
@@ -121,35 +121,35 @@ async fn list(client: Client) -> Result<(Duration, usize)> {
             _ => {}
         }
     }
-    let took = since.elapsed();
+    let elapsed = started_at.elapsed();
     anyhow::ensure!(found >= OBJECTS, "only {found} objects were listed");
     let mut document: Value = serde_json::to_value(sample.context("an object")?)?;
     document["apiVersion"] = "v1".into();
     document["kind"] = "ConfigMap".into();
     projection.apply(&mut document);
     // All objects have names, values and versions of nearly the same length.
-    Ok((took, document.to_string().len() * OBJECTS))
+    Ok((elapsed, document.to_string().len() * OBJECTS))
 }
 
 /// Returns the seconds until the host is ready if `event` triggers runs.
 async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
-    let (took, world) = start_world(plane, name, event).await?;
-    end(world, name).await?;
-    Ok(took)
+    let (elapsed, world) = start_world(plane, name, event).await?;
+    tear_down(world, name).await?;
+    Ok(elapsed)
 }
 
 async fn start_world(plane: &ControlPlane, name: &str, event: &str) -> Result<(f64, World)> {
-    let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
+    let world = World::start_on(plane.info().servers().await?, |builder| builder).await?;
     // A Configurator without objects loads the module and opens the connections first.
     let empty_selection = json!({"matchLabels": {"nobody": "has-this"}});
     watch(&world, &format!("{name}-warm"), empty_selection, event).await?;
-    let took = watch(&world, name, json!({}), event).await?;
-    Ok((took.as_secs_f64(), world))
+    let elapsed = watch(&world, name, json!({}), event).await?;
+    Ok((elapsed.as_secs_f64(), world))
 }
 
 /// Returns the time from creating a Configurator until its objects are ready.
 async fn watch(world: &World, name: &str, selector: Value, event: &str) -> Result<Duration> {
-    let since = Instant::now();
+    let started_at = Instant::now();
     let mut watching = configurator(
         name,
         "nothing.wasm",
@@ -160,12 +160,12 @@ async fn watch(world: &World, name: &str, selector: Value, event: &str) -> Resul
     );
     watching["spec"]["concurrency"] = json!(32);
     world.apply(&watching).await?;
-    world.settled_within(&[name], PATIENCE).await?;
-    Ok(since.elapsed())
+    world.settled_within(&[name], TIMEOUT).await?;
+    Ok(started_at.elapsed())
 }
 
 /// Deletes the Configurators and stops the host, so that the next host starts clean.
-async fn end(world: World, name: &str) -> Result<()> {
+async fn tear_down(world: World, name: &str) -> Result<()> {
     let configurators = world
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
         .await?;

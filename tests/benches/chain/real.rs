@@ -32,88 +32,88 @@ use crate::row;
 
 /// The number of Pods per side and round.
 const PODS: usize = 200;
-const TURNS: usize = 25;
+const ROUNDS: usize = 25;
 const NODES: usize = 10;
 const CONCURRENCY: usize = 32;
 const PREFIX: &str = "config.configurator.dev/";
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// How long the idle host is measured.
-const REST: Duration = Duration::from_secs(10);
+const IDLE_TIME: Duration = Duration::from_secs(10);
 const SIDES: [&str; 2] = ["host", "bare"];
 
 /// The time a side took from the start of its first run to the end of its last.
-struct Took {
+struct Timing {
     wall: Duration,
     cpu: Duration,
 }
 
 /// The number of requests that the servers received, by kind of request.
-type Asked = BTreeMap<String, usize>;
+type RequestCounts = BTreeMap<String, usize>;
 
 /// Measures both sides alternately on the same servers.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-    let about = plane.about();
+    let info = plane.info();
     // Creating the first secret store installs the TLS provider for the process.
-    let client = about.servers().await?.cluster.client;
+    let client = info.servers().await?.cluster.client;
     // Create all objects before measuring, so that the servers have no other work.
     for side in SIDES {
         nodes(&client, side).await?;
-        for turn in 0..=TURNS {
-            fill(&client, side, turn).await?;
+        for round in 0..=ROUNDS {
+            create_pods(&client, side, round).await?;
         }
-        eprintln!("bench: {side}: created {} Pods", (TURNS + 1) * PODS);
+        eprintln!("bench: {side}: created {} Pods", (ROUNDS + 1) * PODS);
     }
-    let bare = Bare::connect(about).await?;
-    let host = Host::start(about).await?;
-    let mut record = Record::new(about, bare.etcd.clone());
-    let mut turns = [Vec::new(), Vec::new()];
+    let bare = Bare::connect(info).await?;
+    let host = Host::start(info).await?;
+    let mut logs = RequestLogs::new(info, bare.etcd.clone());
+    let mut rounds = [Vec::new(), Vec::new()];
     // The first round opens connections and fills caches.
-    for turn in 0..=TURNS {
-        let mut asked = [Asked::new(), Asked::new()];
+    for round in 0..=ROUNDS {
+        let mut counts = [RequestCounts::new(), RequestCounts::new()];
         // Alternate the order, because the side that runs first sees emptier servers.
-        let order = if turn % 2 == 0 { [0, 1] } else { [1, 0] };
+        let order = if round % 2 == 0 { [0, 1] } else { [1, 0] };
         for side in order {
-            let namespace = namespace(SIDES[side], turn);
-            record.read().await?;
-            let took = match side {
-                0 => host.go(&namespace).await?,
-                _ => bare.go(&namespace).await?,
+            let namespace = namespace(SIDES[side], round);
+            logs.read().await?;
+            let timing = match side {
+                0 => host.process_namespace(&namespace).await?,
+                _ => bare.process_namespace(&namespace).await?,
             };
-            asked[side] = record.read().await?;
-            if turn > 0 {
-                turns[side].push(took);
+            counts[side] = logs.read().await?;
+            if round > 0 {
+                rounds[side].push(timing);
             }
         }
-        let [by_host, by_bare] = &asked;
-        eprintln!("bench: round {turn}: host {by_host:?}");
-        eprintln!("bench: round {turn}: bare {by_bare:?}");
-        for (what, bare) in by_bare {
-            let host = by_host.get(what).copied().unwrap_or_default();
+        let [by_host, by_bare] = &counts;
+        eprintln!("bench: round {round}: host {by_host:?}");
+        eprintln!("bench: round {round}: bare {by_bare:?}");
+        for (kind, bare) in by_bare {
+            let host = by_host.get(kind).copied().unwrap_or_default();
             ensure!(
-                what.starts_with("etcd") || host == *bare,
-                "the request counts differ for {what}: the host sent {host}, the bare loop {bare}"
+                kind.starts_with("etcd") || host == *bare,
+                "the request counts differ for {kind}: the host sent {host}, the bare loop {bare}"
             );
         }
     }
-    let rest = cpu_time();
-    tokio::time::sleep(REST).await;
-    let rest = (cpu_time() - rest).as_secs_f64() / REST.as_secs_f64();
+    let idle_cpu = cpu_time();
+    tokio::time::sleep(IDLE_TIME).await;
+    let idle_cpu = (cpu_time() - idle_cpu).as_secs_f64() / IDLE_TIME.as_secs_f64();
     host.world.kill().await?;
     // The host is idle while the bare loop runs, so subtract its idle CPU time.
-    let cost = |side: usize, took: &Took| {
-        let not_its_own = if side == 1 {
-            rest * took.wall.as_secs_f64()
+    let cost = |side: usize, timing: &Timing| {
+        let host_idle_cpu = if side == 1 {
+            idle_cpu * timing.wall.as_secs_f64()
         } else {
             0.0
         };
-        (took.cpu.as_secs_f64() - not_its_own) * 1e6 / PODS as f64
+        (timing.cpu.as_secs_f64() - host_idle_cpu) * 1e6 / PODS as f64
     };
-    let rate = |took: &Took| PODS as f64 / took.wall.as_secs_f64();
-    for (turn, (host, bare)) in turns[0].iter().zip(&turns[1]).enumerate() {
+    let rate = |timing: &Timing| PODS as f64 / timing.wall.as_secs_f64();
+    for (round, (host, bare)) in rounds[0].iter().zip(&rounds[1]).enumerate() {
         eprintln!(
             "bench: round {}: host {:.0} runs/s, {:.0} CPU-µs per run; bare {:.0} runs/s, {:.0} CPU-µs per run",
-            turn + 1,
+            round + 1,
             rate(host),
             cost(0, host),
             rate(bare),
@@ -121,17 +121,17 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         );
     }
     // Both sides of a round ran under roughly the same background load.
-    let ratio = |of: &dyn Fn(usize, &Took) -> f64| {
-        let pairs = turns[0].iter().zip(&turns[1]);
+    let ratio = |metric: &dyn Fn(usize, &Timing) -> f64| {
+        let pairs = rounds[0].iter().zip(&rounds[1]);
         median(
             pairs
-                .map(|(host, bare)| of(0, host) / of(1, bare))
+                .map(|(host, bare)| metric(0, host) / metric(1, bare))
                 .collect(),
         )
     };
     figures.push((
         "throughput ratio to bare loop".into(),
-        ratio(&|_, took| rate(took)),
+        ratio(&|_, timing| rate(timing)),
     ));
     figures.push(("cpu ratio to bare loop".into(), ratio(&cost)));
     let names = [
@@ -139,19 +139,24 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         "a bare loop that sends the same requests",
     ];
     for (side, name) in names.into_iter().enumerate() {
-        let rate = median(turns[side].iter().map(rate).collect());
-        let cost = median(turns[side].iter().map(|took| cost(side, took)).collect());
+        let rate = median(rounds[side].iter().map(rate).collect());
+        let cost = median(
+            rounds[side]
+                .iter()
+                .map(|timing| cost(side, timing))
+                .collect(),
+        );
         row(name, &format!("{rate:.0} runs/s, {cost:.0} CPU-µs per run"));
     }
     row(
         "the idle host",
-        &format!("{:.1} CPU-ms per second", rest * 1e3),
+        &format!("{:.1} CPU-ms per second", idle_cpu * 1e3),
     );
     Ok(())
 }
 
-fn namespace(side: &str, turn: usize) -> String {
-    format!("{side}-{turn}")
+fn namespace(side: &str, round: usize) -> String {
+    format!("{side}-{round}")
 }
 
 /// Creates the Nodes of a side.
@@ -170,8 +175,8 @@ async fn nodes(client: &Client, side: &str) -> Result<()> {
 }
 
 /// Creates a namespace with a Job and its Pods. No controller manages the Job, so the Pods do not change.
-async fn fill(client: &Client, side: &str, turn: usize) -> Result<()> {
-    let name = &namespace(side, turn);
+async fn create_pods(client: &Client, side: &str, round: usize) -> Result<()> {
+    let name = &namespace(side, round);
     let pod: Value = serde_json::from_str(&std::fs::read_to_string(
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
     )?)?;
@@ -218,26 +223,26 @@ async fn fill(client: &Client, side: &str, turn: usize) -> Result<()> {
 // ---- Requests that the servers received ----
 
 /// A reader for the unread part of the servers' own request logs.
-struct Record {
+struct RequestLogs {
     kubernetes: Log,
     vault: Log,
     etcd: KvClient,
     revision: i64,
 }
 
-impl Record {
-    fn new(about: &ConnectionInfo, etcd: KvClient) -> Self {
+impl RequestLogs {
+    fn new(info: &ConnectionInfo, etcd: KvClient) -> Self {
         Self {
-            kubernetes: Log::new(&about.kubernetes.audit),
-            vault: Log::new(&about.vault.audit),
+            kubernetes: Log::new(&info.kubernetes.audit),
+            vault: Log::new(&info.vault.audit),
             etcd,
             revision: 0,
         }
     }
 
     /// Returns the number of requests of each kind that each server received since the last call.
-    async fn read(&mut self) -> Result<Asked> {
-        let mut asked = Asked::new();
+    async fn read(&mut self) -> Result<RequestCounts> {
+        let mut counts = RequestCounts::new();
         for line in self.kubernetes.read()?.lines() {
             // Skip the setup requests. They are long and account for most of the log.
             if line.contains(r#""verb":"create""#) {
@@ -246,17 +251,17 @@ impl Record {
             let Ok(event) = serde_json::from_str::<Value>(line) else {
                 continue;
             };
-            let of = |field: &str| event["objectRef"][field].as_str().unwrap_or_default();
+            let object_ref = |field: &str| event["objectRef"][field].as_str().unwrap_or_default();
             let verb = event["verb"].as_str().unwrap_or_default();
-            let is_of_a_run = match of("resource") {
+            let is_from_run = match object_ref("resource") {
                 "nodes" | "jobs" => verb == "get",
-                "namespaces" => verb == "get" && of("name") != "kube-system",
-                "configmaps" => of("name").starts_with("web-"),
+                "namespaces" => verb == "get" && object_ref("name") != "kube-system",
+                "configmaps" => object_ref("name").starts_with("web-"),
                 _ => false,
             };
-            if is_of_a_run && event["stage"] == "ResponseComplete" {
-                *asked
-                    .entry(format!("{verb} {}", of("resource")))
+            if is_from_run && event["stage"] == "ResponseComplete" {
+                *counts
+                    .entry(format!("{verb} {}", object_ref("resource")))
                     .or_default() += 1;
             }
         }
@@ -267,14 +272,17 @@ impl Record {
             let path = event["request"]["path"].as_str().unwrap_or_default();
             if event["type"] == "response" && path.starts_with("secret/data/") {
                 let operation = event["request"]["operation"].as_str().unwrap_or_default();
-                *asked.entry(format!("vault {operation}")).or_default() += 1;
+                *counts.entry(format!("vault {operation}")).or_default() += 1;
             }
         }
-        let answer = self.etcd.get("nothing", None).await?;
-        let revision = answer.header().map_or(0, |header| header.revision());
-        let since = std::mem::replace(&mut self.revision, revision);
-        asked.insert("etcd revisions".into(), usize::try_from(revision - since)?);
-        Ok(asked)
+        let reply = self.etcd.get("nothing", None).await?;
+        let revision = reply.header().map_or(0, |header| header.revision());
+        let previous = std::mem::replace(&mut self.revision, revision);
+        counts.insert(
+            "etcd revisions".into(),
+            usize::try_from(revision - previous)?,
+        );
+        Ok(counts)
     }
 }
 
@@ -307,22 +315,22 @@ impl Log {
 /// Records when the first run started and when the last one ended.
 #[derive(Default)]
 struct Stopwatch {
-    began: Mutex<Option<(Instant, Duration)>>,
+    started_at: Mutex<Option<(Instant, Duration)>>,
     ended: AtomicUsize,
-    took: Mutex<Option<Took>>,
+    timing: Mutex<Option<Timing>>,
     done: Notify,
 }
 
 impl Stopwatch {
-    fn begin(&self) {
-        let mut began = self.began.lock().unwrap();
-        began.get_or_insert_with(|| (Instant::now(), cpu_time()));
+    fn start(&self) {
+        let mut started_at = self.started_at.lock().unwrap();
+        started_at.get_or_insert_with(|| (Instant::now(), cpu_time()));
     }
 
     fn end(&self) {
         if self.ended.fetch_add(1, Ordering::Relaxed) + 1 == PODS {
-            let (wall, cpu) = self.began.lock().unwrap().unwrap();
-            *self.took.lock().unwrap() = Some(Took {
+            let (wall, cpu) = self.started_at.lock().unwrap().unwrap();
+            *self.timing.lock().unwrap() = Some(Timing {
                 wall: wall.elapsed(),
                 cpu: cpu_time() - cpu,
             });
@@ -330,30 +338,34 @@ impl Stopwatch {
         }
     }
 
-    async fn took(&self) -> Result<Took> {
-        tokio::time::timeout(PATIENCE, self.done.notified())
+    async fn timing(&self) -> Result<Timing> {
+        tokio::time::timeout(TIMEOUT, self.done.notified())
             .await
             .with_context(|| format!("only {:?} runs ended", self.ended))?;
-        self.took.lock().unwrap().take().context("no timing was recorded")
+        self.timing
+            .lock()
+            .unwrap()
+            .take()
+            .context("no timing was recorded")
     }
 }
 
 /// The stopwatch of the current round.
 #[derive(Clone, Default)]
-struct Watching(Arc<Mutex<Arc<Stopwatch>>>);
+struct StopwatchObserver(Arc<Mutex<Arc<Stopwatch>>>);
 
-impl Watching {
+impl StopwatchObserver {
     fn stopwatch(&self) -> Arc<Stopwatch> {
         self.0.lock().unwrap().clone()
     }
 }
 
-impl RunObserver for Watching {
-    fn called(&self, _: &Run, _: &Call, _: &Result<HandlerOutput, CallFault>) {
-        self.stopwatch().begin();
+impl RunObserver for StopwatchObserver {
+    fn after_call(&self, _: &Run, _: &Call, _: &Result<HandlerOutput, CallFault>) {
+        self.stopwatch().start();
     }
 
-    fn ended(&self, _: &Run, end: &RunEnd) {
+    fn on_run_end(&self, _: &Run, end: &RunEnd) {
         match end {
             RunEnd::Finished(Finish::Succeeded) => self.stopwatch().end(),
             other => eprintln!("bench: a run did not succeed: {other:?}"),
@@ -363,22 +375,22 @@ impl RunObserver for Watching {
 
 struct Host {
     world: World,
-    watching: Watching,
+    current: StopwatchObserver,
 }
 
 impl Host {
-    async fn start(about: &ConnectionInfo) -> Result<Self> {
-        let watching = Watching::default();
-        let observer = watching.clone();
-        let servers = about.servers().await?;
+    async fn start(info: &ConnectionInfo) -> Result<Self> {
+        let current = StopwatchObserver::default();
+        let observer = current.clone();
+        let servers = info.servers().await?;
         let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
-        Ok(Self { world, watching })
+        Ok(Self { world, current })
     }
 
     /// Runs the host on the Pods of a namespace.
-    async fn go(&self, namespace: &str) -> Result<Took> {
+    async fn process_namespace(&self, namespace: &str) -> Result<Timing> {
         let stopwatch = Arc::new(Stopwatch::default());
-        *self.watching.0.lock().unwrap() = stopwatch.clone();
+        *self.current.0.lock().unwrap() = stopwatch.clone();
         self.world
             .configure("pod-config", |object| {
                 object["metadata"]["name"] = json!(namespace);
@@ -386,9 +398,9 @@ impl Host {
                 object["spec"]["watch"]["namespaces"] = json!([namespace]);
             })
             .await?;
-        let took = stopwatch.took().await?;
+        let timing = stopwatch.timing().await?;
         self.world.settled(&[namespace]).await?;
-        Ok(took)
+        Ok(timing)
     }
 }
 
@@ -405,11 +417,11 @@ struct Bare {
 }
 
 impl Bare {
-    async fn connect(about: &ConnectionInfo) -> Result<Self> {
-        let ca = std::fs::read(&about.ca)?;
+    async fn connect(info: &ConnectionInfo) -> Result<Self> {
+        let ca = std::fs::read(&info.ca)?;
         Ok(Self {
-            client: about.client().await?,
-            etcd: Etcd::connect(&about.store.endpoints, Some(about.etcd_tls()?))
+            client: info.client().await?,
+            etcd: Etcd::connect(&info.store.endpoints, Some(info.etcd_tls()?))
                 .await?
                 .kv_client(),
             vault: reqwest::Client::builder()
@@ -417,15 +429,15 @@ impl Bare {
                 .no_proxy()
                 .tls_certs_only(reqwest::Certificate::from_pem_bundle(&ca)?)
                 .build()?,
-            url: about.vault.url.clone(),
-            token: about.vault.token.clone(),
+            url: info.vault.url.clone(),
+            token: info.vault.token.clone(),
         })
     }
 
     /// Watches the Pods and sends the requests for each one.
-    async fn go(&self, namespace: &str) -> Result<Took> {
+    async fn process_namespace(&self, namespace: &str) -> Result<Timing> {
         let stopwatch = Arc::new(Stopwatch::default());
-        let places = Arc::new(Semaphore::new(CONCURRENCY));
+        let permits = Arc::new(Semaphore::new(CONCURRENCY));
         let api: Api<Pod> = Api::namespaced(self.client.clone(), namespace);
         let watching = async {
             let mut events =
@@ -434,21 +446,21 @@ impl Bare {
                 let (Event::InitApply(pod) | Event::Apply(pod)) = event? else {
                     continue;
                 };
-                let place = places.clone().acquire_owned().await?;
+                let permit = permits.clone().acquire_owned().await?;
                 let (bare, stopwatch) = (self.clone(), stopwatch.clone());
                 tokio::spawn(async move {
-                    stopwatch.begin();
+                    stopwatch.start();
                     match bare.run(&pod).await {
                         Ok(()) => stopwatch.end(),
                         Err(error) => eprintln!("bench: a bare run failed: {error:#}"),
                     }
-                    drop(place);
+                    drop(permit);
                 });
             }
             anyhow::bail!("the watch ended")
         };
         tokio::select! {
-            took = stopwatch.took() => took,
+            timing = stopwatch.timing() => timing,
             ended = watching => ended,
         }
     }
@@ -462,7 +474,7 @@ impl Bare {
         let namespaces: Api<Namespace> = Api::all(self.client.clone());
         let jobs: Api<Job> = Api::namespaced(self.client.clone(), &namespace);
         let node_name = pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref());
-        let (of_namespace, node, job, entry) = tokio::join!(
+        let (namespace_object, node, job, entry) = tokio::join!(
             namespaces.get(&namespace),
             nodes.get(node_name.unwrap_or_default()),
             jobs.get("web"),
@@ -471,7 +483,7 @@ impl Bare {
         ensure!(entry?.revisions.is_empty(), "the entry already exists");
         let mut config = BTreeMap::new();
         for layer in [
-            of_namespace?.metadata.annotations,
+            namespace_object?.metadata.annotations,
             node?.metadata.annotations,
             job?.metadata.annotations,
             pod.metadata.annotations.clone(),
@@ -497,22 +509,18 @@ impl Bare {
         config_map
     }
 
-    async fn read(&self, questions: Vec<TxnOp>) -> Result<Seen> {
-        let answer = self
-            .etcd
-            .clone()
-            .txn(Txn::new().and_then(questions))
-            .await?;
+    async fn read(&self, reads: Vec<TxnOp>) -> Result<Snapshot> {
+        let reply = self.etcd.clone().txn(Txn::new().and_then(reads)).await?;
         let mut revisions = BTreeMap::new();
-        for response in answer.op_responses() {
+        for response in reply.op_responses() {
             if let TxnOpResponse::Get(found) = response {
                 for pair in found.kvs() {
                     revisions.insert(pair.key_str()?.to_owned(), pair.mod_revision());
                 }
             }
         }
-        let revision = answer.header().map_or(0, |header| header.revision());
-        Ok(Seen {
+        let revision = reply.header().map_or(0, |header| header.revision());
+        Ok(Snapshot {
             revisions,
             revision,
         })
@@ -524,19 +532,22 @@ impl Bare {
         let layer = GetOptions::new().with_prefix().with_limit(limit);
         let mut single = vec![keys.entry.clone(), keys.index.clone(), keys.leaf.clone()];
         single.extend(config.keys().map(|key| format!("{}{key}", keys.app_conf)));
-        let mut questions = vec![TxnOp::get(keys.app_conf.as_str(), Some(layer))];
-        questions.extend(single.iter().map(|key| TxnOp::get(key.as_str(), None)));
-        let seen = self.read(questions.clone()).await?;
+        let mut reads = vec![TxnOp::get(keys.app_conf.as_str(), Some(layer))];
+        reads.extend(single.iter().map(|key| TxnOp::get(key.as_str(), None)));
+        let snapshot = self.read(reads.clone()).await?;
         let mut conditions: Vec<Compare> = single
             .iter()
             .map(|key| {
-                let revision = seen.revisions.get(key).copied().unwrap_or_default();
+                let revision = snapshot.revisions.get(key).copied().unwrap_or_default();
                 Compare::mod_revision(key.as_str(), CompareOp::Equal, revision)
             })
             .collect();
-        let since =
-            Compare::mod_revision(keys.app_conf.as_str(), CompareOp::Less, seen.revision + 1);
-        conditions.push(since.with_prefix());
+        let unchanged = Compare::mod_revision(
+            keys.app_conf.as_str(),
+            CompareOp::Less,
+            snapshot.revision + 1,
+        );
+        conditions.push(unchanged.with_prefix());
         let sources: BTreeMap<&String, &str> = config.keys().map(|key| (key, "pod")).collect();
         let value = json!({"config": config, "from": sources, "index": keys.index}).to_string();
         let entry = json!({"uid": uid, "value": value}).to_string();
@@ -544,7 +555,7 @@ impl Bare {
             TxnOp::put(keys.entry.as_str(), entry, None),
             TxnOp::put(keys.leaf.as_str(), "{}", None),
         ];
-        if !seen.revisions.contains_key(&keys.index) {
+        if !snapshot.revisions.contains_key(&keys.index) {
             writes.push(TxnOp::put(keys.index.as_str(), "{}", None));
         }
         for (key, value) in config {
@@ -554,12 +565,9 @@ impl Bare {
                 None,
             ));
         }
-        let txn = Txn::new()
-            .when(conditions)
-            .and_then(writes)
-            .or_else(questions);
-        let answer = self.etcd.clone().txn(txn).await?;
-        if !answer.succeeded() {
+        let txn = Txn::new().when(conditions).and_then(writes).or_else(reads);
+        let reply = self.etcd.clone().txn(txn).await?;
+        if !reply.succeeded() {
             // Another Pod created the index first. Retry, as the host does.
             return Box::pin(self.store(keys, uid, config)).await;
         }
@@ -642,7 +650,7 @@ impl Keys {
 }
 
 /// A snapshot at one revision, with the revision at which each key was last written.
-struct Seen {
+struct Snapshot {
     revisions: BTreeMap<String, i64>,
     revision: i64,
 }

@@ -17,7 +17,7 @@ use configurator_tests::configurator::scripted;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::Running;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use futures::stream::FuturesUnordered;
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -45,9 +45,9 @@ pub const CONCURRENCY: usize = 32;
 const OWNERS: usize = 1_000;
 pub const NAMESPACE: &str = "sets";
 const WATCHED: &str = "bench";
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// The time for watches to catch up with the writes and for the host to become idle.
-const REST: Duration = Duration::from_millis(500);
+const SETTLE_TIME: Duration = Duration::from_millis(500);
 
 /// The time within which a host writes the status of a Configurator after a run.
 const STATUS_DELAY: Duration = Duration::from_secs(1);
@@ -60,7 +60,7 @@ struct Runs {
 }
 
 impl RunObserver for Runs {
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if let (RunEnd::Finished(Finish::Succeeded), [owner]) = (end, run.members()) {
             let mut ended = self.ended.lock().unwrap();
             *ended.entry(owner.key.name.clone()).or_default() += 1;
@@ -71,27 +71,27 @@ impl RunObserver for Runs {
 }
 
 impl Runs {
-    fn of(&self, owner: &str) -> usize {
+    fn count(&self, owner: &str) -> usize {
         let ended = self.ended.lock().unwrap();
         ended.get(owner).copied().unwrap_or_default()
     }
 
     async fn until(
         &self,
-        what: &str,
-        holds: impl Fn(&HashMap<String, usize>) -> bool,
+        description: &str,
+        condition: impl Fn(&HashMap<String, usize>) -> bool,
     ) -> Result<()> {
         let waiting = async {
             loop {
                 let changed = self.changed.notified();
-                if holds(&self.ended.lock().unwrap()) {
+                if condition(&self.ended.lock().unwrap()) {
                     return;
                 }
                 changed.await;
             }
         };
-        let waited = tokio::time::timeout(PATIENCE, waiting).await;
-        waited.with_context(|| format!("timed out waiting for {what}"))
+        let waited = tokio::time::timeout(TIMEOUT, waiting).await;
+        waited.with_context(|| format!("timed out waiting for {description}"))
     }
 
     async fn until_more(&self, owner: &str, before: usize) -> Result<()> {
@@ -119,7 +119,7 @@ enum Side {
 type Costs = [Vec<f64>; 5];
 
 /// Returns each side once per round, in a rotating order, with a unique name.
-fn turns(rounds: usize, members: usize) -> impl Iterator<Item = (Side, String)> {
+fn schedule(rounds: usize, members: usize) -> impl Iterator<Item = (Side, String)> {
     (0..rounds).flat_map(move |round| {
         let mut sides = [
             Side::Host,
@@ -226,7 +226,7 @@ impl Host {
     /// Changes an object `TOUCHES` times without affecting its set.
     async fn touch(&self, name: &str, is_owner: bool) -> Result<()> {
         for touch in 0..TOUCHES {
-            let before = self.runs.of(name);
+            let before = self.runs.count(name);
             let patch = json!({"metadata": {"annotations": {"touch": touch.to_string()}}});
             self.maps()
                 .patch(name, &PatchParams::default(), &Patch::Merge(&patch))
@@ -301,7 +301,7 @@ async fn send<F: Future<Output = Result<()>>>(
 /// Measures on a durable in-process API.
 pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let place = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
     let runs = Runs::default();
@@ -311,9 +311,9 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let maps = host.maps();
     let replay = Replay::of(&host.world, "warm", MEMBERS).await?;
     let mut times = Costs::default();
-    for (side, name) in turns(EMBEDDED_ROUNDS, MEMBERS) {
+    for (side, name) in schedule(EMBEDDED_ROUNDS, MEMBERS) {
         let owner = side.owner(&name, MEMBERS);
-        let since = Instant::now();
+        let started_at = Instant::now();
         match side {
             Side::Host => host.create_owner(&name, &owner).await?,
             Side::Bare => send(&name, MEMBERS, async |object| create(&maps, &object).await).await?,
@@ -321,7 +321,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
             Side::Owner => create(&maps, &owner).await?,
             Side::DefaultClient => continue,
         }
-        times[side as usize].push(since.elapsed().as_secs_f64());
+        times[side as usize].push(started_at.elapsed().as_secs_f64());
     }
     drop(replay);
     row(
@@ -337,7 +337,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
         "replayed set traffic ratio to plain creates".into(),
         median_ratio(&plain, &replayed),
     ));
-    let rate = |took: Vec<f64>| MEMBERS as f64 / median(took);
+    let rate = |durations: Vec<f64>| MEMBERS as f64 / median(durations);
     row(
         &format!("a set of {MEMBERS} objects is created, durable"),
         &format!("{:.0} objects/s", rate(by_set)),
@@ -354,7 +354,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
 
     host.set("touched", MEMBERS).await?;
     create(&maps, &owner_of("nobodys", "nobody", MEMBERS)).await?;
-    tokio::time::sleep(REST).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     let requests = host.requests();
     let cpu = cpu_time();
     host.touch("touched", true).await?;
@@ -363,10 +363,10 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
         host.requests() == requests,
         "a run that changes nothing has sent requests"
     );
-    let alone = cpu_time();
+    let baseline_cpu = cpu_time();
     host.touch("nobodys", false).await?;
-    let alone = cpu_time() - alone;
-    let ms = (cpu.as_secs_f64() - alone.as_secs_f64()) * 1e3 / TOUCHES as f64;
+    let baseline_cpu = cpu_time() - baseline_cpu;
+    let ms = (cpu.as_secs_f64() - baseline_cpu.as_secs_f64()) * 1e3 / TOUCHES as f64;
     row(
         &format!("a run over {MEMBERS} unchanged members, including the handler call"),
         &format!("{ms:.2} CPU-ms, 0 requests"),
@@ -380,40 +380,40 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
 
 fn fsync_ms(folder: &Path) -> Result<f64> {
     let mut file = File::create(folder.join("fsync"))?;
-    let mut took = Vec::new();
+    let mut durations = Vec::new();
     for _ in 0..100 {
         file.write_all(&[0; 4096])?;
-        let since = Instant::now();
+        let started_at = Instant::now();
         file.sync_all()?;
-        took.push(since.elapsed().as_secs_f64() * 1e3);
+        durations.push(started_at.elapsed().as_secs_f64() * 1e3);
     }
-    Ok(median(took))
+    Ok(median(durations))
 }
 
 /// Measures on a real control plane, compared with a bare loop.
 pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-    let servers = plane.about().servers().await?;
+    let servers = plane.info().servers().await?;
     let runs = Runs::default();
     let observer = runs.clone();
     let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
     let host = Host::start(world, runs).await?;
-    let config = Kubeconfig::read_from(&plane.about().kubernetes.kubeconfig)?;
+    let config = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
     let config = kube::Config::from_custom_kubeconfig(config, &Default::default()).await?;
     let comparison = CpuComparison::new(&host, config.try_into()?).await;
-    let of_many = comparison.measure(1, MEMBERS, figures).await?;
+    let host_us = comparison.measure(1, MEMBERS, figures).await?;
     comparison.measure(1, FEW_MEMBERS, figures).await?;
     comparison
         .measure(BUSY_OWNERS, FEW_MEMBERS, figures)
         .await?;
-    let operator = operator_us(&host, &plane.about().kubernetes.kubeconfig).await?;
+    let operator = operator_us(&host, &plane.info().kubernetes.kubeconfig).await?;
     row(
         "a controller-runtime program that maintains the same set",
         &format!("{operator:.0} CPU-µs per member"),
     );
     figures.push((
         "graph cpu ratio to controller-runtime".into(),
-        of_many / operator,
+        host_us / operator,
     ));
     let bytes = idle_bytes(&host).await?;
     row(
@@ -434,11 +434,11 @@ struct CpuComparison<'a> {
 
 impl<'a> CpuComparison<'a> {
     async fn new(host: &'a Host, default_client: Client) -> Self {
-        tokio::time::sleep(REST + STATUS_DELAY).await;
+        tokio::time::sleep(SETTLE_TIME + STATUS_DELAY).await;
         let before = cpu_time();
-        tokio::time::sleep(REST * 10).await;
+        tokio::time::sleep(SETTLE_TIME * 10).await;
         Self {
-            idle: (cpu_time() - before).as_secs_f64() / (REST * 10).as_secs_f64(),
+            idle: (cpu_time() - before).as_secs_f64() / (SETTLE_TIME * 10).as_secs_f64(),
             host,
             default_client: Api::namespaced(default_client, NAMESPACE),
         }
@@ -456,9 +456,9 @@ impl<'a> CpuComparison<'a> {
         let replay = Replay::of(&self.host.world, &model, members).await?;
         let mut costs = Costs::default();
         let requests = self.host.requests();
-        for (side, name) in turns(ROUNDS, members) {
+        for (side, name) in schedule(ROUNDS, members) {
             let names = (0..owners).map(|number| format!("{name}-{number}-of-{owners}"));
-            let seconds = self.turn(side, names, members, &replay).await?;
+            let seconds = self.run_side(side, names, members, &replay).await?;
             costs[side as usize].push(seconds * 1e6 / (owners * members) as f64);
         }
         let sent = (self.host.requests() - requests) as f64 / (ROUNDS * owners * members) as f64;
@@ -501,7 +501,7 @@ impl<'a> CpuComparison<'a> {
     }
 
     /// Lets one side create the sets of these owners, and returns its CPU time in seconds.
-    async fn turn(
+    async fn run_side(
         &self,
         side: Side,
         names: impl Iterator<Item = String>,
@@ -521,7 +521,7 @@ impl<'a> CpuComparison<'a> {
         FuturesUnordered::from_iter(sets)
             .try_collect::<()>()
             .await?;
-        tokio::time::sleep(REST).await;
+        tokio::time::sleep(SETTLE_TIME).await;
         let cpu = (cpu_time() - cpu).as_secs_f64();
         if let Side::Host = side {
             // The status write would otherwise count toward the next side.
@@ -569,7 +569,7 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
         create(&host.maps(), &listing_owner(&name, MEMBERS)).await?;
         let applied = format!("\"owner\":\"{name}\"");
         tokio::task::block_in_place(|| operator.until_printed(&applied))?;
-        tokio::time::sleep(REST).await;
+        tokio::time::sleep(SETTLE_TIME).await;
     }
     let cpu = cpu_time_of(operator.id())? - cpu;
     Ok(cpu.as_secs_f64() * 1e6 / (ROUNDS * MEMBERS) as f64)
@@ -581,7 +581,7 @@ async fn idle_bytes(host: &Host) -> Result<f64> {
     const IDLE: &str = "idle";
     host.configure(NOTHING, NOTHING, json!({})).await?;
     host.configure(IDLE, IDLE, copies()).await?;
-    let mut held = Vec::new();
+    let mut heap_bytes = Vec::new();
     for app in [NOTHING, IDLE] {
         count_allocations();
         let maps = host.maps();
@@ -594,23 +594,23 @@ async fn idle_bytes(host: &Host) -> Result<f64> {
             .buffer_unordered(CONCURRENCY)
             .try_collect::<()>()
             .await?;
-        let is_of_app = |name: &&String| name.starts_with(&format!("{app}-"));
+        let belongs_to_app = |name: &&String| name.starts_with(&format!("{app}-"));
         host.runs
             .until("all owners", |ended| {
-                ended.keys().filter(is_of_app).count() == OWNERS
+                ended.keys().filter(belongs_to_app).count() == OWNERS
             })
             .await?;
         if app == IDLE {
             let waiting = async {
                 while host.world.metric_sum("configurator_idle_sets", "") < OWNERS as u64 {
-                    tokio::time::sleep(REST).await;
+                    tokio::time::sleep(SETTLE_TIME).await;
                 }
             };
-            tokio::time::timeout(PATIENCE, waiting).await?;
+            tokio::time::timeout(TIMEOUT, waiting).await?;
         }
-        tokio::time::sleep(REST * 10).await;
-        held.push(allocated() as f64);
+        tokio::time::sleep(SETTLE_TIME * 10).await;
+        heap_bytes.push(allocated() as f64);
         stop_counting();
     }
-    Ok((held[1] - held[0]) / (OWNERS * FEW_MEMBERS) as f64)
+    Ok((heap_bytes[1] - heap_bytes[0]) / (OWNERS * FEW_MEMBERS) as f64)
 }

@@ -9,7 +9,7 @@ use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::run::{Call, Run};
 use configurator_host::observer::RunObserver;
 use configurator_tests::configurator;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use serde_json::json;
 
 /// The namespaces, their weights, and their numbers of Configurators, which must not affect the shares.
@@ -19,15 +19,15 @@ const NAMESPACES: [(&str, u32, usize); 2] = [("light", 1, 3), ("heavy", 3, 1)];
 const OBJECTS: usize = 64;
 /// The number of steps per call, about 5 ms. Module time then dominates host time, and no call counts as long.
 const STEPS: u64 = 10_000_000;
-const BEFORE: Duration = Duration::from_secs(5);
-const MEASURED: Duration = Duration::from_secs(20);
+const WARM_UP: Duration = Duration::from_secs(5);
+const MEASUREMENT_TIME: Duration = Duration::from_secs(20);
 
 /// Counts calls by namespace.
 #[derive(Clone, Default)]
 struct Calls(Arc<Mutex<BTreeMap<String, u64>>>);
 
 impl RunObserver for Calls {
-    fn called(&self, run: &Run, _: &Call, _: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, _: &Call, _: &Result<HandlerOutput, CallFault>) {
         let namespace = run.configurator().key.namespace.clone();
         *self.0.lock().unwrap().entry(namespace).or_default() += 1;
     }
@@ -37,7 +37,10 @@ impl RunObserver for Calls {
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let calls = Calls::default();
     let observer = calls.clone();
-    let world = World::start_at(&Place::default(), |builder| builder.observer(observer)).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.observer(observer)
+    })
+    .await?;
     for (name, weight, configurators) in NAMESPACES {
         let labels = json!({"part": name});
         world
@@ -64,8 +67,8 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         for number in 0..configurators {
             let watch = json!({"apiVersion": "v1", "kind": "ConfigMap"});
             let script = json!({"compute": STEPS, "again": true});
-            let name_of = format!("busy-{number}");
-            let mut busy = configurator::scripted(&name_of, watch, json!({}), json!({}));
+            let configurator_name = format!("busy-{number}");
+            let mut busy = configurator::scripted(&configurator_name, watch, json!({}), json!({}));
             configurator::make_machine(&mut busy, script);
             busy["spec"]["concurrency"] = OBJECTS.into();
             busy["kind"] = "Configurator".into();
@@ -74,30 +77,31 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         }
     }
     let count = || calls.0.lock().unwrap().clone();
-    tokio::time::sleep(BEFORE).await;
+    tokio::time::sleep(WARM_UP).await;
     let before = count();
-    tokio::time::sleep(MEASURED).await;
+    tokio::time::sleep(MEASUREMENT_TIME).await;
     let after = count();
     world.kill().await?;
-    let had = |name: &str| {
-        let of = |counts: &BTreeMap<String, u64>| counts.get(name).copied().unwrap_or_default();
-        of(&after).saturating_sub(of(&before)) as f64
+    let calls_of = |name: &str| {
+        let count_in =
+            |counts: &BTreeMap<String, u64>| counts.get(name).copied().unwrap_or_default();
+        count_in(&after).saturating_sub(count_in(&before)) as f64
     };
-    let all: f64 = NAMESPACES.iter().map(|(name, ..)| had(name)).sum();
+    let total: f64 = NAMESPACES.iter().map(|(name, ..)| calls_of(name)).sum();
     let weights: u32 = NAMESPACES.iter().map(|(_, weight, _)| weight).sum();
     println!(
         "| namespace | weight | Configurators | calls | share | deviation |\n|---|---|---|---|---|---|"
     );
     let mut worst: f64 = 0.0;
     for (name, weight, configurators) in NAMESPACES {
-        let part = had(name) / all;
-        let due = f64::from(weight) / f64::from(weights);
-        let deviation = (part / due - 1.0).abs();
+        let share = calls_of(name) / total;
+        let expected_share = f64::from(weight) / f64::from(weights);
+        let deviation = (share / expected_share - 1.0).abs();
         worst = worst.max(deviation);
         println!(
             "| {name} | {weight} | {configurators} | {} | {:.1} % | {:.1} % |",
-            had(name),
-            part * 100.0,
+            calls_of(name),
+            share * 100.0,
             deviation * 100.0
         );
     }

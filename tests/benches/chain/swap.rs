@@ -11,7 +11,7 @@ use configurator_core::run::Run;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{self, digest, variant};
-use configurator_tests::world::{PATIENCE, Place, World};
+use configurator_tests::world::{StoreLocation, WAIT_TIMEOUT, World};
 use serde_json::{Value, json};
 use tokio::sync::{oneshot, watch};
 
@@ -22,7 +22,7 @@ const LANGUAGES: [&str; 2] = ["rust", "javascript"];
 const OBJECTS: usize = 4;
 const SWAPS: u8 = 20;
 /// How long the baseline without swaps is measured.
-const CALM: Duration = Duration::from_secs(5);
+const BASELINE_TIME: Duration = Duration::from_secs(5);
 
 /// An observer that reports finished runs and the module that was swapped in.
 #[derive(Clone)]
@@ -33,7 +33,7 @@ struct Watcher {
 }
 
 impl RunObserver for Watcher {
-    fn ended(&self, run: &Run, end: &RunEnd) {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if let RunEnd::Finished(_) = end {
             let mut awaited = self.awaited.lock().unwrap();
             for member in run.members() {
@@ -47,7 +47,7 @@ impl RunObserver for Watcher {
         }
     }
 
-    fn noticed(&self, _: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
         if let Notice::Swapped { digest, .. } | Notice::Started { digest, .. } = notice {
             self.swapped.send_replace(digest.clone());
         }
@@ -72,39 +72,39 @@ async fn change(
     name: String,
     stop: &AtomicBool,
 ) -> Result<Vec<f64>> {
-    let mut took = Vec::new();
+    let mut latencies = Vec::new();
     while !stop.load(Ordering::Relaxed) {
-        let mark = format!("{name}-{}", took.len());
+        let mark = format!("{name}-{}", latencies.len());
         let (ended, end) = oneshot::channel();
         watcher.awaited.lock().unwrap().insert(mark.clone(), ended);
         world.apply(&deployment(&name, &mark)).await?;
-        let since = Instant::now();
-        tokio::time::timeout(PATIENCE, end)
+        let started_at = Instant::now();
+        tokio::time::timeout(WAIT_TIMEOUT, end)
             .await
             .with_context(|| format!("timed out waiting for the run of {mark}"))??;
-        took.push(since.elapsed().as_secs_f64() * 1e3);
+        latencies.push(started_at.elapsed().as_secs_f64() * 1e3);
     }
-    Ok(took)
+    Ok(latencies)
 }
 
-/// Changes objects until `doing` completes.
+/// Changes objects until `activity` completes.
 async fn during(
     world: &World,
     watcher: &Watcher,
     name: &str,
-    doing: impl Future<Output = Result<()>>,
+    activity: impl Future<Output = Result<()>>,
 ) -> Result<Vec<f64>> {
     let stop = AtomicBool::new(false);
     let changing =
         (0..OBJECTS).map(|number| change(world, watcher, format!("{name}-{number}"), &stop));
-    let doing = async {
-        let done = doing.await;
+    let activity = async {
+        let done = activity.await;
         stop.store(true, Ordering::Relaxed);
         done
     };
-    let (took, done) = tokio::join!(futures::future::try_join_all(changing), doing);
+    let (latencies, done) = tokio::join!(futures::future::try_join_all(changing), activity);
     done?;
-    Ok(took?.concat())
+    Ok(latencies?.concat())
 }
 
 /// Prints a table, and a line for each figure.
@@ -126,7 +126,7 @@ pub async fn measure() -> Result<()> {
             awaited: Arc::default(),
             swapped: watch::Sender::new(String::new()),
         };
-        let world = World::start_at(&Place::default(), |builder| {
+        let world = World::start_at(&StoreLocation::default(), |builder| {
             builder
                 .modules(module_source.clone())
                 .observer(watcher.clone())
@@ -137,42 +137,42 @@ pub async fn measure() -> Result<()> {
                 object["spec"]["chain"]["batch"] = json!({"maxSize": 1, "maxDelay": "1ms"});
             })
             .await?;
-        until_runs(&watcher, &digest(&module)).await?;
-        let calm = async {
-            tokio::time::sleep(CALM).await;
+        wait_for_module(&watcher, &digest(&module)).await?;
+        let baseline = async {
+            tokio::time::sleep(BASELINE_TIME).await;
             Ok(())
         };
-        let calm = during(&world, &watcher, "calm", calm).await?;
+        let baseline = during(&world, &watcher, "calm", baseline).await?;
         let swapping = async {
             // Add a timestamp so that no cache has the code. Each module is then compiled while the runs continue.
-            let minute = std::time::UNIX_EPOCH.elapsed()?.as_secs();
-            let module = [&*module, b"\x00\x0a\x01t", &minute.to_le_bytes()].concat();
+            let timestamp = std::time::UNIX_EPOCH.elapsed()?.as_secs();
+            let module = [&*module, b"\x00\x0a\x01t", &timestamp.to_le_bytes()].concat();
             for number in 0..SWAPS {
                 let next = variant(&module, number);
                 module_source.put(Ok(next.clone()));
-                until_runs(&watcher, &digest(&next)).await?;
+                wait_for_module(&watcher, &digest(&next)).await?;
             }
             Ok(())
         };
         let swapping = during(&world, &watcher, "swapping", swapping).await?;
         world.stop().await?;
-        let longest = |took: &[f64]| took.iter().copied().fold(0.0, f64::max);
-        let (calm_longest, longest) = (longest(&calm), longest(&swapping));
-        let usual = median(calm);
-        println!("| {language} | {usual:.1} | {calm_longest:.1} | {longest:.1} |");
+        let longest = |latencies: &[f64]| latencies.iter().copied().fold(0.0, f64::max);
+        let (baseline_longest, longest) = (longest(&baseline), longest(&swapping));
+        let baseline_median = median(baseline);
+        println!("| {language} | {baseline_median:.1} | {baseline_longest:.1} | {longest:.1} |");
         figures.push(format!(
             "swap of a running module, longest stall of a run, ms, {language}: {:.1}",
-            longest - usual
+            longest - baseline_median
         ));
     }
     println!("\n{}", figures.join("\n"));
     Ok(())
 }
 
-async fn until_runs(watcher: &Watcher, wanted: &str) -> Result<()> {
+async fn wait_for_module(watcher: &Watcher, expected: &str) -> Result<()> {
     let mut swapped = watcher.swapped.subscribe();
-    let waiting = swapped.wait_for(|digest| digest == wanted);
-    tokio::time::timeout(PATIENCE, waiting)
+    let waiting = swapped.wait_for(|digest| digest == expected);
+    tokio::time::timeout(WAIT_TIMEOUT, waiting)
         .await
         .context("the module is not swapped in")??;
     Ok(())

@@ -10,7 +10,7 @@ use configurator_tests::guests;
 use configurator_tests::program::beside_tests;
 use serde_json::{Value, json};
 
-use crate::measure::{children_cpu_time, cpu_time_below};
+use crate::measure::{children_cpu_time, descendants_cpu_time};
 use crate::row;
 
 const TESTS: usize = 1_000;
@@ -30,11 +30,12 @@ struct Cost {
 
 pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let [one, sample, all] = [1, SAMPLE, TESTS].map(|count| folder.path().join(count.to_string()));
-    for (suite, count) in [(&one, 1), (&sample, SAMPLE), (&all, TESTS)] {
+    let [single, sample, all] =
+        [1, SAMPLE, TESTS].map(|count| folder.path().join(count.to_string()));
+    for (suite, count) in [(&single, 1), (&sample, SAMPLE), (&all, TESTS)] {
         write_suite(suite, count)?;
     }
-    let ours = |suite: &Path| {
+    let run_virtual = |suite: &Path| {
         let mut command = Command::new(beside_tests("configurator"));
         command
             .arg("test")
@@ -43,9 +44,11 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         run(command.arg("--modules").arg(guests::folder()?))
     };
     // The first run compiles the module.
-    ours(&one)?;
-    let start = ours(&one)?;
-    let mut runs = (0..RUNS).map(|_| ours(&all)).collect::<Result<Vec<_>>>()?;
+    run_virtual(&single)?;
+    let start = run_virtual(&single)?;
+    let mut runs = (0..RUNS)
+        .map(|_| run_virtual(&all))
+        .collect::<Result<Vec<_>>>()?;
     runs.sort_by(|a, b| a.wall.total_cmp(&b.wall));
     let [fastest, virtual_time, slowest] =
         [0, RUNS / 2, RUNS - 1].map(|index| runs[index].wall - start.wall);
@@ -67,7 +70,7 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         ..ControlPlaneOptions::default()
     })
     .await?;
-    let theirs = |suite: &Path, parallel: usize| {
+    let run_chainsaw = |suite: &Path, parallel: usize| {
         let mut command = Command::new(chainsaw);
         command.arg("test").arg(suite.join("chainsaw")).args([
             "--cleanup-timeout",
@@ -75,17 +78,17 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
             "--parallel",
             &parallel.to_string(),
         ]);
-        let servers = cpu_time_below()?;
-        let cost = run(command.env("KUBECONFIG", &plane.about().kubernetes.kubeconfig))?;
+        let servers = descendants_cpu_time()?;
+        let cost = run(command.env("KUBECONFIG", &plane.info().kubernetes.kubeconfig))?;
         anyhow::Ok(Cost {
-            cpu: cost.cpu + (cpu_time_below()? - servers).as_secs_f64(),
+            cpu: cost.cpu + (descendants_cpu_time()? - servers).as_secs_f64(),
             ..cost
         })
     };
-    let start = theirs(&one, 1)?;
+    let start = run_chainsaw(&single, 1)?;
     let mut timings = Vec::new();
     for parallel in PARALLEL {
-        let wall = theirs(&sample, parallel)?.wall;
+        let wall = run_chainsaw(&sample, parallel)?.wall;
         row(
             &format!("{SAMPLE} tests in chainsaw, --parallel {parallel}"),
             &format!("{wall:.1} s"),
@@ -96,13 +99,13 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         .into_iter()
         .min_by(|a, b| a.0.total_cmp(&b.0))
         .context("no sample was timed")?;
-    let whole = theirs(&all, best)?;
-    let real = whole.wall - start.wall;
+    let full = run_chainsaw(&all, best)?;
+    let real = full.wall - start.wall;
     row(
         &format!("{TESTS} tests in chainsaw, --parallel {best}"),
         &format!(
             "{real:.1} s, {:.1} s of CPU with the servers; start {:.2} s",
-            whole.cpu - start.cpu,
+            full.cpu - start.cpu,
             start.wall
         ),
     );
@@ -126,10 +129,10 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
             // Chainsaw picks random namespaces by default, and two tests could get the same one.
             "spec": {"namespace": format!("test-t{number}"), "steps": operations.map(|operation| json!({"try": [operation]}))},
         });
-        let own = folder.join(format!("chainsaw/t{number}"));
-        std::fs::create_dir_all(&own)?;
+        let test_folder = folder.join(format!("chainsaw/t{number}"));
+        std::fs::create_dir_all(&test_folder)?;
         std::fs::write(
-            own.join("chainsaw-test.yaml"),
+            test_folder.join("chainsaw-test.yaml"),
             serde_saphyr::to_string(&test)?,
         )?;
     }
@@ -141,17 +144,17 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
 }
 
 fn run(command: &mut Command) -> Result<Cost> {
-    let (since, cpu) = (Instant::now(), children_cpu_time()?);
+    let (started_at, cpu) = (Instant::now(), children_cpu_time()?);
     let output = command.output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
-    let end = Vec::from_iter(printed.lines().rev().take(20));
+    let last_lines = Vec::from_iter(printed.lines().rev().take(20));
     ensure!(
         output.status.success(),
-        "{command:?} failed: {end:#?} {}",
+        "{command:?} failed: {last_lines:#?} {}",
         String::from_utf8_lossy(&output.stderr)
     );
     Ok(Cost {
-        wall: since.elapsed().as_secs_f64(),
+        wall: started_at.elapsed().as_secs_f64(),
         cpu: (children_cpu_time()? - cpu).as_secs_f64(),
     })
 }

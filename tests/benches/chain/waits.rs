@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use configurator_tests::configurator;
 use configurator_tests::machine::{Machine, definition, text};
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use futures::{StreamExt as _, TryStreamExt as _};
 use kube::api::{Api, DynamicObject, ListParams, PostParams};
 use serde_json::{Value, json};
@@ -14,71 +14,74 @@ use crate::measure::{allocated, count_allocations, stop_counting};
 use crate::row;
 
 const FLOWS: usize = 100_000;
-const PATIENCE: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Starts flows that wait, restarts the host and its stores, and signals one flow. Then wakes the others with the ConfigMap that they all
 /// wait for.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let world = World::start_at(&place, |builder| builder).await?;
+    let world = World::start_at(&location, |builder| builder).await?;
     world.apply(&definition("Walk")).await?;
     world.apply(&walks()).await?;
     world.settled(&["walks"]).await?;
-    let since = Instant::now();
+    let started_at = Instant::now();
     let api = world.objects("example.org/v1", "Walk", "default").await?;
-    make(&api).await?;
-    world.settled_within(&["walks"], PATIENCE).await?;
+    create_flows(&api).await?;
+    world.settled_within(&["walks"], TIMEOUT).await?;
     row(
         &format!("{FLOWS} flows created, until all wait"),
-        &format!("{:.1} s", since.elapsed().as_secs_f64()),
+        &format!("{:.1} s", started_at.elapsed().as_secs_f64()),
     );
     world.stop().await?;
     drop(api);
 
-    let servers = place.open().await?;
+    let servers = location.open().await?;
     count_allocations();
-    let since = Instant::now();
+    let started_at = Instant::now();
     let world = World::start_on(servers, |builder| builder).await?;
-    world.settled_within(&["walks"], PATIENCE).await?;
-    let took = since.elapsed();
+    world.settled_within(&["walks"], TIMEOUT).await?;
+    let elapsed = started_at.elapsed();
     stop_counting();
-    let held = allocated();
+    let heap_bytes = allocated();
     row(
         "a restarted host, until all flows wait again",
-        &format!("{:.1} s", took.as_secs_f64()),
+        &format!("{:.1} s", elapsed.as_secs_f64()),
     );
     let api = world.objects("example.org/v1", "Walk", "default").await?;
-    let documents = waiting(&api).await?;
-    let own = (held as f64 - documents as f64) / FLOWS as f64;
+    let documents = waiting_bytes(&api).await?;
+    let overhead = (heap_bytes as f64 - documents as f64) / FLOWS as f64;
 
     let walks = Machine::of(&world.client, "walks", "example.org/v1", "Walk", "default").await?;
     let go = json!({"signal": {"name": "go"}});
     walks.command("walk-7", "Signal", go).await?;
     walks.until_phase("walk-7", "Done").await?;
-    let since = Instant::now();
+    let started_at = Instant::now();
     let awaited = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "go", "namespace": "default"},
     });
     world.apply(&awaited).await?;
     while !are_done(&api).await? {
-        ensure!(since.elapsed() < PATIENCE, "the flows did not complete in time");
-        world.settled_within(&["walks"], PATIENCE).await?;
+        ensure!(
+            started_at.elapsed() < TIMEOUT,
+            "the flows did not complete in time"
+        );
+        world.settled_within(&["walks"], TIMEOUT).await?;
     }
     row(
         "a change that all wait for, until all are done",
-        &format!("{:.1} s", since.elapsed().as_secs_f64()),
+        &format!("{:.1} s", started_at.elapsed().as_secs_f64()),
     );
     world.stop().await?;
     figures.push(("waiting flows that survived a restart".into(), FLOWS as f64));
-    figures.push(("bytes of our own per waiting flow".into(), own));
+    figures.push(("bytes of our own per waiting flow".into(), overhead));
     Ok(())
 }
 
-async fn make(api: &Api<DynamicObject>) -> Result<()> {
+async fn create_flows(api: &Api<DynamicObject>) -> Result<()> {
     futures::stream::iter(0..FLOWS)
         .map(|number| async move {
             let object: DynamicObject = serde_json::from_value(json!({
@@ -95,7 +98,7 @@ async fn make(api: &Api<DynamicObject>) -> Result<()> {
 }
 
 /// Returns the size in bytes of all objects as a host stores them. All of them must be waiting.
-async fn waiting(api: &Api<DynamicObject>) -> Result<usize> {
+async fn waiting_bytes(api: &Api<DynamicObject>) -> Result<usize> {
     let mut bytes = 0;
     let mut found = 0;
     for mut object in api.list(&ListParams::default()).await? {

@@ -21,14 +21,14 @@ const NODES: usize = 500;
 const DEPLOYMENTS: usize = 50;
 const REPLICAS: i32 = 100;
 const ROUNDS: usize = 5;
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Measures both sides. The time of the simulation includes its startup, while the time of the real control plane does not.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let start = Instant::now();
     let world = World::start().await?;
     install(&world.client).await?;
-    fill(&world).await?;
+    deploy(&world).await?;
     let simulated = start.elapsed().as_secs_f64();
     let memory = peak_resident_bytes()? as f64 / f64::from(1 << 20);
     row(
@@ -39,7 +39,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
 
     let (_plane, world) = workloads::real().await?;
     let start = Instant::now();
-    fill(&world).await?;
+    deploy(&world).await?;
     let real = start.elapsed().as_secs_f64();
     row(
         "the same with kube-controller-manager and KWOK",
@@ -78,7 +78,7 @@ pub fn in_virtual_time(figures: &mut Vec<(String, f64)>) -> Result<()> {
 }
 
 /// Creates the Nodes and Deployments, and waits until all Pods are ready.
-async fn fill(world: &World) -> Result<()> {
+async fn deploy(world: &World) -> Result<()> {
     let nodes = (0..NODES).map(|number| json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": format!("node-{number}")}}));
     let deployments = (0..DEPLOYMENTS).map(|number| {
         let name = format!("web-{number}");
@@ -97,7 +97,7 @@ async fn fill(world: &World) -> Result<()> {
         .boxed();
     let mut ready = BTreeSet::new();
     while ready.len() < DEPLOYMENTS {
-        let deployment = tokio::time::timeout(PATIENCE, changes.next())
+        let deployment = tokio::time::timeout(TIMEOUT, changes.next())
             .await?
             .context("the watch ended")??;
         if deployment.status.and_then(|status| status.ready_replicas) == Some(REPLICAS) {

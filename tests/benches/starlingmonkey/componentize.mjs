@@ -1,4 +1,4 @@
-// Makes a module with the runtime of Firefox of a file that has the handlers and the folder of the SDK.
+// Builds a module on the JavaScript runtime of Firefox, from a file with handlers and the SDK's folder.
 
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import os from 'node:os';

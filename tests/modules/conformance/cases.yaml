@@ -1,5 +1,5 @@
-# Calls of the conformance modules: what is not given is empty. Documents are JSON texts, so that every byte of them is as it stands here;
-# those that are passed on are compared in the canonical form unless `asWritten`.
+# Calls of the conformance modules. Omitted fields are empty. Documents are JSON strings, so they reach the module byte for byte.
+# The test compares passed-on documents in canonical form, unless `asWritten` is set.
 - {name: gets and lists, handler: kubernetes-reads}
 - {name: creates replaces and applies, handler: kubernetes-writes}
 - {name: patches of every type, handler: kubernetes-patches}
@@ -12,7 +12,7 @@
 - {name: a transaction, handler: config-transaction}
 - {name: secrets, handler: secrets}
 - {name: http endpoints, handler: http}
-- {name: what every request can have, handler: options}
+- {name: options of every request, handler: options}
 - {name: one after another, handler: strategy, parameters: '{"strategy": "serial"}'}
 - {name: all at once, handler: strategy, parameters: '{"strategy": "parallel"}'}
 - {name: by default, handler: strategy, parameters: '{"strategy": "unsaid"}'}
@@ -21,7 +21,7 @@
 - name: an object is handed on
   handler: object
   object: '{"kind": "Pod", "empty": {}, "list": [], "nested": {"a": [true, false, null, "é", "\u0000", "\ud834\udd1e", 0.5, -12]}, "": "no name"}'
-- name: numbers beyond all types survive where nobody reads them
+- name: numbers beyond all types survive if they are not read
   handler: arguments
   args:
   - [count, '41']
@@ -33,7 +33,7 @@
 - {name: beyond the basic plane, handler: unicode, object: '{"text": "\ud83d\ude42 汉字 \u200d e\u0301"}'}
 - {name: signs that json escapes, handler: unicode, object: '{"text": "\"\\\/\b\f\n\r\t\u0001"}'}
 - {name: one level, handler: deep, parameters: '{"levels": 1}'}
-- {name: as deep as may be, handler: deep, parameters: '{"levels": 100}'}
+- {name: the maximum depth, handler: deep, parameters: '{"levels": 100}'}
 - {name: a large document is made, handler: large, parameters: '{"items": 10000}'}
 - {name: a deep document is read, handler: object, object: '[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]'}
 - {name: a large document is read, handler: object, items: 5000}
@@ -60,7 +60,7 @@
   - [e10, {name: e10, error: {kind: NotSent, message: m}}]
   - [e11, {name: e11, error: {kind: ExtensionUnavailable, message: m}}]
   - [extended, {name: extended, sink: extension, objects: ['{"n": 1}']}]
-- name: what is not found is no failure
+- name: not found is not a failure
   handler: results
   results: [[wanted, {name: wanted, error: {kind: ResourceNotFound, message: it is not there}}]]
 - name: groups
@@ -78,7 +78,7 @@
   handler: reads
   parameters: '{"read": "succeeded"}'
   results: [[asked, {name: asked, error: {kind: ResourceConflict, message: somebody was faster, status: 409}}]]
-- name: a request failed for good
+- name: a request failed permanently
   handler: reads
   parameters: '{"read": "succeeded"}'
   results: [[asked, {name: asked, error: {kind: ResourcePermission, message: it is forbidden, status: 403}}]]
@@ -88,7 +88,7 @@
   handler: reads
   parameters: '{"read": "object"}'
   results: [[asked, {name: asked, error: {kind: ResourceNotFound, message: it is not there, status: 404}}]]
-- name: an object of a request that failed for good
+- name: an object of a request that failed permanently
   handler: reads
   parameters: '{"read": "object"}'
   results: [[asked, {name: asked, error: {kind: NotSent, message: another failed first}}]]
@@ -98,10 +98,10 @@
   parameters: '{"read": "objects"}'
   results: [[asked, {name: asked, error: {kind: HttpUnavailable, message: nobody answers}}]]
 - {name: a body in json, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 500, body: ' {"é": [1, null]} '}}]]}
-- {name: a body that is no json, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: '{"a": 1'}}]]}
-- {name: a body that begins with a mark of byte order, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: "\uFEFF{}"}}]]}
-- {name: a body that is no number, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: '[NaN]'}}]]}
-- {name: a body that is no utf-8, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, bytes: [34, 195, 40, 34]}}]]}
+- {name: a body with invalid json, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: '{"a": 1'}}]]}
+- {name: a body that begins with a byte order mark, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: "\uFEFF{}"}}]]}
+- {name: a body with an invalid number, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: '[NaN]'}}]]}
+- {name: a body with invalid utf-8, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, bytes: [34, 195, 40, 34]}}]]}
 - {name: no body, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 204}}]]}
 - {name: a body where there is no response, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked}]]}
 - {name: answers on the first entry, handler: reads, parameters: '{"read": "answers"}'}
@@ -141,17 +141,17 @@
   parameters: '{"step": "prepare"}'
   last: {data: '{"count": 3}', error: gone, fatal: true}
 - {name: statuses and events, handler: statuses}
-- {name: an error that may pass, handler: error, parameters: '{"error": "retry"}'}
+- {name: a retryable error, handler: error, parameters: '{"error": "retry"}'}
 - {name: an error with a time, handler: error, parameters: '{"error": "after"}'}
 - {name: an error with a code, handler: error, parameters: '{"error": "code"}'}
-- {name: an error that stays, handler: error, parameters: '{"error": "fatal"}'}
-- {name: a mistake, handler: panic}
+- {name: a fatal error, handler: error, parameters: '{"error": "fatal"}'}
+- {name: a panic, handler: panic}
 - {name: done, handler: outcome, parameters: '{"outcome": "done"}'}
 - {name: to be entered again, handler: outcome, parameters: '{"outcome": "again"}'}
 - {name: to be entered again later, handler: outcome, parameters: '{"outcome": "again-after"}'}
 - {name: to wait, handler: outcome, parameters: '{"outcome": "wait"}'}
 - {name: to wait for nothing, handler: outcome, parameters: '{"outcome": "wait-forever"}'}
-- {name: failed with more to say, handler: outcome, parameters: '{"outcome": "failed"}'}
+- {name: failed with details, handler: outcome, parameters: '{"outcome": "failed"}'}
 - {name: another phase, handler: outcome, parameters: '{"outcome": "next"}'}
 - {name: the end of a pipeline, handler: outcome, parameters: '{"outcome": "stop"}'}
 - {name: members that depend on one another, handler: desired, parameters: '{"set": "dependencies"}'}
@@ -173,8 +173,8 @@
 - {name: an extension, handler: extension}
 - {name: log lines, handler: log}
 - {name: the clock, handler: clock}
-- {name: chance, handler: chance, seed: 42}
-- {name: much chance, handler: chance, seed: 9007199254740991}
+- {name: random numbers, handler: chance, seed: 42}
+- {name: random numbers from a large seed, handler: chance, seed: 9007199254740991}
 - name: a batch
   handler: batch
   batch:

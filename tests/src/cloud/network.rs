@@ -69,7 +69,7 @@ pub struct Address {
 
 impl Network {
     /// Creates `vpc-NAME` with the subnets `NAME-a` and `NAME-b`. All such networks use the same address ranges.
-    pub(super) fn of_two_subnets(name: &str) -> Self {
+    pub(super) fn with_two_subnets(name: &str) -> Self {
         let subnet = |letter: char, net: u8| Subnet {
             id: format!("{name}-{letter}"),
             cidr: format!("10.0.{net}.0/24"),

@@ -18,19 +18,19 @@ use super::network::{Instance, Interface};
 use super::{APP_ID, Refusal, SECRET_ID, SECRET_KEY, State, UIN};
 
 type Cloud = Arc<Mutex<State>>;
-type Answer = Result<(u16, Value), Refusal>;
+type ApiResult = Result<(u16, Value), Refusal>;
 
 /// A hook called for each request before it takes effect (with `true`) and after. If it returns false, the client gets no response.
-pub(super) type Passes = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
+pub(super) type RequestHook = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
 
-pub(super) async fn serve(listener: TcpListener, cloud: Cloud, passes: Passes) {
+pub(super) async fn serve(listener: TcpListener, cloud: Cloud, hook: RequestHook) {
     let router = Router::new()
         .route("/account", get(account))
         .route("/vpcs/{id}", get(vpc))
-        .route("/vpcs/{id}/addresses", get(taken))
+        .route("/vpcs/{id}/addresses", get(used_addresses))
         .route("/instances", get(instances))
         .route("/instances/{id}/migrate", post(migrate))
-        .route("/interfaces", post(make_interface))
+        .route("/interfaces", post(create_interface))
         .route("/interfaces/{id}/detach", post(detach))
         .route("/attachments", post(attach))
         .route("/addresses/{id}/unbind", post(unbind))
@@ -39,44 +39,48 @@ pub(super) async fn serve(listener: TcpListener, cloud: Cloud, passes: Passes) {
         .route("/operations/{id}", get(operation))
         .route("/reset", post(reset))
         .with_state(cloud)
-        .layer(from_fn_with_state(passes, guard));
+        .layer(from_fn_with_state(hook, guard));
     // The server ends with the test.
     let _ = axum::serve(listener, router).await;
 }
 
-async fn guard(Shared(passes): Shared<Passes>, request: Request, next: Next) -> Response {
+async fn guard(Shared(hook): Shared<RequestHook>, request: Request, next: Next) -> Response {
     let key = request.headers().get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).unwrap_or_default();
     let point = match request.method() == Method::GET {
         true => format!("GET {}", request.uri()),
         false => format!("{} {} {key}", request.method(), request.uri()),
     };
-    if !passes(&point, true) {
-        return broken_off();
+    if !hook(&point, true) {
+        return aborted_response();
     }
     let response = next.run(request).await;
-    match passes(&point, false) {
+    match hook(&point, false) {
         true => response,
-        false => broken_off(),
+        false => aborted_response(),
     }
 }
 
 /// Returns a response whose connection closes in the middle of the body.
-fn broken_off() -> Response {
+fn aborted_response() -> Response {
     let error = std::io::Error::other("connection aborted");
     let body = futures::stream::iter([Err::<Bytes, _>(error)]);
     Response::new(axum::body::Body::from_stream(body))
 }
 
 /// Handles a request if it has the access key and is not throttled.
-fn answer(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> Answer) -> Response {
+fn handle(
+    cloud: &Cloud,
+    headers: &HeaderMap,
+    action: impl FnOnce(&mut State) -> ApiResult,
+) -> Response {
     let mut state = cloud.lock().unwrap_or_else(PoisonError::into_inner);
     state.requests += 1;
     let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if (header("x-secret-id"), header("x-secret-key")) != (Some(SECRET_ID), Some(SECRET_KEY)) {
         return refuse(&Refusal::new(401, "AuthFailure", "the key is not accepted"));
     }
-    let every = state.manners.throttle_every;
+    let every = state.options.throttle_every;
     if every > 0 && state.requests.is_multiple_of(every) {
         let mut response = refuse(&Refusal::new(
             429,
@@ -86,24 +90,30 @@ fn answer(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> An
         response.headers_mut().insert("retry-after", 1.into());
         return response;
     }
-    match act(&mut state) {
+    match action(&mut state) {
         Ok((status, body)) => respond(status, &body),
         Err(refusal) => refuse(&refusal),
     }
 }
 
 /// Like [`handle`], but does not repeat a request whose idempotency key is already known.
-fn once(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> Answer) -> Response {
+fn handle_once(
+    cloud: &Cloud,
+    headers: &HeaderMap,
+    action: impl FnOnce(&mut State) -> ApiResult,
+) -> Response {
     let key = headers.get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).map(str::to_owned);
-    answer(cloud, headers, |state| {
-        let known = key.as_ref().and_then(|key| state.answered.get(key));
+    handle(cloud, headers, |state| {
+        let known = key.as_ref().and_then(|key| state.responses.get(key));
         if let Some((status, body)) = known {
             return Ok((*status, body.clone()));
         }
-        let answer = act(state)?;
-        state.answered.extend(key.map(|key| (key, answer.clone())));
-        Ok(answer)
+        let response = action(state)?;
+        state
+            .responses
+            .extend(key.map(|key| (key, response.clone())));
+        Ok(response)
     })
 }
 
@@ -122,18 +132,18 @@ fn read<T: for<'de> Deserialize<'de>>(body: &Bytes) -> Result<T, Refusal> {
         .map_err(|error| Refusal::new(400, "InvalidParameter", error.to_string()))
 }
 
-fn not_found(what: &str, id: &str) -> Refusal {
-    Refusal::new(404, "ResourceNotFound", format!("there is no {what} {id}"))
+fn not_found(kind: &str, id: &str) -> Refusal {
+    Refusal::new(404, "ResourceNotFound", format!("there is no {kind} {id}"))
 }
 
 async fn account(Shared(cloud): Shared<Cloud>, headers: HeaderMap) -> Response {
-    answer(&cloud, &headers, |_| {
+    handle(&cloud, &headers, |_| {
         Ok((200, json!({"appId": APP_ID, "uin": UIN})))
     })
 }
 
 async fn vpc(Shared(cloud): Shared<Cloud>, Path(id): Path<String>, headers: HeaderMap) -> Response {
-    answer(&cloud, &headers, |state| {
+    handle(&cloud, &headers, |state| {
         let network = state.vpcs.get(&id).ok_or_else(|| not_found("VPC", &id))?;
         let subnets = network
             .subnets
@@ -147,48 +157,50 @@ async fn vpc(Shared(cloud): Shared<Cloud>, Path(id): Path<String>, headers: Head
     })
 }
 
-async fn taken(
+async fn used_addresses(
     Shared(cloud): Shared<Cloud>,
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    answer(&cloud, &headers, |state| {
-        Ok((200, json!({"addresses": state.taken(&id)})))
+    handle(&cloud, &headers, |state| {
+        Ok((200, json!({"addresses": state.used_addresses(&id)})))
     })
 }
 
 #[derive(Deserialize)]
-struct Which {
+struct InstanceFilter {
     vpc: Option<String>,
     ids: Option<String>,
 }
 
 async fn instances(
     Shared(cloud): Shared<Cloud>,
-    Query(which): Query<Which>,
+    Query(filter): Query<InstanceFilter>,
     headers: HeaderMap,
 ) -> Response {
-    answer(&cloud, &headers, |state| {
-        let is_meant = |instance: &&Instance| match (&which.ids, &which.vpc) {
+    handle(&cloud, &headers, |state| {
+        let is_selected = |instance: &&Instance| match (&filter.ids, &filter.vpc) {
             (Some(ids), _) => ids.split(',').any(|id| id == instance.id),
             (None, Some(vpc)) => *vpc == instance.vpc,
             (None, None) => true,
         };
-        let found = state.instances.values().filter(is_meant);
-        let found: Vec<Value> = found.map(|instance| shown(state, instance)).collect();
+        let found = state.instances.values().filter(is_selected);
+        let found: Vec<Value> = found
+            .map(|instance| instance_as_json(state, instance))
+            .collect();
         Ok((200, json!({"instances": found})))
     })
 }
 
-fn shown(state: &State, instance: &Instance) -> Value {
+fn instance_as_json(state: &State, instance: &Instance) -> Value {
     let public = |interface: &Interface| {
         let mut addresses = state.addresses.values();
         let address = addresses.find(|address| address.interface.as_deref() == Some(&interface.id));
         address.map(|address| address.id.clone())
     };
-    let own = state.interfaces.values();
-    let own = own.filter(|interface| interface.instance.as_deref() == Some(&instance.id));
-    let interfaces: Vec<Value> = own
+    let attached = state.interfaces.values();
+    let attached = attached.filter(|interface| interface.instance.as_deref() == Some(&instance.id));
+    let interfaces: Vec<Value> = attached
         .map(|interface| {
             json!({
                 "id": interface.id, "ip": interface.ip, "subnetId": interface.subnet,
@@ -212,51 +224,58 @@ struct NewInterface {
     ip: Option<String>,
 }
 
-async fn make_interface(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: Bytes) -> Response {
-    once(&cloud, &headers, |state| {
-        let wanted: NewInterface = read(&body)?;
-        let beside = state.interfaces.values();
-        if beside.filter(|interface| !interface.is_first).count() >= state.manners.quota {
+async fn create_interface(
+    Shared(cloud): Shared<Cloud>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    handle_once(&cloud, &headers, |state| {
+        let request: NewInterface = read(&body)?;
+        let interfaces = state.interfaces.values();
+        if interfaces.filter(|interface| !interface.is_first).count() >= state.options.quota {
             let message = "the quota of network interfaces is exhausted";
             return Err(Refusal::new(409, "QuotaExceeded", message));
         }
-        let vpc = vpc_of(state, &wanted.subnet_id)?;
-        let ip = match wanted.ip {
-            Some(ip) if state.taken(&vpc).contains(&ip) => {
+        let vpc = vpc_of(state, &request.subnet_id)?;
+        let ip = match request.ip {
+            Some(ip) if state.used_addresses(&vpc).contains(&ip) => {
                 let message = format!("{ip} is taken in {vpc}");
                 return Err(Refusal::new(409, "AddressInUse", message));
             }
             Some(ip) => ip,
-            None => free(state, &vpc, &wanted.subnet_id),
+            None => free_address(state, &vpc, &request.subnet_id),
         };
         let id = format!("eni-{}", ip.replace('.', "-"));
         state.effects.push(format!("make interface {ip} in {vpc}"));
         let interface = Interface {
             id: id.clone(),
             vpc,
-            subnet: wanted.subnet_id,
+            subnet: request.subnet_id,
             ip: ip.clone(),
             instance: None,
             is_first: false,
         };
         state.interfaces.insert(id.clone(), interface);
-        Ok((202, state.operate(Ok(json!({"id": id, "ip": ip})))))
+        Ok((202, state.start_operation(Ok(json!({"id": id, "ip": ip})))))
     })
 }
 
 /// Returns an unused address of the subnet.
-fn free(state: &State, vpc: &str, subnet: &str) -> String {
-    let taken = state.taken(vpc);
+fn free_address(state: &State, vpc: &str, subnet: &str) -> String {
+    let used = state.used_addresses(vpc);
     let net = if subnet.ends_with('a') { 1 } else { 2 };
     let mut candidates = (100..250).map(|last| format!("10.0.{net}.{last}"));
-    candidates
-        .find(|ip| !taken.contains(ip))
-        .unwrap_or_default()
+    candidates.find(|ip| !used.contains(ip)).unwrap_or_default()
 }
 
 fn vpc_of(state: &State, subnet: &str) -> Result<String, Refusal> {
     let mut networks = state.vpcs.values();
-    let network = networks.find(|network| network.subnets.iter().any(|own| own.id == subnet));
+    let network = networks.find(|network| {
+        network
+            .subnets
+            .iter()
+            .any(|candidate| candidate.id == subnet)
+    });
     let network = network.ok_or_else(|| not_found("subnet", subnet))?;
     Ok(network.id.clone())
 }
@@ -266,14 +285,14 @@ async fn detach(
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    once(&cloud, &headers, |state| {
+    handle_once(&cloud, &headers, |state| {
         let interface = state.interfaces.get_mut(&id);
         let interface = interface.ok_or_else(|| not_found("interface", &id))?;
         let Some(instance) = interface.instance.take() else {
-            return Ok((202, state.operate(Ok(json!({})))));
+            return Ok((202, state.start_operation(Ok(json!({})))));
         };
         state.effects.push(format!("detach {id} from {instance}"));
-        Ok((202, state.operate(Ok(json!({})))))
+        Ok((202, state.start_operation(Ok(json!({})))))
     })
 }
 
@@ -291,34 +310,36 @@ async fn migrate(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    once(&cloud, &headers, |state| {
-        let to: Migration = read(&body)?;
-        let has_more = state
+    handle_once(&cloud, &headers, |state| {
+        let migration: Migration = read(&body)?;
+        let has_secondary = state
             .interfaces
             .values()
             .any(|interface| interface.instance.as_deref() == Some(&id) && !interface.is_first);
-        if has_more {
+        if has_secondary {
             let message = format!("{id} still has secondary interfaces");
             return Err(Refusal::new(409, "HasSecondaryInterfaces", message));
         }
-        let free = free(state, &to.vpc_id, &to.subnet_id);
+        let default_ip = free_address(state, &migration.vpc_id, &migration.subnet_id);
         let instance = state.instances.get_mut(&id);
         let instance = instance.ok_or_else(|| not_found("instance", &id))?;
-        if instance.vpc != to.vpc_id {
-            state.effects.push(format!("migrate {id} to {}", to.vpc_id));
+        if instance.vpc != migration.vpc_id {
+            state
+                .effects
+                .push(format!("migrate {id} to {}", migration.vpc_id));
         }
-        instance.vpc.clone_from(&to.vpc_id);
-        instance.subnet.clone_from(&to.subnet_id);
+        instance.vpc.clone_from(&migration.vpc_id);
+        instance.subnet.clone_from(&migration.subnet_id);
         let mut interfaces = state.interfaces.values_mut();
         let first = interfaces
             .find(|interface| interface.instance.as_deref() == Some(&id) && interface.is_first);
-        let ip = to.ip.unwrap_or(free);
+        let ip = migration.ip.unwrap_or(default_ip);
         if let Some(first) = first {
-            first.vpc = to.vpc_id;
-            first.subnet = to.subnet_id;
+            first.vpc = migration.vpc_id;
+            first.subnet = migration.subnet_id;
             first.ip.clone_from(&ip);
         }
-        Ok((202, state.operate(Ok(json!({"ip": ip})))))
+        Ok((202, state.start_operation(Ok(json!({"ip": ip})))))
     })
 }
 
@@ -330,7 +351,7 @@ struct Attachments {
 }
 
 async fn attach(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: Bytes) -> Response {
-    once(&cloud, &headers, |state| {
+    handle_once(&cloud, &headers, |state| {
         let Attachments {
             instance_id,
             interface_ids,
@@ -338,15 +359,15 @@ async fn attach(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: Bytes) -
         let instance = state.instances.get(&instance_id);
         let vpc = instance.map(|instance| instance.vpc.clone());
         let vpc = vpc.ok_or_else(|| not_found("instance", &instance_id))?;
-        let stops = state.manners.partial_attachments > 0;
+        let stops = state.options.partial_attachments > 0;
         let mut attached = Vec::new();
         for (number, id) in interface_ids.iter().enumerate() {
             let half = interface_ids.len() / 2;
             if stops && number >= half {
-                state.manners.partial_attachments -= 1;
+                state.options.partial_attachments -= 1;
                 let message = format!("{id} is busy; attached: {attached:?}");
                 let refusal = Refusal::new(409, "EniBusy", message);
-                return Ok((202, state.operate(Err(refusal))));
+                return Ok((202, state.start_operation(Err(refusal))));
             }
             let interface = state.interfaces.get_mut(id);
             let interface = interface.ok_or_else(|| not_found("interface", id))?;
@@ -361,7 +382,10 @@ async fn attach(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: Bytes) -
             }
             attached.push(id.clone());
         }
-        Ok((202, state.operate(Ok(json!({"attached": attached})))))
+        Ok((
+            202,
+            state.start_operation(Ok(json!({"attached": attached}))),
+        ))
     })
 }
 
@@ -370,7 +394,7 @@ async fn unbind(
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    answer(&cloud, &headers, |state| {
+    handle(&cloud, &headers, |state| {
         let address = state.addresses.get_mut(&id);
         let address = address.ok_or_else(|| not_found("address", &id))?;
         if address.interface.take().is_some() {
@@ -392,7 +416,7 @@ async fn bind(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    answer(&cloud, &headers, |state| {
+    handle(&cloud, &headers, |state| {
         let Binding { interface_id } = read(&body)?;
         // Every request counts as an effect, including a duplicate.
         state.effects.push(format!("bind {id}"));
@@ -413,9 +437,9 @@ struct Quota {
 }
 
 async fn quota(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: Bytes) -> Response {
-    once(&cloud, &headers, |state| {
+    handle_once(&cloud, &headers, |state| {
         let Quota { interfaces } = read(&body)?;
-        state.manners.quota = interfaces;
+        state.options.quota = interfaces;
         state.effects.push(format!("raise quota to {interfaces}"));
         Ok((200, json!({})))
     })
@@ -426,13 +450,13 @@ async fn operation(
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    answer(&cloud, &headers, |state| {
+    handle(&cloud, &headers, |state| {
         let operation = state.operations.get(&id);
         let operation = operation.ok_or_else(|| not_found("operation", &id))?;
-        let left = operation.due.saturating_duration_since(Instant::now());
-        if !left.is_zero() {
-            let done = operation.took.saturating_sub(left).as_millis() * 100;
-            let percent = done / operation.took.as_millis().max(1);
+        let remaining = operation.due.saturating_duration_since(Instant::now());
+        if !remaining.is_zero() {
+            let done = operation.duration.saturating_sub(remaining).as_millis() * 100;
+            let percent = done / operation.duration.as_millis().max(1);
             return Ok((200, json!({"state": "RUNNING", "percent": percent})));
         }
         let body = match &operation.result {
@@ -448,5 +472,5 @@ async fn operation(
 /// Restores the initial state, so that a test can run again.
 async fn reset(Shared(cloud): Shared<Cloud>) {
     let mut state = cloud.lock().unwrap_or_else(PoisonError::into_inner);
-    *state = State::new(state.instances.len(), state.manners.clone());
+    *state = State::new(state.instances.len(), state.options.clone());
 }

@@ -42,9 +42,9 @@ struct Servers {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
+async fn the_embedded_api_responds_like_a_real_one() -> Result<()> {
     // An optional substring of a file name or case name that selects the cases to run.
-    let only = std::env::var("CONFORMANCE").unwrap_or_default();
+    let filter = std::env::var("CONFORMANCE").unwrap_or_default();
     let topics = suite::read();
     let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
@@ -54,16 +54,16 @@ async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
     let server =
         ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
     let servers = Servers {
-        real: plane.about().client().await?,
+        real: plane.info().client().await?,
         embedded: Client::new(server, "default"),
     };
 
     // Without the controllers, an object contains only the fields that its clients write. The embedded API promises that behavior.
-    let mut failures = play(&servers, &topics, &only, true).await;
+    let mut failures = play(&servers, &topics, &filter, true).await;
     plane
         .command(ServerAction::Pause, "kube-controller-manager")
         .await?;
-    failures.extend(play(&servers, &topics, &only, false).await);
+    failures.extend(play(&servers, &topics, &filter, false).await);
 
     failures.sort();
     assert!(
@@ -87,7 +87,7 @@ fn the_page_lists_every_case_once() {
 }
 
 /// Runs the topics whose `controllers` flag matches, and returns the failures.
-async fn play(servers: &Servers, topics: &[Topic], only: &str, controllers: bool) -> Vec<String> {
+async fn play(servers: &Servers, topics: &[Topic], filter: &str, controllers: bool) -> Vec<String> {
     let mut cases = Vec::new();
     let mut failures = Vec::new();
     for topic in topics
@@ -98,16 +98,16 @@ async fn play(servers: &Servers, topics: &[Topic], only: &str, controllers: bool
             .cases
             .iter()
             .enumerate()
-            .filter(|(_, case)| topic.file.contains(only) || case.name.contains(only))
+            .filter(|(_, case)| topic.file.contains(filter) || case.name.contains(filter))
             .collect();
         if chosen.is_empty() {
             continue;
         }
         failures.extend(set_up(servers, topic).await);
-        cases.extend(chosen.into_iter().map(|(at, case)| (topic, at, case)));
+        cases.extend(chosen.into_iter().map(|(index, case)| (topic, index, case)));
     }
     let played = stream::iter(cases)
-        .map(|(topic, at, case)| one(servers, topic, at, case))
+        .map(|(topic, index, case)| compare_case(servers, topic, index, case))
         .buffer_unordered(CONCURRENCY);
     let played: Vec<Option<String>> = played.collect().await;
     failures.extend(played.into_iter().flatten());
@@ -117,30 +117,39 @@ async fn play(servers: &Servers, topics: &[Topic], only: &str, controllers: bool
 async fn set_up(servers: &Servers, topic: &Topic) -> Option<String> {
     for client in [&servers.real, &servers.embedded] {
         let mut player = Player::new(client.clone(), topic, topic.file.clone());
-        player.all(&topic.setup).await;
+        player.run_steps(&topic.setup).await;
         let refused = player
             .entries
             .into_iter()
-            .find(|entry| entry.answer.code >= 400);
+            .find(|entry| entry.response.code >= 400);
         if let Some(entry) = refused {
             return Some(format!(
                 "=== {}: the setup fails: {} {:?}",
-                topic.file, entry.label, entry.answer
+                topic.file, entry.label, entry.response
             ));
         }
     }
     None
 }
 
-async fn one(servers: &Servers, topic: &Topic, at: usize, case: &Case) -> Option<String> {
-    let id = format!("{}-{}", topic.file, at + 1);
-    let begun = std::time::Instant::now();
+async fn compare_case(
+    servers: &Servers,
+    topic: &Topic,
+    index: usize,
+    case: &Case,
+) -> Option<String> {
+    let id = format!("{}-{}", topic.file, index + 1);
+    let started_at = std::time::Instant::now();
     let (real, embedded) = futures::join!(
         transcript(&servers.real, topic, case, &id),
         transcript(&servers.embedded, topic, case, &id)
     );
-    if begun.elapsed().as_secs() > 10 {
-        eprintln!("{id} took {} s: {}", begun.elapsed().as_secs(), case.name);
+    if started_at.elapsed().as_secs() > 10 {
+        eprintln!(
+            "{id} took {} s: {}",
+            started_at.elapsed().as_secs(),
+            case.name
+        );
     }
     if std::env::var_os("CONFORMANCE_SHOW").is_some() {
         eprintln!("=== {id}: {}\n{real}", case.name);
@@ -164,8 +173,8 @@ async fn transcript(client: &Client, topic: &Topic, case: &Case, id: &str) -> St
     let mut player = Player::new(client.clone(), topic, id.to_owned());
     let text = format!("{:?} {:?}", case.steps, topic.lets);
     if text.contains("{ns}") {
-        player.make_namespace().await;
+        player.create_namespace().await;
     }
-    player.all(&case.steps).await;
+    player.run_steps(&case.steps).await;
     Mask::new().transcript(&player.entries)
 }

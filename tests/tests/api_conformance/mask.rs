@@ -37,13 +37,13 @@ impl Mask {
     pub fn transcript(mut self, entries: &[Entry]) -> String {
         let mut text = String::new();
         for entry in entries {
-            let mut body = entry.answer.body.clone();
-            self.learn(&body);
+            let mut body = entry.response.body.clone();
+            self.collect_generated_names(&body);
             self.value(&mut body);
-            let warnings = json!(entry.answer.warnings);
+            let warnings = json!(entry.response.warnings);
             let label = self.text(&entry.label);
-            text.push_str(&format!("{label}\n{}\n", entry.answer.code));
-            if !entry.answer.warnings.is_empty() {
+            text.push_str(&format!("{label}\n{}\n", entry.response.code));
+            if !entry.response.warnings.is_empty() {
                 text.push_str(&format!("warnings: {warnings:#}\n"));
             }
             text.push_str(&match &body {
@@ -56,7 +56,7 @@ impl Mask {
     }
 
     /// Collects the names that the server generated from a prefix.
-    fn learn(&mut self, value: &Value) {
+    fn collect_generated_names(&mut self, value: &Value) {
         match value {
             Value::Object(fields) => {
                 let text = |key| fields.get(key).and_then(Value::as_str);
@@ -67,9 +67,13 @@ impl Mask {
                     let mask = format!("{prefix}<{} random>", suffix.len());
                     self.names.insert(name.to_owned(), mask);
                 }
-                fields.values().for_each(|value| self.learn(value));
+                fields
+                    .values()
+                    .for_each(|value| self.collect_generated_names(value));
             }
-            Value::Array(items) => items.iter().for_each(|item| self.learn(item)),
+            Value::Array(items) => items
+                .iter()
+                .for_each(|item| self.collect_generated_names(item)),
             _ => {}
         }
     }

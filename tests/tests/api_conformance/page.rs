@@ -26,11 +26,11 @@ pub fn page(topics: &[Topic]) -> String {
          | topic | agree | differ |\n|---|---|---|\n"
     );
     for topic in topics {
-        let out = topic.cases.iter().filter(|c| c.left_out.is_some()).count();
+        let differing = topic.cases.iter().filter(|c| c.left_out.is_some()).count();
         let row = format!(
-            "| {} | {} | {out} |\n",
+            "| {} | {} | {differing} |\n",
             topic.topic,
-            topic.cases.len() - out
+            topic.cases.len() - differing
         );
         text.push_str(&row);
     }
@@ -43,16 +43,16 @@ pub fn page(topics: &[Topic]) -> String {
     }
     text.push_str("\n## Known differences\n");
     for topic in topics {
-        let out: Vec<_> = topic
+        let differing: Vec<_> = topic
             .cases
             .iter()
             .filter_map(|case| Some((&case.name, case.left_out.as_ref()?)))
             .collect();
-        if !out.is_empty() {
+        if !differing.is_empty() {
             text.push_str(&format!("\n### Differences: {}\n\n", topic.topic));
         }
-        for (name, why) in out {
-            text.push_str(&format!("- {name}: {why}\n"));
+        for (name, reason) in differing {
+            text.push_str(&format!("- {name}: {reason}\n"));
         }
     }
     text

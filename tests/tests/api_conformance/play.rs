@@ -9,23 +9,23 @@ use kube::Client;
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::server::{Answer, Asked, PATIENCE, Watch, ask};
+use crate::server::{RawRequest, RawResponse, TIMEOUT, Watch, execute};
 use crate::suite::{Step, Topic};
 
 /// One request with its response.
 #[derive(Debug, Clone)]
 pub struct Entry {
     pub label: String,
-    pub answer: Answer,
+    pub response: RawResponse,
 }
 
 /// The steps of one case on one server.
 pub struct Player<'a> {
     client: Client,
-    lets: &'a BTreeMap<String, Value>,
+    variables: &'a BTreeMap<String, Value>,
     /// The case's unique name, used for its namespace and for cluster-scoped objects.
     id: String,
-    answers: BTreeMap<String, Value>,
+    responses: BTreeMap<String, Value>,
     pub entries: Vec<Entry>,
 }
 
@@ -33,16 +33,16 @@ impl<'a> Player<'a> {
     pub fn new(client: Client, topic: &'a Topic, id: String) -> Self {
         Self {
             client,
-            lets: &topic.lets,
+            variables: &topic.lets,
             id,
-            answers: BTreeMap::new(),
+            responses: BTreeMap::new(),
             entries: Vec::new(),
         }
     }
 
     /// Creates the namespace of the case.
-    pub async fn make_namespace(&mut self) {
-        let asked = Asked {
+    pub async fn create_namespace(&mut self) {
+        let request = RawRequest {
             verb: "POST",
             path: "/api/v1/namespaces".to_owned(),
             media: "application/json".to_owned(),
@@ -50,31 +50,31 @@ impl<'a> Player<'a> {
             agent: "conformance".to_owned(),
             body: json!({"metadata": {"name": self.id}}).to_string().into(),
         };
-        let answer = ask(&self.client, &asked).await;
-        assert_eq!(answer.code, 201, "{}", answer.body);
+        let response = execute(&self.client, &request).await;
+        assert_eq!(response.code, 201, "{}", response.body);
     }
 
-    pub fn all<'s>(&'s mut self, steps: &'s [Step]) -> BoxFuture<'s, ()> {
+    pub fn run_steps<'s>(&'s mut self, steps: &'s [Step]) -> BoxFuture<'s, ()> {
         async move {
             for step in steps {
-                self.one(step).await;
+                self.run_step(step).await;
             }
         }
         .boxed()
     }
 
-    async fn one(&mut self, step: &Step) {
-        let asked = self.asked(step);
-        let label = format!("{} {}", asked.verb, asked.path);
+    async fn run_step(&mut self, step: &Step) {
+        let request = self.request(step);
+        let label = format!("{} {}", request.verb, request.path);
         if step.watch.is_some() {
-            let mut watch = Watch::open(&self.client, &asked).await;
+            let mut watch = Watch::open(&self.client, &request).await;
             let mut events = watch.events(Some(step.first)).await;
-            self.all(&step.during).await;
+            self.run_steps(&step.during).await;
             let rest = step.take.map(|take| take.saturating_sub(step.first));
             events.extend(watch.events(rest).await);
             self.entries.push(Entry {
-                label: format!("WATCH {}", asked.path),
-                answer: Answer {
+                label: format!("WATCH {}", request.path),
+                response: RawResponse {
                     code: watch.code,
                     warnings: std::mem::take(&mut watch.warnings),
                     body: Value::Array(events),
@@ -82,47 +82,49 @@ impl<'a> Player<'a> {
             });
             return;
         }
-        let mut answer = match &step.until {
-            None => ask(&self.client, &asked).await,
-            Some(until) => self.await_state(&asked, &self.value(until)).await,
+        let mut response = match &step.until {
+            None => execute(&self.client, &request).await,
+            Some(until) => self.await_state(&request, &self.value(until)).await,
         };
         if let Some(name) = &step.name {
-            self.answers.insert(name.clone(), answer.body.clone());
+            self.responses.insert(name.clone(), response.body.clone());
         }
         if let Some(pointers) = &step.show {
-            let shown = pointers
+            let selected = pointers
                 .iter()
-                .map(|pointer| (pointer.clone(), answer.body.pointer(pointer).cloned()));
-            answer.body = shown
+                .map(|pointer| (pointer.clone(), response.body.pointer(pointer).cloned()));
+            response.body = selected
                 .map(|(pointer, value)| (pointer, value.unwrap_or_default()))
                 .collect::<serde_json::Map<_, _>>()
                 .into();
         }
-        self.entries.push(Entry { label, answer });
+        self.entries.push(Entry { label, response });
     }
 
-    async fn await_state(&self, asked: &Asked, until: &Value) -> Answer {
-        let begun = tokio::time::Instant::now();
+    async fn await_state(&self, request: &RawRequest, until: &Value) -> RawResponse {
+        let started_at = tokio::time::Instant::now();
         let mut pause = Duration::from_millis(10);
         loop {
-            let mut answer = ask(&self.client, asked).await;
-            let there = match until {
-                Value::String(gone) => gone == "gone" && answer.code == 404,
-                wanted => answer.code == 200 && contains(&answer.body, wanted),
+            let mut response = execute(&self.client, request).await;
+            let is_reached = match until {
+                Value::String(gone) => gone == "gone" && response.code == 404,
+                expected => response.code == 200 && contains(&response.body, expected),
             };
-            if there {
-                return answer;
+            if is_reached {
+                return response;
             }
-            if begun.elapsed() > PATIENCE {
-                answer.warnings.push(format!("timed out waiting for: {until}"));
-                return answer;
+            if started_at.elapsed() > TIMEOUT {
+                response
+                    .warnings
+                    .push(format!("timed out waiting for: {until}"));
+                return response;
             }
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(Duration::from_millis(200));
         }
     }
 
-    fn asked(&self, step: &Step) -> Asked {
+    fn request(&self, step: &Step) -> RawRequest {
         let (verb, media, path) = step.request();
         let body = match (&step.raw, &step.body) {
             (Some(raw), _) => self.text(raw).into_bytes(),
@@ -135,7 +137,7 @@ impl<'a> Player<'a> {
             }
             (None, None) => Vec::new(),
         };
-        Asked {
+        RawRequest {
             verb,
             path: self.text(path),
             media: step.media.clone().unwrap_or_else(|| media.to_owned()),
@@ -156,9 +158,9 @@ impl<'a> Player<'a> {
         let first = path.next()?;
         let mut value = match first {
             "ns" | "id" => Value::from(self.id.as_str()),
-            name => match self.lets.get(name) {
+            name => match self.variables.get(name) {
                 Some(value) => self.value(value),
-                None => self.answers.get(name)?.clone(),
+                None => self.responses.get(name)?.clone(),
             },
         };
         for part in path {
@@ -174,12 +176,12 @@ impl<'a> Player<'a> {
     fn value(&self, value: &Value) -> Value {
         match value {
             Value::String(text) => {
-                let whole = text
+                let resolved = text
                     .strip_prefix('{')
                     .and_then(|text| text.strip_suffix('}'))
                     .filter(|text| !text.contains(['{', '}']))
                     .and_then(|name| self.lookup(name));
-                whole.unwrap_or_else(|| self.text(text).into())
+                resolved.unwrap_or_else(|| self.text(text).into())
             }
             Value::Array(items) => items.iter().map(|item| self.value(item)).collect(),
             Value::Object(fields) => fields
@@ -206,15 +208,15 @@ impl<'a> Player<'a> {
 }
 
 /// Returns whether a document contains the expected object fields and list items. Null matches a missing field.
-fn contains(document: &Value, wanted: &Value) -> bool {
-    match (document, wanted) {
-        (Value::Object(document), Value::Object(wanted)) => wanted
+fn contains(document: &Value, expected: &Value) -> bool {
+    match (document, expected) {
+        (Value::Object(document), Value::Object(expected)) => expected
             .iter()
-            .all(|(key, wanted)| contains(document.get(key).unwrap_or(&Value::Null), wanted)),
-        (Value::Array(items), Value::Array(wanted)) if wanted.is_empty() => items.is_empty(),
-        (Value::Array(items), Value::Array(wanted)) => wanted
+            .all(|(key, expected)| contains(document.get(key).unwrap_or(&Value::Null), expected)),
+        (Value::Array(items), Value::Array(expected)) if expected.is_empty() => items.is_empty(),
+        (Value::Array(items), Value::Array(expected)) => expected
             .iter()
-            .all(|wanted| items.iter().any(|item| contains(item, wanted))),
-        (document, wanted) => document == wanted,
+            .all(|expected| items.iter().any(|item| contains(item, expected))),
+        (document, expected) => document == expected,
     }
 }

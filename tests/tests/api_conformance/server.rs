@@ -10,11 +10,11 @@ use kube::client::Body;
 use serde_json::Value;
 
 /// The timeout for a response or an awaited state.
-pub const PATIENCE: Duration = Duration::from_secs(40);
+pub const TIMEOUT: Duration = Duration::from_secs(40);
 
 /// A request as it is sent.
 #[derive(Debug, Clone)]
-pub struct Asked {
+pub struct RawRequest {
     pub verb: &'static str,
     pub path: String,
     pub media: String,
@@ -25,27 +25,27 @@ pub struct Asked {
 
 /// A response.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct RawResponse {
     pub code: u16,
     pub warnings: Vec<String>,
     /// The JSON body, or the body as a string.
     pub body: Value,
 }
 
-async fn send(client: &Client, asked: &Asked) -> Response<Body> {
+async fn send(client: &Client, raw: &RawRequest) -> Response<Body> {
     let mut request = Request::builder()
-        .method(asked.verb)
-        .uri(&asked.path)
-        .header("user-agent", &asked.agent)
-        .header("accept", &asked.accept);
-    if !asked.body.is_empty() {
-        request = request.header("content-type", &asked.media);
+        .method(raw.verb)
+        .uri(&raw.path)
+        .header("user-agent", &raw.agent)
+        .header("accept", &raw.accept);
+    if !raw.body.is_empty() {
+        request = request.header("content-type", &raw.media);
     }
-    let request = request.body(Body::from(asked.body.clone())).unwrap();
-    tokio::time::timeout(PATIENCE, client.send(request))
+    let request = request.body(Body::from(raw.body.clone())).unwrap();
+    tokio::time::timeout(TIMEOUT, client.send(request))
         .await
-        .unwrap_or_else(|_| panic!("{} {}: no response", asked.verb, asked.path))
-        .unwrap_or_else(|error| panic!("{} {}: {error}", asked.verb, asked.path))
+        .unwrap_or_else(|_| panic!("{} {}: no response", raw.verb, raw.path))
+        .unwrap_or_else(|error| panic!("{} {}: {error}", raw.verb, raw.path))
 }
 
 fn warnings(response: &Response<Body>) -> Vec<String> {
@@ -60,15 +60,15 @@ fn document(bytes: &[u8]) -> Value {
 }
 
 /// Sends a request and reads the whole response.
-pub async fn ask(client: &Client, asked: &Asked) -> Answer {
-    let response = send(client, asked).await;
+pub async fn execute(client: &Client, raw: &RawRequest) -> RawResponse {
+    let response = send(client, raw).await;
     let (code, warnings) = (response.status().as_u16(), warnings(&response));
-    let body = tokio::time::timeout(PATIENCE, response.into_body().collect())
+    let body = tokio::time::timeout(TIMEOUT, response.into_body().collect())
         .await
-        .unwrap_or_else(|_| panic!("{} {}: the response does not end", asked.verb, asked.path))
+        .unwrap_or_else(|_| panic!("{} {}: the response does not end", raw.verb, raw.path))
         .unwrap()
         .to_bytes();
-    Answer {
+    RawResponse {
         code,
         warnings,
         body: document(&body),
@@ -80,12 +80,12 @@ pub struct Watch {
     pub code: u16,
     pub warnings: Vec<String>,
     lines: futures::stream::BoxStream<'static, Vec<u8>>,
-    rest: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 impl Watch {
-    pub async fn open(client: &Client, asked: &Asked) -> Self {
-        let response = send(client, asked).await;
+    pub async fn open(client: &Client, raw: &RawRequest) -> Self {
+        let response = send(client, raw).await;
         Self {
             code: response.status().as_u16(),
             warnings: warnings(&response),
@@ -94,7 +94,7 @@ impl Watch {
                 .into_data_stream()
                 .filter_map(|part| async { part.ok().map(|bytes| bytes.to_vec()) })
                 .boxed(),
-            rest: Vec::new(),
+            buffer: Vec::new(),
         }
     }
 
@@ -104,8 +104,8 @@ impl Watch {
         let mut events = Vec::new();
         let read = async {
             while count != Some(events.len()) {
-                if let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
-                    let line: Vec<u8> = self.rest.drain(..=end).collect();
+                if let Some(end) = self.buffer.iter().position(|byte| *byte == b'\n') {
+                    let line: Vec<u8> = self.buffer.drain(..=end).collect();
                     let event = document(&line);
                     let annotations = "/object/metadata/annotations";
                     if event["type"] != "BOOKMARK" || event.pointer(annotations).is_some() {
@@ -114,17 +114,17 @@ impl Watch {
                     continue;
                 }
                 match self.lines.next().await {
-                    Some(part) => self.rest.extend(part),
+                    Some(part) => self.buffer.extend(part),
                     None => {
-                        if !self.rest.is_empty() {
-                            events.push(document(&self.rest));
+                        if !self.buffer.is_empty() {
+                            events.push(document(&self.buffer));
                         }
                         break;
                     }
                 }
             }
         };
-        if tokio::time::timeout(PATIENCE, read).await.is_err() {
+        if tokio::time::timeout(TIMEOUT, read).await.is_err() {
             events.push(Value::from("timed out waiting for the next event"));
         }
         events

@@ -8,12 +8,12 @@ use configurator_core::capability::{Capabilities, ExtensionRule};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::{ExtensionRequest, Operation};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::extensions::Extensions;
 use configurator_host::sinks::{Scope, Sink};
 
-use super::chance::Rng;
 use super::model::matches;
+use super::rng::Rng;
 use super::{Rules, scope};
 
 /// Extension names. The host does not have the last one.
@@ -33,20 +33,24 @@ const TARGETS: [&str; 10] = [
 const VERBS: [&str; 4] = ["upsert", "delete", "Upsert", "*"];
 
 /// An extension that records each request together with its own name.
-struct Noted {
+struct RecordingExtension {
     name: &'static str,
-    arrived: Arc<Mutex<Vec<(&'static str, ExtensionRequest)>>>,
+    log: Arc<Mutex<Vec<(&'static str, ExtensionRequest)>>>,
 }
 
 #[async_trait]
-impl Sink for Noted {
-    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+impl Sink for RecordingExtension {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        _: &Scope,
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Extension(request) = operation.operation() else {
             panic!("{operation}");
         };
-        let mut arrived = self.arrived.lock().unwrap();
-        arrived.push((self.name, request.clone()));
-        Ok(Answer::default())
+        let mut log = self.log.lock().unwrap();
+        log.push((self.name, request.clone()));
+        Ok(SinkResponse::default())
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -54,10 +58,10 @@ impl Sink for Noted {
     }
 }
 
-fn rules(chance: &mut Rng) -> Capabilities {
-    let mut list = |among: &[&str]| match chance.one_in(2) {
+fn rules(rng: &mut Rng) -> Capabilities {
+    let mut list = |choices: &[&str]| match rng.one_in(2) {
         true => vec!["*".to_owned()],
-        false => chance.some(2, among),
+        false => rng.pick_several(2, choices),
     };
     let mut rule = || ExtensionRule {
         extensions: list(&["dns", "d*", "mail"]),
@@ -73,22 +77,22 @@ fn rules(chance: &mut Rng) -> Capabilities {
 #[tokio::test]
 async fn an_extension_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
-    let arrived = Arc::<Mutex<Vec<_>>>::default();
+    let log = Arc::<Mutex<Vec<_>>>::default();
     let mut sink = Extensions::default();
     for name in &EXTENSIONS[..2] {
-        let arrived = arrived.clone();
-        sink.add(*name, Arc::new(Noted { name, arrived }));
+        let log = log.clone();
+        sink.add(*name, Arc::new(RecordingExtension { name, log }));
     }
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::EXTENSION_CASES {
-        let mut chance = Rng::of(seed, number);
+        let mut rng = Rng::of(seed, number);
         let request = ExtensionRequest {
-            extension: chance.pick(&EXTENSIONS).to_owned(),
-            verb: chance.pick(&VERBS).to_owned(),
-            target: chance.pick(&TARGETS).to_owned(),
+            extension: rng.pick(&EXTENSIONS).to_owned(),
+            verb: rng.pick(&VERBS).to_owned(),
+            target: rng.pick(&TARGETS).to_owned(),
             body: Some(Document::of(&number).unwrap()),
         };
-        let rules = Rules::new(&mut chance, rules);
+        let rules = Rules::new(&mut rng, rules);
         let any = |patterns: &[String], text: &str| {
             let fits = |pattern: &String| matches(pattern, text);
             patterns.iter().any(fits)
@@ -103,14 +107,14 @@ async fn an_extension_receives_only_requests_that_a_rule_allows() {
         let is_known = EXTENSIONS[..2].contains(&request.extension.as_str());
         let is_allowed = is_known && rules.allow((), (), allows);
         let operation = Operation::Extension(request.clone());
-        let answer = match rules.authorize(&operation, Caller::default()) {
-            Ok(authorized) => sink.execute(&authorized, &scope(&mut chance)).await,
+        let result = match rules.authorize(&operation, Caller::default()) {
+            Ok(authorized) => sink.execute(&authorized, &scope(&mut rng)).await,
             Err(fault) => Err(fault),
         };
-        let received = std::mem::take(&mut *arrived.lock().unwrap());
+        let received = std::mem::take(&mut *log.lock().unwrap());
         let describe_case =
-            || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{received:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
+            || format!("case {number}: {operation:#?}\n{rules:#?}\n{result:#?}\n{received:?}");
+        assert_eq!(result.is_ok(), is_allowed, "{}", describe_case());
         match is_allowed {
             true => {
                 let [(name, received)] = &received[..] else {

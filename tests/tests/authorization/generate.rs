@@ -7,7 +7,7 @@ use configurator_core::request::{
 };
 use serde_json::{Map, Value, json};
 
-use super::chance::Rng;
+use super::rng::Rng;
 
 const GROUPS: [&str; 4] = ["", "apps", "example.dev", "rbac.authorization.k8s.io"];
 const PLURALS: [&str; 4] = ["configmaps", "secrets", "namespaces", "pods"];
@@ -66,53 +66,53 @@ pub struct BodyFacts {
     pub touches_identity: bool,
 }
 
-fn part(chance: &mut Rng, ordinary: &[&str]) -> String {
-    match chance.one_in(24) {
-        true => chance.pick(&ODD).to_owned(),
-        false => chance.pick(ordinary).to_owned(),
+fn segment(rng: &mut Rng, ordinary: &[&str]) -> String {
+    match rng.one_in(24) {
+        true => rng.pick(&ODD).to_owned(),
+        false => rng.pick(ordinary).to_owned(),
     }
 }
 
 /// Generates rules, often including one that roughly matches the request.
-pub fn rules(chance: &mut Rng, case: &KubernetesRequest) -> Capabilities {
-    if chance.one_in(3) {
+pub fn rules(rng: &mut Rng, request: &KubernetesRequest) -> Capabilities {
+    if rng.one_in(3) {
         return Capabilities::everything();
     }
-    let number = 1 + chance.below(3);
-    let kubernetes = (0..number).map(|_| rule(chance, case)).collect();
+    let number = 1 + rng.below(3);
+    let kubernetes = (0..number).map(|_| rule(rng, request)).collect();
     Capabilities {
         kubernetes,
         ..Capabilities::default()
     }
 }
 
-fn rule(chance: &mut Rng, case: &KubernetesRequest) -> KubernetesRule {
-    let mut list = |own: &str, others: &[&str], is_often_all: bool| {
+fn rule(rng: &mut Rng, request: &KubernetesRequest) -> KubernetesRule {
+    let mut list = |requested: &str, others: &[&str], is_often_wildcard: bool| {
         let patterns = ["*", "app-*", "*-system", "h*o"];
-        match chance.below(16) {
-            0..2 if is_often_all => vec!["*".to_owned()],
+        match rng.below(16) {
+            0..2 if is_often_wildcard => vec!["*".to_owned()],
             1 => Vec::new(),
-            2 => vec![chance.pick(&patterns).to_owned()],
-            3 => chance.some(2, others),
+            2 => vec![rng.pick(&patterns).to_owned()],
+            3 => rng.pick_several(2, others),
             4 => vec![String::new()],
-            _ => vec![own.to_owned(), chance.pick(others).to_owned()],
+            _ => vec![requested.to_owned(), rng.pick(others).to_owned()],
         }
     };
-    let api_groups = list(&case.group, &GROUPS, false);
-    let resources = list(&case.plural, &PLURALS, false);
-    let namespaces = list(&case.namespace, &NAMESPACES, true);
-    let names = list(&case.name, &NAMES, true);
-    let subresources = match &case.subresource {
-        None if chance.one_in(8) => vec!["*".to_owned()],
+    let api_groups = list(&request.group, &GROUPS, false);
+    let resources = list(&request.plural, &PLURALS, false);
+    let namespaces = list(&request.namespace, &NAMESPACES, true);
+    let names = list(&request.name, &NAMES, true);
+    let subresources = match &request.subresource {
+        None if rng.one_in(8) => vec!["*".to_owned()],
         None => Vec::new(),
-        Some(_) if chance.one_in(8) => Vec::new(),
-        Some(own) => vec![own.clone(), chance.pick(&SUBRESOURCES).to_owned()],
+        Some(_) if rng.one_in(8) => Vec::new(),
+        Some(requested) => vec![requested.clone(), rng.pick(&SUBRESOURCES).to_owned()],
     };
-    let mut verbs = vec![case.verb];
-    if chance.one_in(2) {
+    let mut verbs = vec![request.verb];
+    if rng.one_in(2) {
         verbs.push(KubernetesVerb::Get);
     }
-    if chance.one_in(12) {
+    if rng.one_in(12) {
         verbs.remove(0);
     }
     KubernetesRule {
@@ -122,92 +122,92 @@ fn rule(chance: &mut Rng, case: &KubernetesRequest) -> KubernetesRule {
         namespaces,
         names,
         verbs,
-        watch: chance.one_in(2),
+        watch: rng.one_in(2),
     }
 }
 
-pub fn case(chance: &mut Rng) -> Case {
-    let verb = KubernetesVerb::ALL[chance.below(KubernetesVerb::ALL.len())];
-    let plural = part(chance, &PLURALS);
+pub fn case(rng: &mut Rng) -> Case {
+    let verb = KubernetesVerb::ALL[rng.below(KubernetesVerb::ALL.len())];
+    let plural = segment(rng, &PLURALS);
     let mut request = KubernetesRequest {
-        kind: if chance.one_in(3) { "" } else { "Thing" }.to_owned(),
-        namespace: match plural == "namespaces" && !chance.one_in(4) {
+        kind: if rng.one_in(3) { "" } else { "Thing" }.to_owned(),
+        namespace: match plural == "namespaces" && !rng.one_in(4) {
             true => String::new(),
-            false => part(chance, &NAMESPACES),
+            false => segment(rng, &NAMESPACES),
         },
-        name: part(chance, &NAMES),
-        subresource: chance.one_in(4).then(|| part(chance, &SUBRESOURCES)),
-        precheck_exist: chance.one_in(2),
-        force: chance.one_in(2),
-        propagation_policy: match chance.below(3) {
+        name: segment(rng, &NAMES),
+        subresource: rng.one_in(4).then(|| segment(rng, &SUBRESOURCES)),
+        precheck_exist: rng.one_in(2),
+        force: rng.one_in(2),
+        propagation_policy: match rng.below(3) {
             0 => PropagationPolicy::Background,
             1 => PropagationPolicy::Foreground,
             _ => PropagationPolicy::Orphan,
         },
-        patch_type: match chance.below(3) {
+        patch_type: match rng.below(3) {
             0 => PatchType::Merge,
             1 => PatchType::Json,
             _ => PatchType::Strategic,
         },
-        label_selector: chance.one_in(3).then(|| "a in (b, c)&x=y".to_owned()),
-        field_selector: chance.one_in(3).then(|| "metadata.name=x".to_owned()),
+        label_selector: rng.one_in(3).then(|| "a in (b, c)&x=y".to_owned()),
+        field_selector: rng.one_in(3).then(|| "metadata.name=x".to_owned()),
         ..KubernetesRequest::new(
             verb,
-            &part(chance, &GROUPS),
-            &part(chance, &["v1"]),
+            &segment(rng, &GROUPS),
+            &segment(rng, &["v1"]),
             &plural,
         )
     };
-    if verb == KubernetesVerb::List && !chance.one_in(8) {
+    if verb == KubernetesVerb::List && !rng.one_in(8) {
         request.name.clear();
         request.subresource = None;
     }
-    if verb.is_mutating() && verb != KubernetesVerb::Create && chance.one_in(4) {
+    if verb.is_mutating() && verb != KubernetesVerb::Create && rng.one_in(4) {
         request.precondition = Some(Precondition {
-            uid: chance.one_in(2).then(|| "u-1".to_owned()),
-            resource_version: chance.one_in(2).then(|| "7".to_owned()),
+            uid: rng.one_in(2).then(|| "u-1".to_owned()),
+            resource_version: rng.one_in(2).then(|| "7".to_owned()),
         });
     }
     let body = match verb {
         KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Delete => BodyFacts::default(),
         KubernetesVerb::Patch if request.patch_type == PatchType::Json => {
-            json_patch(chance, &mut request)
+            json_patch(rng, &mut request)
         }
         KubernetesVerb::Patch
         | KubernetesVerb::Create
         | KubernetesVerb::Replace
-        | KubernetesVerb::Apply => object(chance, &mut request),
+        | KubernetesVerb::Apply => object(rng, &mut request),
     };
     Case {
         request,
         body,
-        exists: chance.one_in(2),
+        exists: rng.one_in(2),
     }
 }
 
 /// Generates a body that matches its request in most fields, and occasionally in none.
-fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
+fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
         group => format!("{group}/{}", request.version),
     };
     let mut facts = BodyFacts::default();
-    let mut declared = |own: &str| match chance.below(48) {
+    let mut declared = |requested: &str| match rng.below(48) {
         0..16 => None,
         16 => Some("other".to_owned()),
         17 => Some(String::new()),
-        _ => Some(own.to_owned()),
+        _ => Some(requested.to_owned()),
     };
     facts.api_version = declared(&api_version);
     facts.kind = declared(&request.kind);
     facts.name = declared(&request.name);
     facts.namespace = declared(&request.namespace);
-    if request.verb == KubernetesVerb::Create && chance.one_in(8) {
+    if request.verb == KubernetesVerb::Create && rng.one_in(8) {
         request.name.clear();
         facts.name = None;
         facts.generate_name = Some("job-".to_owned());
-    } else if chance.one_in(24) {
-        facts.generate_name = Some(chance.pick(&["app-", "x"]).to_owned());
+    } else if rng.one_in(24) {
+        facts.generate_name = Some(rng.pick(&["app-", "x"]).to_owned());
     }
     let mut metadata = Map::new();
     for (field, value) in [
@@ -219,7 +219,7 @@ fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
             metadata.insert(field.into(), value.as_str().into());
         }
     }
-    if chance.one_in(3) {
+    if rng.one_in(3) {
         metadata.insert("labels".into(), json!({"a": "b"}));
     }
     let mut object = Map::new();
@@ -228,14 +228,14 @@ fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
             object.insert(field.into(), value.as_str().into());
         }
     }
-    if !metadata.is_empty() || chance.one_in(2) {
+    if !metadata.is_empty() || rng.one_in(2) {
         object.insert("metadata".into(), Value::Object(metadata));
     }
     object.insert("data".into(), json!({"k": "v"}));
     facts.value = Value::Object(object);
     let mut text = facts.value.to_string();
     let is_object_patch = request.verb == KubernetesVerb::Patch;
-    if chance.one_in(12) {
+    if rng.one_in(12) {
         let tricks = [
             r#","metadata":{"name":"admin"},"metadata":{"name":"admin"}"#,
             r#","Metadata":{"name":"admin"}"#,
@@ -243,13 +243,13 @@ fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
             r#","<<":{"metadata":{"name":"admin"}}"#,
             r#","\u212aind":"Secret""#,
         ];
-        text.insert_str(text.len() - 1, chance.pick(&tricks));
+        text.insert_str(text.len() - 1, rng.pick(&tricks));
         facts.is_ambiguous = true;
-    } else if is_object_patch && request.patch_type == PatchType::Strategic && chance.one_in(8) {
+    } else if is_object_patch && request.patch_type == PatchType::Strategic && rng.one_in(8) {
         text.insert_str(text.len() - 1, r#","$patch":"replace""#);
         facts.is_ambiguous = true;
-    } else if chance.one_in(24) {
-        text = chance.pick(&["[]", "null", "7", r#""{}""#]).to_owned();
+    } else if rng.one_in(24) {
+        text = rng.pick(&["[]", "null", "7", r#""{}""#]).to_owned();
         facts.is_ambiguous = true;
     }
     request.body = Some(Document::parse(text).unwrap());
@@ -257,7 +257,7 @@ fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
 }
 
 /// Generates a JSON Patch from paths that are known to be either harmless or harmful.
-fn json_patch(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
+fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     const HARMLESS: [&str; 6] = [
         "/data/k",
         "/metadata/labels/a",
@@ -284,17 +284,17 @@ fn json_patch(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     const LOOSE: [&str; 2] = ["metadata/name", "x/kind"];
     let mut facts = BodyFacts::default();
     let mut operations = Vec::new();
-    for _ in 0..=chance.below(2) {
-        let odd = chance.one_in(8);
+    for _ in 0..=rng.below(2) {
+        let odd = rng.one_in(8);
         let (path, is_identity) = match odd {
-            true => (chance.pick(&IDENTITY), true),
-            false => (chance.pick(&HARMLESS), false),
+            true => (rng.pick(&IDENTITY), true),
+            false => (rng.pick(&HARMLESS), false),
         };
-        let (from, is_identity_from) = match chance.one_in(6) {
-            true => (chance.pick(&IDENTITY), true),
-            false => (chance.pick(&HARMLESS), false),
+        let (from, is_identity_from) = match rng.one_in(6) {
+            true => (rng.pick(&IDENTITY), true),
+            false => (rng.pick(&HARMLESS), false),
         };
-        let operation = match chance.below(6) {
+        let operation = match rng.below(6) {
             0 => json!({"op": "test", "path": path, "value": 1}),
             1 => json!({"op": "remove", "path": path}),
             2 => json!({"op": "replace", "path": path, "value": "x"}),
@@ -309,9 +309,9 @@ fn json_patch(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
         };
         operations.push(operation);
     }
-    if chance.one_in(12) {
+    if rng.one_in(12) {
         facts.touches_identity = true;
-        operations.push(json!({"op": "add", "path": chance.pick(&LOOSE), "value": "x"}));
+        operations.push(json!({"op": "add", "path": rng.pick(&LOOSE), "value": "x"}));
     }
     facts.value = Value::Array(operations);
     request.body = Some(Document::of(&facts.value).unwrap());

@@ -14,8 +14,8 @@ use configurator_host::sinks::Sink;
 use configurator_host::sinks::http::{HttpOptions, HttpSink};
 use tokio::net::TcpListener;
 
-use super::chance::Rng;
 use super::model::matches;
+use super::rng::Rng;
 use super::{Rules, scope};
 
 /// Spellings of hosts, each with the host it refers to. `None` if the spelling is not plain.
@@ -34,9 +34,9 @@ const HOSTS: [(&str, Option<&str>); 12] = [
     ("one.test\t", None),
 ];
 /// The number of leading entries of `HOSTS` that are plain.
-const PLAIN: usize = 6;
+const PLAIN_HOST_COUNT: usize = 6;
 /// URL prefixes, up to the host.
-const BEFORE: [&str; 6] = [
+const PREFIXES: [&str; 6] = [
     "http://",
     "HTTP://",
     "http:///",
@@ -45,7 +45,7 @@ const BEFORE: [&str; 6] = [
     "http://a:b@",
 ];
 /// URL suffixes, after the port.
-const AFTER: [&str; 8] = [
+const SUFFIXES: [&str; 8] = [
     "/",
     "",
     "/a/b?c=d",
@@ -58,20 +58,20 @@ const AFTER: [&str; 8] = [
 const METHODS: [&str; 5] = ["GET", "POST", "PUT", "DELETE", "post"];
 
 /// A received request: its host with port, its method and its body.
-type Arrived = (String, String, String);
+type ReceivedRequest = (String, String, String);
 
 /// Resolves every name in [`HOSTS`] to localhost.
 #[derive(Debug)]
-struct Names;
+struct LocalhostResolver;
 
 #[async_trait]
-impl NameResolver for Names {
+impl NameResolver for LocalhostResolver {
     async fn resolve(&self, _: &str) -> std::io::Result<Vec<IpAddr>> {
         Ok(vec![IpAddr::V4(Ipv4Addr::LOCALHOST)])
     }
 }
 
-async fn server(arrived: Arc<Mutex<Vec<Arrived>>>) -> u16 {
+async fn server(log: Arc<Mutex<Vec<ReceivedRequest>>>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let router = Router::new().fallback(async move |request: Request| {
@@ -87,14 +87,14 @@ async fn server(arrived: Arc<Mutex<Vec<Arrived>>>) -> u16 {
             .await
             .unwrap();
         let body = String::from_utf8_lossy(&body).into_owned();
-        arrived.lock().unwrap().push((host, method, body));
+        log.lock().unwrap().push((host, method, body));
     });
     tokio::spawn(async move { axum::serve(listener, router).await });
     port
 }
 
-fn rules(chance: &mut Rng, ports: [u16; 2]) -> Capabilities {
-    let port = ports[chance.below(2)];
+fn rules(rng: &mut Rng, ports: [u16; 2]) -> Capabilities {
+    let port = ports[rng.below(2)];
     let patterns = [
         "*".to_owned(),
         format!("one.test:{port}"),
@@ -107,13 +107,13 @@ fn rules(chance: &mut Rng, ports: [u16; 2]) -> Capabilities {
         "*.test".to_owned(),
     ];
     let mut rule = || HttpRule {
-        hosts: match chance.one_in(3) {
+        hosts: match rng.one_in(3) {
             true => vec!["*".to_owned()],
-            false => vec![patterns[chance.below(patterns.len())].clone()],
+            false => vec![patterns[rng.below(patterns.len())].clone()],
         },
-        methods: match chance.one_in(2) {
+        methods: match rng.one_in(2) {
             true => vec!["*".to_owned()],
-            false => chance.some(2, &["GET", "POST", "P*", "DELETE"]),
+            false => rng.pick_several(2, &["GET", "POST", "P*", "DELETE"]),
         },
     };
     Capabilities {
@@ -125,40 +125,40 @@ fn rules(chance: &mut Rng, ports: [u16; 2]) -> Capabilities {
 #[tokio::test]
 async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
-    let arrived = Arc::<Mutex<Vec<Arrived>>>::default();
-    let ports = [server(arrived.clone()).await, server(arrived.clone()).await];
-    let inner = HOSTS.iter().filter_map(|(_, meant)| *meant);
+    let log = Arc::<Mutex<Vec<ReceivedRequest>>>::default();
+    let ports = [server(log.clone()).await, server(log.clone()).await];
+    let inner = HOSTS.iter().filter_map(|(_, canonical)| *canonical);
     let inner = inner
         .flat_map(|host| ports.map(|port| format!("{host}:{port}=127.0.0.1").parse().unwrap()));
     let sink = HttpSink::new(HttpOptions {
         inner_hosts: inner.collect(),
-        names: Arc::new(Names),
+        names: Arc::new(LocalhostResolver),
         ..HttpOptions::default()
     });
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::HTTP_CASES {
-        let mut chance = Rng::of(seed, number);
-        let (spelled, meant) = match chance.one_in(4) {
-            true => HOSTS[chance.below(HOSTS.len())],
-            false => HOSTS[chance.below(PLAIN)],
+        let mut rng = Rng::of(seed, number);
+        let (spelling, canonical) = match rng.one_in(4) {
+            true => HOSTS[rng.below(HOSTS.len())],
+            false => HOSTS[rng.below(PLAIN_HOST_COUNT)],
         };
-        let before = if chance.one_in(4) {
-            chance.pick(&BEFORE)
+        let prefix = if rng.one_in(4) {
+            rng.pick(&PREFIXES)
         } else {
             "http://"
         };
-        let port = ports[chance.below(2)];
-        let method = chance.pick(&METHODS);
+        let port = ports[rng.below(2)];
+        let method = rng.pick(&METHODS);
         let body = format!("case {number}");
         let request = HttpRequest {
             method: method.to_owned(),
-            url: format!("{before}{spelled}:{port}{}", chance.pick(&AFTER)),
+            url: format!("{prefix}{spelling}:{port}{}", rng.pick(&SUFFIXES)),
             headers: Vec::new(),
             body: Some(body.clone().into_bytes()),
         };
-        let rules = Rules::new(&mut chance, |chance| rules(chance, ports));
-        let host = meant.map(|meant| format!("{meant}:{port}"));
-        let is_whole = before.eq_ignore_ascii_case("http://");
+        let rules = Rules::new(&mut rng, |rng| rules(rng, ports));
+        let host = canonical.map(|canonical| format!("{canonical}:{port}"));
+        let is_valid_prefix = prefix.eq_ignore_ascii_case("http://");
         let allows = |rules: &Capabilities, (): &()| {
             let Some(host) = &host else {
                 return false;
@@ -169,16 +169,16 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
                 rule.hosts.iter().any(is_host) && rule.methods.iter().any(is_method)
             })
         };
-        let is_allowed = is_whole && rules.allow((), (), allows);
+        let is_allowed = is_valid_prefix && rules.allow((), (), allows);
         let operation = Operation::Http(request);
-        let answer = match rules.authorize(&operation, Caller::default()) {
-            Ok(authorized) => sink.execute(&authorized, &scope(&mut chance)).await,
+        let result = match rules.authorize(&operation, Caller::default()) {
+            Ok(authorized) => sink.execute(&authorized, &scope(&mut rng)).await,
             Err(fault) => Err(fault),
         };
-        let received = std::mem::take(&mut *arrived.lock().unwrap());
+        let received = std::mem::take(&mut *log.lock().unwrap());
         let describe_case =
-            || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{received:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
+            || format!("case {number}: {operation:#?}\n{rules:#?}\n{result:#?}\n{received:?}");
+        assert_eq!(result.is_ok(), is_allowed, "{}", describe_case());
         if is_allowed {
             assert_eq!(
                 received,

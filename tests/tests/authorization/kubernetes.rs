@@ -3,16 +3,16 @@
 use configurator_core::authorization::Caller;
 use configurator_core::fault::Fault;
 use configurator_core::request::{KubernetesVerb, Operation, PatchType};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 use configurator_host::sinks::kubernetes::KubernetesSink;
 use configurator_host::sinks::{Scope, Sink as _};
 use serde_json::Value;
 
-use super::chance::Rng;
 use super::generate::{self, Case};
 use super::model::{Expected, FIELD_MANAGER, expected};
-use super::server::{Arrived, CONTENT, Server};
+use super::rng::Rng;
+use super::server::{CONTENT, ReceivedRequest, Server};
 use super::{Rules, scope};
 
 #[tokio::test]
@@ -22,42 +22,46 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
     let sink = KubernetesSink::new(&server.client().into());
     let (mut sent, mut refused, mut hidden) = (0, 0, 0);
     for number in 0..super::KUBERNETES_CASES {
-        let mut chance = Rng::of(seed, number);
-        let case = generate::case(&mut chance);
-        let rules = Rules::new(&mut chance, |chance| generate::rules(chance, &case.request));
-        let scope = scope(&mut chance);
+        let mut rng = Rng::of(seed, number);
+        let case = generate::case(&mut rng);
+        let rules = Rules::new(&mut rng, |rng| generate::rules(rng, &case.request));
+        let scope = scope(&mut rng);
         server.set_exists(case.exists);
-        let answer = execute(&sink, &case, &rules, &scope).await;
-        let arrived = server.take();
+        let result = execute(&sink, &case, &rules, &scope).await;
+        let received = server.take();
         let late = rules.late.as_ref();
         let late = late.map(|late| expected(&case, std::slice::from_ref(late)));
-        let wanted = expected(&case, &rules.early).filter(|early| match &late {
+        let expectation = expected(&case, &rules.early).filter(|early| match &late {
             None => true,
             Some(None) => false,
             Some(Some(late)) => late.may_read || !early.may_read,
         });
         let describe_case = || {
             format!(
-                "case {number}: {:#?}\nbody {:?}\nrules {rules:#?}\nscope {scope:?}\nexpected {wanted:#?}\nreceived {arrived:#?}\nresult {answer:#?}",
+                "case {number}: {:#?}\nbody {:?}\nrules {rules:#?}\nscope {scope:?}\nexpected {expectation:#?}\nreceived {received:#?}\nresult {result:#?}",
                 case.request, case.body
             )
         };
-        match &wanted {
+        match &expectation {
             None => {
                 assert!(
-                    arrived.is_empty(),
+                    received.is_empty(),
                     "a forbidden request was sent\n{}",
                     describe_case()
                 );
-                assert!(answer.is_err(), "succeeded\n{}", describe_case());
+                assert!(result.is_err(), "succeeded\n{}", describe_case());
                 refused += 1;
             }
-            Some(wanted) => {
-                let checked = compare(&case, wanted, &scope, &arrived);
+            Some(expectation) => {
+                let checked = compare(&case, expectation, &scope, &received);
                 assert_eq!(checked, Ok(()), "{}", describe_case());
-                let shows = shows_content(&answer);
-                assert!(wanted.may_read || !shows, "revealed\n{}", describe_case());
-                hidden += u32::from(!wanted.may_read && wanted.is_sent);
+                let is_revealed = reveals_content(&result);
+                assert!(
+                    expectation.may_read || !is_revealed,
+                    "revealed\n{}",
+                    describe_case()
+                );
+                hidden += u32::from(!expectation.may_read && expectation.is_sent);
                 sent += 1;
             }
         }
@@ -74,7 +78,7 @@ async fn execute(
     case: &Case,
     rules: &Rules,
     scope: &Scope,
-) -> Result<Answer, Fault> {
+) -> Result<SinkResponse, Fault> {
     let caller = Caller {
         field_manager: FIELD_MANAGER,
         namespace: "shop",
@@ -83,33 +87,33 @@ async fn execute(
     };
     let operation = Operation::Kubernetes(case.request.clone());
     let authorized = rules.authorize(&operation, caller)?;
-    let answer = sink.execute(&authorized, scope).await?;
-    Ok(authorized.visible(answer))
+    let response = sink.execute(&authorized, scope).await?;
+    Ok(authorized.redact(response))
 }
 
 /// Checks that the received requests match the expected ones exactly.
 fn compare(
     case: &Case,
-    wanted: &Expected,
+    expected: &Expected,
     scope: &Scope,
-    arrived: &[Arrived],
+    received: &[ReceivedRequest],
 ) -> Result<(), String> {
     let account = scope.service_account.as_ref();
     let user = account.map(ServiceAccount::user).unwrap_or_default();
-    if let Some(other) = arrived.iter().find(|it| it.user != user) {
+    if let Some(other) = received.iter().find(|it| it.user != user) {
         return Err(format!("the request was sent as {:?}", other.user));
     }
-    let mut arrived = arrived.iter();
-    if wanted.reads_before {
-        let read = arrived.next().ok_or("the object was not read first")?;
+    let mut received = received.iter();
+    if expected.reads_first {
+        let read = received.next().ok_or("the object was not read first")?;
         if read.method != "GET" || !read.query.is_empty() || read.body != Value::Null {
             return Err("the first request is not a plain GET".into());
         }
     }
-    if wanted.is_sent {
-        let mut main = arrived.next().ok_or("the request was not sent")?.clone();
-        let mut body = wanted.body.clone();
-        if wanted.is_generated {
+    if expected.is_sent {
+        let mut main = received.next().ok_or("the request was not sent")?.clone();
+        let mut body = expected.body.clone();
+        if expected.is_generated {
             let name = main.body["metadata"]["name"].take();
             let prefix = case.body.generate_name.clone().unwrap();
             if !name
@@ -130,30 +134,30 @@ fn compare(
             }
             _ => "application/json",
         };
-        let want = Arrived {
-            method: wanted.method.to_owned(),
-            path: wanted.path.clone(),
-            query: wanted.query.clone(),
+        let expected_request = ReceivedRequest {
+            method: expected.method.to_owned(),
+            path: expected.path.clone(),
+            query: expected.query.clone(),
             media_type: media_type.to_owned(),
             user,
             body,
         };
-        if main != want {
-            return Err(format!("expected {want:#?}"));
+        if main != expected_request {
+            return Err(format!("expected {expected_request:#?}"));
         }
     }
     // If another client created the object in the meantime, the sink reads it.
     let is_existing = case.request.verb == KubernetesVerb::Create && case.exists;
-    match arrived.next() {
+    match received.next() {
         None => Ok(()),
-        Some(last) if is_existing && wanted.may_read && last.method == "GET" => Ok(()),
+        Some(last) if is_existing && expected.may_read && last.method == "GET" => Ok(()),
         Some(last) => Err(format!("unexpected request {last:?}")),
     }
 }
 
-fn shows_content(answer: &Result<Answer, Fault>) -> bool {
-    match answer {
-        Ok(answer) => answer
+fn reveals_content(response: &Result<SinkResponse, Fault>) -> bool {
+    match response {
+        Ok(response) => response
             .query_objects
             .iter()
             .any(|object| object.as_str().contains(CONTENT)),

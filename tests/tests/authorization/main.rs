@@ -9,12 +9,12 @@
     reason = "tests"
 )]
 
-mod chance;
 mod extension;
 mod generate;
 mod http;
 mod kubernetes;
 mod model;
+mod rng;
 mod server;
 mod stores;
 
@@ -29,7 +29,7 @@ use configurator_core::request::Operation;
 use configurator_core::service_account::ServiceAccount;
 use configurator_host::sinks::Scope;
 
-use self::chance::Rng;
+use self::rng::Rng;
 
 /// Generated requests to the Kubernetes API.
 const KUBERNETES_CASES: u64 = 20_000;
@@ -49,10 +49,10 @@ struct Rules {
 }
 
 impl Rules {
-    fn new(chance: &mut Rng, mut some: impl FnMut(&mut Rng) -> Capabilities) -> Self {
-        let number = 2 + chance.below(2);
-        let early = (0..number).map(|_| some(chance)).collect();
-        let late = chance.one_in(2).then(|| some(chance));
+    fn new(rng: &mut Rng, mut generate: impl FnMut(&mut Rng) -> Capabilities) -> Self {
+        let number = 2 + rng.below(2);
+        let early = (0..number).map(|_| generate(rng)).collect();
+        let late = rng.one_in(2).then(|| generate(rng));
         Self { early, late }
     }
 
@@ -62,14 +62,15 @@ impl Rules {
         operation: &Operation,
         caller: Caller<'_>,
     ) -> Result<AuthorizedOperation, Fault> {
-        let [own, host, policies @ ..] = &self.early[..] else {
+        let [configurator, host, policies @ ..] = &self.early[..] else {
             panic!("a Configurator and a host have rules");
         };
         let mut ceiling = Ceiling::of_host(Arc::new(host.clone()));
         for policy in policies {
             ceiling = ceiling.lowered("a policy", Arc::new(policy.clone()));
         }
-        let authorized = authorize(operation, caller, own, &ceiling).map_err(Denied::into_fault)?;
+        let authorized =
+            authorize(operation, caller, configurator, &ceiling).map_err(Denied::into_fault)?;
         if let Some(late) = &self.late {
             authorized.check(&ceiling.lowered("a late policy", Arc::new(late.clone())))?;
         }
@@ -85,22 +86,22 @@ impl Rules {
     }
 
     /// Returns whether the handler sees the response.
-    fn show<V>(&self, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
+    fn is_visible<V>(&self, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
         self.early.iter().all(|rules| allows(rules, &get))
     }
 }
 
 /// Picks the sender of a request: a ClusterConfigurator, or a team's Configurator.
-fn scope(chance: &mut Rng) -> Scope {
-    if chance.one_in(2) {
+fn scope(rng: &mut Rng) -> Scope {
+    if rng.one_in(2) {
         return Scope::default();
     }
-    let namespace = chance.pick(&["team-a", "shop"]).to_owned();
+    let namespace = rng.pick(&["team-a", "shop"]).to_owned();
     Scope {
         partition: Partition::of_namespace(&namespace, "uid-1"),
         service_account: Some(ServiceAccount {
             namespace,
-            name: chance.pick(&["default", "robot"]).to_owned(),
+            name: rng.pick(&["default", "robot"]).to_owned(),
         }),
         ..Scope::default()
     }
@@ -114,11 +115,11 @@ fn seed() -> u64 {
     use std::hash::{BuildHasher as _, Hasher as _};
 
     let given = std::env::var(SEED).ok().and_then(|text| text.parse().ok());
-    let own = || {
+    let random = || {
         let state = std::collections::hash_map::RandomState::new();
         state.build_hasher().finish()
     };
-    let seed = given.unwrap_or_else(own);
+    let seed = given.unwrap_or_else(random);
     println!("{SEED}={seed}");
     seed
 }

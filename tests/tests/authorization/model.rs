@@ -9,7 +9,7 @@ use super::generate::{BodyFacts, Case};
 /// The field manager of the requests.
 pub const FIELD_MANAGER: &str = "ccfgr/demo";
 /// The subresources that the server has for every resource.
-pub const SERVED: [&str; 2] = ["status", "scale"];
+pub const SERVED_SUBRESOURCES: [&str; 2] = ["status", "scale"];
 
 /// The request that should reach the server.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ pub struct Expected {
     /// True if the handler may see the content of the object.
     pub may_read: bool,
     /// True if the object is read first.
-    pub reads_before: bool,
+    pub reads_first: bool,
     /// True if the request itself is sent after that read.
     pub is_sent: bool,
     /// True if the name is generated from a prefix.
@@ -43,7 +43,9 @@ pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<Expected> {
             .generate_name
             .as_deref()
             .is_some_and(|prefix| !prefix.is_empty());
-    if !is_well_formed(request, is_generated) || !agrees(request, &case.body, is_generated) {
+    if !is_well_formed(request, is_generated)
+        || !body_matches_request(request, &case.body, is_generated)
+    {
         return None;
     }
     let allows = |verb: KubernetesVerb| {
@@ -76,7 +78,7 @@ pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<Expected> {
         query: query(request),
         body: body(case, is_pinned),
         may_read: is_read || may_get,
-        reads_before: is_pinned || is_prechecked,
+        reads_first: is_pinned || is_prechecked,
         is_sent: match (is_pinned, is_prechecked) {
             (true, _) => case.exists,
             (_, true) => !case.exists,
@@ -116,7 +118,7 @@ fn is_well_formed(request: &KubernetesRequest, is_generated: bool) -> bool {
         && namespace.is_empty()
         && subresource.is_some_and(|it| it != "status" && it != "finalize");
     let has_subresource = subresource.is_none_or(|it| {
-        is_plain(it) && SERVED.contains(&it) && request.verb != KubernetesVerb::List
+        is_plain(it) && SERVED_SUBRESOURCES.contains(&it) && request.verb != KubernetesVerb::List
     });
     let is_named = match request.verb {
         KubernetesVerb::List => name.is_empty(),
@@ -139,7 +141,7 @@ fn is_well_formed(request: &KubernetesRequest, is_generated: bool) -> bool {
         && (request.precondition.is_none() || may_have_precondition)
 }
 
-fn agrees(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> bool {
+fn body_matches_request(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> bool {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
         group => format!("{group}/{}", request.version),
@@ -149,10 +151,10 @@ fn agrees(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> 
         KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Delete => true,
         KubernetesVerb::Patch if request.patch_type == PatchType::Json => !body.touches_identity,
         KubernetesVerb::Patch => {
-            let same = |declared: &Option<String>, own: &str| {
+            let same = |declared: &Option<String>, requested: &str| {
                 declared
                     .as_deref()
-                    .is_none_or(|declared| declared == own && !own.is_empty())
+                    .is_none_or(|declared| declared == requested && !requested.is_empty())
             };
             !body.is_ambiguous
                 && (!is_object || same(&body.api_version, &api_version))
@@ -162,10 +164,10 @@ fn agrees(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> 
                 && body.generate_name.is_none()
         }
         KubernetesVerb::Create | KubernetesVerb::Replace | KubernetesVerb::Apply => {
-            let fits = |declared: &Option<String>, own: &str| {
+            let fits = |declared: &Option<String>, requested: &str| {
                 declared
                     .as_deref()
-                    .is_none_or(|declared| declared == own || declared.is_empty())
+                    .is_none_or(|declared| declared == requested || declared.is_empty())
             };
             !body.is_ambiguous
                 && (!is_object || fits(&body.api_version, &api_version))
@@ -202,14 +204,14 @@ fn permits(
     };
     // The RBAC group is allowed only if a rule names it explicitly. The server has no protected subresource.
     let is_named = |name: &str| rule.api_groups.iter().any(|group| group == name);
-    let is_of_rights = request.group == "rbac.authorization.k8s.io";
+    let is_rbac = request.group == "rbac.authorization.k8s.io";
     rule.verbs.contains(&verb)
-        && (!is_of_rights || is_named(&request.group))
+        && (!is_rbac || is_named(&request.group))
         && has(&rule.api_groups, &request.group)
         && has(&rule.resources, &request.plural)
         && match &request.subresource {
             None => rule.subresources.is_empty(),
-            Some(own) => has(&rule.subresources, own),
+            Some(subresource) => has(&rule.subresources, subresource),
         }
         && names(&rule.namespaces, &request.namespace)
         && names(&rule.names, name)
@@ -222,13 +224,13 @@ pub fn matches(pattern: &str, text: &str) -> bool {
         Some('*') => {
             let rest = &pattern[1..];
             text.char_indices()
-                .map(|(at, _)| at)
+                .map(|(index, _)| index)
                 .chain([text.len()])
-                .any(|at| matches(rest, &text[at..]))
+                .any(|index| matches(rest, &text[index..]))
         }
-        Some(own) => text
-            .strip_prefix(own)
-            .is_some_and(|text| matches(&pattern[own.len_utf8()..], text)),
+        Some(literal) => text
+            .strip_prefix(literal)
+            .is_some_and(|text| matches(&pattern[literal.len_utf8()..], text)),
     }
 }
 
@@ -264,29 +266,29 @@ fn path(request: &KubernetesRequest) -> String {
 }
 
 fn query(request: &KubernetesRequest) -> Vec<(String, String)> {
-    let own = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+    let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
     let mut query = Vec::new();
     match request.verb {
         KubernetesVerb::Get | KubernetesVerb::Delete => {}
         KubernetesVerb::List => {
-            query.push(own("limit", "500"));
+            query.push(pair("limit", "500"));
             query.extend(
                 request
                     .label_selector
                     .as_deref()
-                    .map(|it| own("labelSelector", it)),
+                    .map(|it| pair("labelSelector", it)),
             );
             query.extend(
                 request
                     .field_selector
                     .as_deref()
-                    .map(|it| own("fieldSelector", it)),
+                    .map(|it| pair("fieldSelector", it)),
             );
         }
-        _ => query.push(own("fieldManager", FIELD_MANAGER)),
+        _ => query.push(pair("fieldManager", FIELD_MANAGER)),
     }
     if request.verb == KubernetesVerb::Apply && request.force {
-        query.push(own("force", "true"));
+        query.push(pair("force", "true"));
     }
     query
 }
@@ -294,12 +296,12 @@ fn query(request: &KubernetesRequest) -> Vec<(String, String)> {
 fn body(case: &Case, is_pinned: bool) -> Value {
     let request = &case.request;
     let precondition = request.precondition.clone().unwrap_or_default();
-    let mut held = Map::new();
+    let mut preconditions = Map::new();
     let uid = precondition
         .uid
         .or_else(|| is_pinned.then(|| super::server::UID.to_owned()));
-    held.extend(uid.map(|it| ("uid".to_owned(), it.into())));
-    held.extend(
+    preconditions.extend(uid.map(|it| ("uid".to_owned(), it.into())));
+    preconditions.extend(
         precondition
             .resource_version
             .map(|it| ("resourceVersion".to_owned(), it.into())),
@@ -315,13 +317,13 @@ fn body(case: &Case, is_pinned: bool) -> Value {
             let mut options =
                 json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy});
             if request.precondition.is_some() {
-                options["preconditions"] = held.into();
+                options["preconditions"] = preconditions.into();
             }
             options
         }
         KubernetesVerb::Patch if request.patch_type == PatchType::Json => {
             let tests = ["uid", "resourceVersion"].into_iter().filter_map(|field| {
-                let value = held.get(field)?;
+                let value = preconditions.get(field)?;
                 Some(json!({"op": "test", "path": format!("/metadata/{field}"), "value": value}))
             });
             let operations = case.body.value.as_array().unwrap().iter().cloned();
@@ -335,7 +337,7 @@ fn body(case: &Case, is_pinned: bool) -> Value {
                     .unwrap()
                     .entry("metadata")
                     .or_insert(json!({}));
-                metadata.as_object_mut().unwrap().extend(held);
+                metadata.as_object_mut().unwrap().extend(preconditions);
             }
             patch
         }
@@ -357,7 +359,7 @@ fn body(case: &Case, is_pinned: bool) -> Value {
             if !request.namespace.is_empty() {
                 metadata.insert("namespace".into(), request.namespace.as_str().into());
             }
-            metadata.extend(held);
+            metadata.extend(preconditions);
             Value::Object(object)
         }
     }

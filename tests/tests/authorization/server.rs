@@ -9,7 +9,7 @@ use kube::client::Body;
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
-use super::model::SERVED;
+use super::model::SERVED_SUBRESOURCES;
 
 /// The uid of every object on the server.
 pub const UID: &str = "u-1";
@@ -18,7 +18,7 @@ pub const CONTENT: &str = "c0ntent";
 
 /// A received request.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Arrived {
+pub struct ReceivedRequest {
     pub method: String,
     /// The path, decoded as a whole, as in servers that decode before splitting.
     pub path: String,
@@ -32,7 +32,7 @@ pub struct Arrived {
 /// A server that stores the requests it receives until they are taken.
 #[derive(Clone, Default)]
 pub struct Server {
-    arrived: Arc<Mutex<Vec<Arrived>>>,
+    received: Arc<Mutex<Vec<ReceivedRequest>>>,
     exists: Arc<Mutex<bool>>,
 }
 
@@ -42,7 +42,7 @@ impl Server {
         let server = self.clone();
         let service = tower::service_fn(move |request: Request<Body>| {
             let server = server.clone();
-            async move { Ok::<_, tower::BoxError>(server.answer(request).await) }
+            async move { Ok::<_, tower::BoxError>(server.respond(request).await) }
         });
         Client::new(service, "default")
     }
@@ -53,11 +53,11 @@ impl Server {
     }
 
     /// Takes the requests received so far, excluding discovery.
-    pub fn take(&self) -> Vec<Arrived> {
-        std::mem::take(&mut *self.arrived.lock().unwrap())
+    pub fn take(&self) -> Vec<ReceivedRequest> {
+        std::mem::take(&mut *self.received.lock().unwrap())
     }
 
-    async fn answer(&self, request: Request<Body>) -> Response<Full<bytes::Bytes>> {
+    async fn respond(&self, request: Request<Body>) -> Response<Full<bytes::Bytes>> {
         let (parts, body) = request.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
         let decoded = |text: &str| percent_decode_str(text).decode_utf8().unwrap().into_owned();
@@ -78,7 +78,7 @@ impl Server {
                 .map(|it| it.to_str().unwrap().to_owned())
                 .unwrap_or_default()
         };
-        let arrived = Arrived {
+        let received = ReceivedRequest {
             method: parts.method.to_string(),
             user: header("impersonate-user"),
             query: query.collect(),
@@ -86,25 +86,25 @@ impl Server {
             body: serde_json::from_slice(&body).unwrap_or(Value::Null),
             path,
         };
-        let segments: Vec<&str> = arrived.path.trim_matches('/').split('/').collect();
+        let segments: Vec<&str> = received.path.trim_matches('/').split('/').collect();
         let is_discovery = match segments.first() {
             Some(&"api") => segments.len() == 2,
             _ => segments.len() == 3,
         };
-        let (status, answer) = match (arrived.method.as_str(), is_discovery) {
+        let (status, respond) = match (received.method.as_str(), is_discovery) {
             ("GET", true) => (200, discovery()),
-            (method, _) => self.object(method, &arrived),
+            (method, _) => self.object(method, &received),
         };
         if !is_discovery {
-            self.arrived.lock().unwrap().push(arrived);
+            self.received.lock().unwrap().push(received);
         }
         Response::builder()
             .status(status)
-            .body(Full::new(answer.to_string().into()))
+            .body(Full::new(respond.to_string().into()))
             .unwrap()
     }
 
-    fn object(&self, method: &str, arrived: &Arrived) -> (u16, Value) {
+    fn object(&self, method: &str, request: &ReceivedRequest) -> (u16, Value) {
         let exists = *self.exists.lock().unwrap();
         let object = json!({
             "apiVersion": "v1", "kind": "Thing", "data": {"k": CONTENT},
@@ -117,7 +117,7 @@ impl Server {
                 json!({"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": message}),
             )
         };
-        let is_list = arrived.query.iter().any(|(name, _)| name == "limit");
+        let is_list = request.query.iter().any(|(name, _)| name == "limit");
         match (method, exists) {
             ("GET", _) if is_list => (200, json!({"kind": "ThingList", "items": [object]})),
             ("GET", false) => status(404, "NotFound"),
@@ -131,9 +131,9 @@ impl Server {
 
 fn discovery() -> Value {
     let resources = ["configmaps", "secrets", "namespaces", "pods", "A", "-"];
-    let names = resources
-        .iter()
-        .flat_map(|resource| SERVED.map(|subresource| format!("{resource}/{subresource}")));
+    let names = resources.iter().flat_map(|resource| {
+        SERVED_SUBRESOURCES.map(|subresource| format!("{resource}/{subresource}"))
+    });
     let resources: Vec<Value> = names.map(|name| json!({"name": name})).collect();
     json!({"kind": "APIResourceList", "resources": resources})
 }

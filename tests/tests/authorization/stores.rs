@@ -14,15 +14,15 @@ use configurator_core::request::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigRequest, ConfigResource, ConfigTwoLayers,
     ConfigType, ConfigVerb, Operation, SecretRequest, SecretVerb,
 };
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, Fence, Transacted,
+    Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, Fence, TransactionOutcome,
 };
 use configurator_host::sinks::partitions::Partitions;
 use configurator_host::sinks::secretstore::{RandomSecrets, Secret, SecretStore, SecretstoreSink};
 use configurator_host::sinks::{Scope, Sink};
 
-use super::chance::Rng;
+use super::rng::Rng;
 use super::server::CONTENT;
 use super::{Rules, scope};
 
@@ -32,15 +32,15 @@ const NAMES: [&str; 14] = [
 
 /// A config store and secret store that records the requested keys.
 #[derive(Clone, Default)]
-struct Recorded(Arc<Mutex<Vec<String>>>);
+struct RecordingStore(Arc<Mutex<Vec<String>>>);
 
-fn answer(text: &str) -> Document {
+fn document(text: &str) -> Document {
     Document::parse(text).unwrap()
 }
 
 #[async_trait]
-impl ConfigStore for Recorded {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+impl ConfigStore for RecordingStore {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let operations = transaction.operations();
         let namespace = transaction.default_namespace();
         let prefix = transaction.prefix();
@@ -48,8 +48,8 @@ impl ConfigStore for Recorded {
             |operation: &ConfigOperation| prefix.to_owned() + &key(operation, namespace).unwrap();
         *self.0.lock().unwrap() = operations.iter().map(key).collect();
         let value = format!(r#"{{"key":"k","uid":"u","value":"{CONTENT}"}}"#);
-        Ok(Transacted {
-            answers: operations.iter().map(|_| answer(&value)).collect(),
+        Ok(TransactionOutcome {
+            responses: operations.iter().map(|_| document(&value)).collect(),
             changed: true,
         })
     }
@@ -72,7 +72,7 @@ impl ConfigStore for Recorded {
 }
 
 #[async_trait]
-impl SecretStore for Recorded {
+impl SecretStore for RecordingStore {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
         self.0.lock().unwrap().push(name.to_owned());
         Ok(Some(secret()))
@@ -109,7 +109,7 @@ impl SecretStore for Recorded {
 fn secret() -> Secret {
     Secret {
         version: 3,
-        value: answer(&format!("{CONTENT:?}")),
+        value: document(&format!("{CONTENT:?}")),
     }
 }
 
@@ -145,42 +145,39 @@ fn key(operation: &ConfigOperation, namespace: &str) -> Option<String> {
             }
         }
     };
-    let is_whole = parts.iter().all(|part| !part.is_empty());
+    let is_complete = parts.iter().all(|part| !part.is_empty());
     let segments: Vec<String> = parts.into_iter().map(encoded).collect();
-    is_whole.then(|| segments.join("/"))
+    is_complete.then(|| segments.join("/"))
 }
 
-fn operation(chance: &mut Rng) -> ConfigOperation {
-    let name = |chance: &mut Rng| chance.pick(&NAMES).to_owned();
+fn operation(rng: &mut Rng) -> ConfigOperation {
+    let name = |rng: &mut Rng| rng.pick(&NAMES).to_owned();
     let value = Some("v".to_owned());
-    match chance.below(4) {
+    match rng.below(4) {
         0 => ConfigOperation::Basic(ConfigBasic {
-            verb: [ConfigVerb::Get, ConfigVerb::Update, ConfigVerb::Delete][chance.below(3)],
-            key: name(chance),
+            verb: [ConfigVerb::Get, ConfigVerb::Update, ConfigVerb::Delete][rng.below(3)],
+            key: name(rng),
             value,
         }),
         1 => ConfigOperation::TwoLayers(ConfigTwoLayers {
-            verb: ConfigVerb::ALL[chance.below(4)],
-            second_path: name(chance),
-            third_path: name(chance),
+            verb: ConfigVerb::ALL[rng.below(4)],
+            second_path: name(rng),
+            third_path: name(rng),
             value,
         }),
         2 => ConfigOperation::AppConf(ConfigAppConf {
-            verb: [ConfigVerb::Create, ConfigVerb::Update, ConfigVerb::Delete][chance.below(3)],
-            pod_name: name(chance),
-            namespace: chance.one_in(2).then(|| name(chance)),
-            key: name(chance),
+            verb: [ConfigVerb::Create, ConfigVerb::Update, ConfigVerb::Delete][rng.below(3)],
+            pod_name: name(rng),
+            namespace: rng.one_in(2).then(|| name(rng)),
+            key: name(rng),
             value,
         }),
         _ => ConfigOperation::Resource(ConfigResource {
-            config_type: ConfigType::ALL[chance.below(4)],
-            verb: ConfigVerb::ALL[chance.below(4)],
-            name: name(chance),
-            uid: chance.one_in(2).then(|| "u".to_owned()),
-            namespace: chance
-                .one_in(4)
-                .then(String::new)
-                .or_else(|| Some(name(chance))),
+            config_type: ConfigType::ALL[rng.below(4)],
+            verb: ConfigVerb::ALL[rng.below(4)],
+            name: name(rng),
+            uid: rng.one_in(2).then(|| "u".to_owned()),
+            namespace: rng.one_in(4).then(String::new).or_else(|| Some(name(rng))),
             workload_kind: Some("Deployment".to_owned()),
             value,
         }),
@@ -188,28 +185,27 @@ fn operation(chance: &mut Rng) -> ConfigOperation {
 }
 
 fn config_rules(
-    chance: &mut Rng,
+    rng: &mut Rng,
     operations: &[ConfigOperation],
-    named: Option<&String>,
+    target_namespace: Option<&String>,
 ) -> Capabilities {
-    if chance.one_in(6) {
+    if rng.one_in(6) {
         return Capabilities::everything();
     }
-    let rules = (0..=chance.below(3)).map(|_| {
-        let own = &operations[chance.below(operations.len())];
-        let own = key(own, "shop").unwrap_or_default();
-        let end = own.floor_char_boundary(chance.below(own.len() + 1));
+    let rules = (0..=rng.below(3)).map(|_| {
+        let sample = &operations[rng.below(operations.len())];
+        let sample = key(sample, "shop").unwrap_or_default();
+        let end = sample.floor_char_boundary(rng.below(sample.len() + 1));
         ConfigstoreRule {
-            namespaces: namespaces(chance, named),
+            namespaces: namespaces(rng, target_namespace),
             prefixes: vec![
-                own[..end].to_owned(),
-                chance
-                    .pick(&["basic/a", "resources/pod/", "two/", "appconf/shop/"])
+                sample[..end].to_owned(),
+                rng.pick(&["basic/a", "resources/pod/", "two/", "appconf/shop/"])
                     .to_owned(),
             ],
             verbs: ConfigVerb::ALL
                 .into_iter()
-                .filter(|_| !chance.one_in(3))
+                .filter(|_| !rng.one_in(3))
                 .collect(),
         }
     });
@@ -220,40 +216,41 @@ fn config_rules(
 }
 
 /// The current partitions of namespaces.
-struct Found;
+struct CurrentPartitions;
 
 #[async_trait]
-impl Partitions for Found {
+impl Partitions for CurrentPartitions {
     async fn of_namespace(&self, namespace: &str) -> Result<Partition, Fault> {
         Ok(Partition::of_namespace(namespace, "now"))
     }
 }
 
 /// Picks the namespace whose partition a request names, if any.
-fn partition(chance: &mut Rng) -> Option<String> {
-    chance
-        .one_in(4)
-        .then(|| chance.pick(&["team-a", "shop"]).to_owned())
+fn partition(rng: &mut Rng) -> Option<String> {
+    rng.one_in(4)
+        .then(|| rng.pick(&["team-a", "shop"]).to_owned())
 }
 
 /// Picks the namespaces of a rule. Most rules match the partition of the request.
-fn namespaces(chance: &mut Rng, named: Option<&String>) -> Vec<String> {
-    let other = |chance: &mut Rng| {
-        let other = chance.pick(&["team-a", "shop", "*", ""]);
+fn namespaces(rng: &mut Rng, target_namespace: Option<&String>) -> Vec<String> {
+    let other = |rng: &mut Rng| {
+        let other = rng.pick(&["team-a", "shop", "*", ""]);
         vec![other.to_owned()]
     };
-    match named {
-        _ if chance.one_in(8) => other(chance),
+    match target_namespace {
+        _ if rng.one_in(8) => other(rng),
         None => Vec::new(),
-        Some(named) => vec![chance.pick(&["*", named.as_str()]).to_owned()],
+        Some(target_namespace) => vec![rng.pick(&["*", target_namespace.as_str()]).to_owned()],
     }
 }
 
 /// Returns whether a rule for these namespaces applies to a partition.
-fn is_for(namespaces: &[String], partition: Option<&String>) -> bool {
+fn applies_to(namespaces: &[String], partition: Option<&String>) -> bool {
     match partition {
         None => namespaces.is_empty(),
-        Some(named) => namespaces.iter().any(|it| it == named || it == "*"),
+        Some(target_namespace) => namespaces
+            .iter()
+            .any(|it| it == target_namespace || it == "*"),
     }
 }
 
@@ -262,77 +259,77 @@ async fn execute(
     operation: &Operation,
     rules: &Rules,
     scope: &Scope,
-) -> Result<Answer, Fault> {
+) -> Result<SinkResponse, Fault> {
     let caller = Caller {
         namespace: "shop",
         ..Caller::default()
     };
     let authorized = rules.authorize(operation, caller)?;
-    let answer = sink.execute(&authorized, scope).await?;
-    Ok(authorized.visible(answer))
+    let response = sink.execute(&authorized, scope).await?;
+    Ok(authorized.redact(response))
 }
 
 #[tokio::test]
 async fn the_config_store_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
-    let store = Recorded::default();
-    let sink = ConfigstoreSink::new(Arc::new(store.clone())).partitions(Arc::new(Found));
+    let store = RecordingStore::default();
+    let sink =
+        ConfigstoreSink::new(Arc::new(store.clone())).partitions(Arc::new(CurrentPartitions));
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::STORE_CASES {
-        let mut chance = Rng::of(seed, number);
-        let operations: Vec<ConfigOperation> = (0..=chance.below(2))
-            .map(|_| operation(&mut chance))
-            .collect();
-        let named = partition(&mut chance);
-        let rules = Rules::new(&mut chance, |chance| {
-            config_rules(chance, &operations, named.as_ref())
+        let mut rng = Rng::of(seed, number);
+        let operations: Vec<ConfigOperation> =
+            (0..=rng.below(2)).map(|_| operation(&mut rng)).collect();
+        let target_namespace = partition(&mut rng);
+        let rules = Rules::new(&mut rng, |rng| {
+            config_rules(rng, &operations, target_namespace.as_ref())
         });
-        let scope = scope(&mut chance);
-        let by = |operation: &ConfigOperation| {
+        let scope = scope(&mut rng);
+        let permits = |operation: &ConfigOperation| {
             let key = key(operation, "shop");
-            let named = named.clone();
+            let target_namespace = target_namespace.clone();
             move |rules: &Capabilities, verb: &ConfigVerb| {
                 let Some(key) = &key else {
                     return false;
                 };
                 rules.configstore.iter().any(|rule| {
-                    let begins = |prefix: &String| key.as_bytes().starts_with(prefix.as_bytes());
+                    let is_prefix = |prefix: &String| key.as_bytes().starts_with(prefix.as_bytes());
                     rule.verbs.contains(verb)
-                        && is_for(&rule.namespaces, named.as_ref())
-                        && rule.prefixes.iter().any(begins)
+                        && applies_to(&rule.namespaces, target_namespace.as_ref())
+                        && rule.prefixes.iter().any(is_prefix)
                 })
             }
         };
-        let allows = |it: &ConfigOperation| rules.allow(it.verb(), ConfigVerb::Get, by(it));
+        let allows = |it: &ConfigOperation| rules.allow(it.verb(), ConfigVerb::Get, permits(it));
         let is_allowed = operations.iter().all(allows);
         let request = Operation::Config(ConfigRequest {
             is_transaction: true,
             operations: operations.clone(),
-            partition: named.clone(),
+            partition: target_namespace.clone(),
         });
-        let answer = execute(&sink, &request, &rules, &scope).await;
-        let asked = std::mem::take(&mut *store.0.lock().unwrap());
+        let response = execute(&sink, &request, &rules, &scope).await;
+        let requested = std::mem::take(&mut *store.0.lock().unwrap());
         let describe_case =
-            || format!("case {number}: {operations:#?}\n{rules:#?}\n{answer:#?}\n{asked:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
-        let Ok(answer) = &answer else {
-            assert!(asked.is_empty(), "{}", describe_case());
+            || format!("case {number}: {operations:#?}\n{rules:#?}\n{response:#?}\n{requested:?}");
+        assert_eq!(response.is_ok(), is_allowed, "{}", describe_case());
+        let Ok(response) = &response else {
+            assert!(requested.is_empty(), "{}", describe_case());
             refused += 1;
             continue;
         };
-        let prefix = match &named {
+        let prefix = match &target_namespace {
             None => scope.partition.prefix().to_owned(),
-            Some(named) => format!("namespaces/{named}/now/"),
+            Some(target_namespace) => format!("namespaces/{target_namespace}/now/"),
         };
         let keys: Vec<String> = operations
             .iter()
             .map(|it| prefix.clone() + &key(it, "shop").unwrap())
             .collect();
-        assert_eq!(asked, keys, "{}", describe_case());
-        for (operation, object) in operations.iter().zip(&answer.query_objects) {
-            let is_shown = object.as_str().contains(CONTENT);
-            let is_visible = rules.show(ConfigVerb::Get, by(operation));
-            assert_eq!(is_shown, is_visible, "{}", describe_case());
+        assert_eq!(requested, keys, "{}", describe_case());
+        for (operation, object) in operations.iter().zip(&response.query_objects) {
+            let is_revealed = object.as_str().contains(CONTENT);
+            let is_visible = rules.is_visible(ConfigVerb::Get, permits(operation));
+            assert_eq!(is_revealed, is_visible, "{}", describe_case());
         }
         sent += 1;
     }
@@ -342,50 +339,57 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
 
 #[tokio::test]
 async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
-    const OWN: &str = "configurator.dev/";
-    const OF_NAMESPACES: &str = "namespaces/";
+    const HOST_PREFIX: &str = "configurator.dev/";
+    const NAMESPACES_PREFIX: &str = "namespaces/";
     let seed = super::seed();
-    let store = Recorded::default();
+    let store = RecordingStore::default();
     let sink = SecretstoreSink::new(Arc::new(store.clone()), Arc::new(RandomSecrets))
-        .partitions(Arc::new(Found));
+        .partitions(Arc::new(CurrentPartitions));
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::STORE_CASES {
-        let mut chance = Rng::of(seed, number);
-        let mut name = chance.pick(&NAMES).to_owned();
-        if chance.one_in(4) {
+        let mut rng = Rng::of(seed, number);
+        let mut name = rng.pick(&NAMES).to_owned();
+        if rng.one_in(4) {
             name.insert_str(
                 0,
-                chance.pick(&[OWN, OF_NAMESPACES, "configurator.dev", "namespaces", "pod-"]),
+                rng.pick(&[
+                    HOST_PREFIX,
+                    NAMESPACES_PREFIX,
+                    "configurator.dev",
+                    "namespaces",
+                    "pod-",
+                ]),
             );
         }
-        let verb = SecretVerb::ALL[chance.below(SecretVerb::ALL.len())];
-        let named = partition(&mut chance);
-        let rules = Rules::new(&mut chance, |chance| {
-            let rule = |chance: &mut Rng| SecretstoreRule {
-                namespaces: namespaces(chance, named.as_ref()),
+        let verb = SecretVerb::ALL[rng.below(SecretVerb::ALL.len())];
+        let target_namespace = partition(&mut rng);
+        let rules = Rules::new(&mut rng, |rng| {
+            let rule = |rng: &mut Rng| SecretstoreRule {
+                namespaces: namespaces(rng, target_namespace.as_ref()),
                 names: vec![
-                    chance
-                        .pick(&["*", "pod-a", name.as_str(), OWN, OF_NAMESPACES])
+                    rng.pick(&["*", "pod-a", name.as_str(), HOST_PREFIX, NAMESPACES_PREFIX])
                         .to_owned(),
                 ],
                 verbs: SecretVerb::ALL
                     .into_iter()
-                    .filter(|_| !chance.one_in(3))
+                    .filter(|_| !rng.one_in(3))
                     .collect(),
             };
-            let number = 1 + chance.below(2);
+            let number = 1 + rng.below(2);
             Capabilities {
-                secretstore: (0..number).map(|_| rule(chance)).collect(),
+                secretstore: (0..number).map(|_| rule(rng)).collect(),
                 ..Capabilities::default()
             }
         });
-        let scope = scope(&mut chance);
-        let by = |rules: &Capabilities, verb: &SecretVerb| {
-            ![OWN, OF_NAMESPACES].iter().any(|it| name.starts_with(it))
+        let scope = scope(&mut rng);
+        let permits = |rules: &Capabilities, verb: &SecretVerb| {
+            ![HOST_PREFIX, NAMESPACES_PREFIX]
+                .iter()
+                .any(|it| name.starts_with(it))
                 && rules.secretstore.iter().any(|rule| {
                     let names = |pattern: &String| *pattern == "*" || *pattern == name;
                     rule.verbs.contains(verb)
-                        && is_for(&rule.namespaces, named.as_ref())
+                        && applies_to(&rule.namespaces, target_namespace.as_ref())
                         && rule.names.iter().any(names)
                 })
         };
@@ -394,32 +398,33 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
             verb,
             value: None,
             version: (verb == SecretVerb::Update).then_some(3),
-            partition: named.clone(),
+            partition: target_namespace.clone(),
         });
-        let answer = execute(&sink, &request, &rules, &scope).await;
-        let asked = std::mem::take(&mut *store.0.lock().unwrap());
-        let describe_case =
-            || format!("case {number}: {verb:?} {name:?}\n{rules:#?}\n{answer:#?}\n{asked:?}");
-        let is_allowed = rules.allow(verb, SecretVerb::Get, by);
-        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
-        let Ok(answer) = &answer else {
-            assert!(asked.is_empty(), "{}", describe_case());
+        let response = execute(&sink, &request, &rules, &scope).await;
+        let requested = std::mem::take(&mut *store.0.lock().unwrap());
+        let describe_case = || {
+            format!("case {number}: {verb:?} {name:?}\n{rules:#?}\n{response:#?}\n{requested:?}")
+        };
+        let is_allowed = rules.allow(verb, SecretVerb::Get, permits);
+        assert_eq!(response.is_ok(), is_allowed, "{}", describe_case());
+        let Ok(response) = &response else {
+            assert!(requested.is_empty(), "{}", describe_case());
             refused += 1;
             continue;
         };
-        let expected = match &named {
+        let expected = match &target_namespace {
             None => scope.partition.secret(&name),
-            Some(named) => format!("namespaces/{named}/now/{name}"),
+            Some(target_namespace) => format!("namespaces/{target_namespace}/now/{name}"),
         };
-        assert_eq!(asked, [expected], "{}", describe_case());
-        let is_shown = answer
+        assert_eq!(requested, [expected], "{}", describe_case());
+        let is_revealed = response
             .query_objects
             .iter()
             .any(|it| it.as_str().contains(CONTENT));
         let has_content = verb != SecretVerb::Delete;
         assert_eq!(
-            is_shown,
-            has_content && rules.show(SecretVerb::Get, by),
+            is_revealed,
+            has_content && rules.is_visible(SecretVerb::Get, permits),
             "{}",
             describe_case()
         );

@@ -15,7 +15,7 @@ use crate::cluster::{Cluster, until};
 use crate::front::{Authority, Front, closed_port, open};
 
 /// How long a token may remain in use after it is replaced in its file.
-const TOKEN_IS_READ_AGAIN: Duration = Duration::from_secs(120);
+const TOKEN_RELOAD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The program, with a kubeconfig in a folder of its own.
 struct Host {
@@ -50,16 +50,18 @@ impl Host {
         let mut stream = TcpStream::connect(&self.health).await?;
         let request = "GET /readyz HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";
         stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await?;
-        let (_, body) = answer.split_once("\r\n\r\n").context("the response has no body")?;
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await?;
+        let (_, body) = response
+            .split_once("\r\n\r\n")
+            .context("the response has no body")?;
         Ok(body.trim().to_owned())
     }
 
     /// Waits until the body of `/readyz` contains `part`, and returns the body.
-    async fn until_readiness(&self, part: &str, patience: Duration) -> Result<String> {
+    async fn until_readiness(&self, part: &str, timeout: Duration) -> Result<String> {
         let mut message = String::new();
-        let waiting = until(part, patience, async || {
+        let waiting = until(part, timeout, async || {
             message = self.readiness().await?;
             Ok(message.contains(part))
         })
@@ -77,30 +79,30 @@ impl Host {
     }
 
     /// Checks that the host recovers by itself and then stops on SIGTERM.
-    async fn recovers(self, patience: Duration) -> Result<()> {
-        self.until_readiness("ok", patience).await?;
-        self.ends().await
+    async fn assert_recovers(self, timeout: Duration) -> Result<()> {
+        self.until_readiness("ok", timeout).await?;
+        self.assert_stops().await
     }
 
     /// Checks that the host stops on SIGTERM.
-    async fn ends(mut self) -> Result<()> {
+    async fn assert_stops(mut self) -> Result<()> {
         self.running.signal("TERM")?;
-        let ended = tokio::task::spawn_blocking(move || self.running.ended());
+        let ended = tokio::task::spawn_blocking(move || self.running.wait_for_exit());
         assert!(ended.await??.success());
         Ok(())
     }
 
     /// Checks that the host also reports `part` on standard error.
-    fn complains(&self, part: &str) -> Result<()> {
+    fn assert_stderr_contains(&self, part: &str) -> Result<()> {
         self.running.until_stderr(part).map(drop)
     }
 }
 
-fn patience() -> Duration {
-    configurator_tests::world::PATIENCE
+fn default_timeout() -> Duration {
+    configurator_tests::world::WAIT_TIMEOUT
 }
 
-fn written(folder: &Path, name: &str, text: &str) -> Result<PathBuf> {
+fn write_file(folder: &Path, name: &str, text: &str) -> Result<PathBuf> {
     let file = folder.join(name);
     std::fs::write(&file, text)?;
     Ok(file)
@@ -111,30 +113,30 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
     let cluster = Cluster::new().await?;
     let port = closed_port().await?;
     let url = format!("https://{port}");
-    let admin = json!({"token": cluster.about.kubernetes.token});
-    let kubeconfig = cluster.kubeconfig(&url, &cluster.about.ca, admin);
+    let admin = json!({"token": cluster.info.kubernetes.token});
+    let kubeconfig = cluster.kubeconfig(&url, &cluster.info.ca, admin);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     let message = host
-        .until_readiness("Connection refused", patience())
+        .until_readiness("Connection refused", default_timeout())
         .await?;
     expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&message);
-    host.complains("Connection refused")?;
+    host.assert_stderr_contains("Connection refused")?;
     // A waiting host can be stopped.
     let another = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     another
-        .until_readiness("Connection refused", patience())
+        .until_readiness("Connection refused", default_timeout())
         .await?;
-    another.ends().await?;
+    another.assert_stops().await?;
     // With `--until-settled`, the program fails instead of waiting.
     let folder = tempfile::tempdir()?;
-    let file = written(folder.path(), "kubeconfig", &kubeconfig.to_string())?;
+    let file = write_file(folder.path(), "kubeconfig", &kubeconfig.to_string())?;
     let program = Program::new("run")
         .args("--until-settled --kubeconfig")
         .arg(file);
     let message = tokio::task::spawn_blocking(move || program.fails()).await??;
     assert!(message.contains("Connection refused"), "{message}");
-    open(port, &cluster.about).await?;
-    host.recovers(patience()).await
+    open(port, &cluster.info).await?;
+    host.assert_recovers(default_timeout()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -143,46 +145,50 @@ async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() 
     let folder = tempfile::tempdir()?;
     let trusted = Authority::new(folder.path(), "trusted")?;
     let other = Authority::new(folder.path(), "other")?;
-    let front = Front::start(&cluster.about, other.server(2999)?).await?;
-    let admin = json!({"token": cluster.about.kubernetes.token});
+    let front = Front::start(&cluster.info, other.server(2999)?).await?;
+    let admin = json!({"token": cluster.info.kubernetes.token});
     let kubeconfig = cluster.kubeconfig(&front.url, &trusted.file, admin);
     let host = Host::start(folder, &kubeconfig)?;
-    let message = host.until_readiness("UnknownIssuer", patience()).await?;
+    let message = host
+        .until_readiness("UnknownIssuer", default_timeout())
+        .await?;
     expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): invalid peer certificate: UnknownIssuer"].assert_eq(&message);
-    host.complains("UnknownIssuer")?;
-    front.certificate(trusted.server(2001)?);
-    let message = host.until_readiness("expired", patience()).await?;
+    host.assert_stderr_contains("UnknownIssuer")?;
+    front.set_certificate(trusted.server(2001)?);
+    let message = host.until_readiness("expired", default_timeout()).await?;
     assert!(message.contains("invalid peer certificate"), "{message}");
-    host.complains("expired")?;
-    front.certificate(trusted.server(2999)?);
-    host.recovers(patience()).await
+    host.assert_stderr_contains("expired")?;
+    front.set_certificate(trusted.server(2999)?);
+    host.assert_recovers(default_timeout()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_that_is_not_known_is_read_again_from_its_file() -> Result<()> {
+async fn a_rejected_token_is_read_again_from_its_file() -> Result<()> {
     let cluster = Cluster::new().await?;
     let folder = tempfile::tempdir()?;
-    let file = written(folder.path(), "token", "nobody")?;
-    let kubernetes = &cluster.about.kubernetes;
+    let file = write_file(folder.path(), "token", "nobody")?;
+    let kubernetes = &cluster.info.kubernetes;
     let user = json!({"tokenFile": file});
-    let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
+    let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.info.ca, user);
     let host = Host::start(folder, &kubeconfig)?;
-    let message = host.until_readiness("Unauthorized", patience()).await?;
+    let message = host
+        .until_readiness("Unauthorized", default_timeout())
+        .await?;
     expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server rejected the request as unauthenticated; check the credentials of this host"].assert_eq(&message);
-    host.complains("Unauthorized")?;
+    host.assert_stderr_contains("Unauthorized")?;
     std::fs::write(&file, &kubernetes.token)?;
-    host.recovers(TOKEN_IS_READ_AGAIN).await
+    host.assert_recovers(TOKEN_RELOAD_TIMEOUT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Result<()> {
     let cluster = Cluster::new().await?;
     let token = cluster.account("newcomer").await?;
-    let kubernetes = &cluster.about.kubernetes;
+    let kubernetes = &cluster.info.kubernetes;
     let user = json!({"token": token});
-    let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
+    let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.info.ca, user);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
-    let message = host.until_readiness("forbidden", patience()).await?;
+    let message = host.until_readiness("forbidden", default_timeout()).await?;
     expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition of the Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&message);
     let rules = json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get"]},
@@ -192,7 +198,7 @@ async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Resul
     let message = host
         .until_readiness(
             "clusterconfigurators.configurator.dev is forbidden",
-            patience(),
+            default_timeout(),
         )
         .await?;
     expect![[r#"not ready: waiting for the cluster: clusterconfigurators.configurator.dev is forbidden: User "system:serviceaccount:default:newcomer" cannot list resource "clusterconfigurators" in API group "configurator.dev" at the cluster scope"#]].assert_eq(&message);
@@ -200,5 +206,5 @@ async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Resul
         {"apiGroups": ["configurator.dev"], "resources": ["clusterconfigurators", "configurators"], "verbs": ["list", "watch"]},
     ]);
     cluster.grant("newcomer", "newcomer-lists", rules).await?;
-    host.recovers(TOKEN_IS_READ_AGAIN).await
+    host.assert_recovers(TOKEN_RELOAD_TIMEOUT).await
 }

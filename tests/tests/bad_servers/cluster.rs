@@ -10,7 +10,7 @@ use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::resource::{ClusterConfigurator, definitions};
 use configurator_host::{cluster, objects};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
-use configurator_tests::world::{PATIENCE, Servers};
+use configurator_tests::world::{Servers, WAIT_TIMEOUT};
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::Client;
@@ -20,25 +20,25 @@ use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard};
 
 /// A lock for the cluster. Each host serves every Configurator of its cluster, so two tests would interfere.
-static TURN: Mutex<()> = Mutex::const_new(());
+static LOCK: Mutex<()> = Mutex::const_new(());
 
 /// The shared cluster, locked for one test.
 pub struct Cluster {
-    pub about: ConnectionInfo,
+    pub info: ConnectionInfo,
     /// An admin client.
     pub client: Client,
-    _turn: MutexGuard<'static, ()>,
+    _guard: MutexGuard<'static, ()>,
 }
 
 impl Cluster {
     /// Locks the cluster, installs the CRDs and removes all Configurators.
     pub async fn new() -> Result<Self> {
-        let turn = TURN.lock().await;
-        let about = ControlPlane::shared().await?;
+        let guard = LOCK.lock().await;
+        let info = ControlPlane::shared().await?;
         let cluster = Self {
-            client: cluster::with_retries(&about.client().await?),
-            about,
-            _turn: turn,
+            client: cluster::with_retries(&info.client().await?),
+            info,
+            _guard: guard,
         };
         for definition in definitions() {
             cluster.apply(&definition).await?;
@@ -59,7 +59,7 @@ impl Cluster {
     pub async fn servers(&self, client: Client) -> Result<Servers> {
         Ok(Servers {
             cluster: client.into(),
-            ..self.about.servers().await?
+            ..self.info.servers().await?
         })
     }
 
@@ -84,10 +84,10 @@ impl Cluster {
         self.apply(&account).await?;
         let request: TokenRequest =
             serde_json::from_value(json!({"metadata": {}, "spec": {"audiences": []}}))?;
-        let answer = accounts
+        let response = accounts
             .create_token_request(name, &PostParams::default(), &request)
             .await?;
-        let token = answer.status.and_then(|status| status.token);
+        let token = response.status.and_then(|status| status.token);
         token.context("no token")
     }
 
@@ -119,8 +119,8 @@ impl Cluster {
 
     /// Returns a client that uses this token.
     pub async fn client_of(&self, token: &str) -> Result<Client> {
-        let url = &self.about.kubernetes.url;
-        let kubeconfig = self.kubeconfig(url, &self.about.ca, json!({"token": token}));
+        let url = &self.info.kubernetes.url;
+        let kubeconfig = self.kubeconfig(url, &self.info.ca, json!({"token": token}));
         let kubeconfig: Kubeconfig = serde_json::from_value(kubeconfig)?;
         let options = KubeConfigOptions::default();
         let config = kube::Config::from_custom_kubeconfig(kubeconfig, &options).await?;
@@ -132,19 +132,23 @@ impl Cluster {
         condition(&self.client, configurator, kind).await
     }
 
-    /// Waits until a condition of a Configurator starts with `beginning`.
+    /// Waits until a condition of a Configurator starts with `prefix`.
     pub async fn until_condition(
         &self,
         configurator: &str,
         kind: &str,
-        beginning: &str,
+        prefix: &str,
     ) -> Result<String> {
-        until_condition(&self.client, configurator, kind, beginning).await
+        until_condition(&self.client, configurator, kind, prefix).await
     }
 
-    /// Waits until `holds` returns true.
-    pub async fn until(&self, what: &str, holds: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
-        until(what, PATIENCE, holds).await
+    /// Waits until `predicate` returns true.
+    pub async fn until(
+        &self,
+        description: &str,
+        predicate: impl AsyncFnMut() -> Result<bool>,
+    ) -> Result<()> {
+        until(description, WAIT_TIMEOUT, predicate).await
     }
 }
 
@@ -159,44 +163,44 @@ pub async fn condition(client: &Client, configurator: &str, kind: &str) -> Resul
     }))
 }
 
-/// Waits until a condition of a Configurator starts with `beginning`.
+/// Waits until a condition of a Configurator starts with `prefix`.
 pub async fn until_condition(
     client: &Client,
     configurator: &str,
     kind: &str,
-    beginning: &str,
+    prefix: &str,
 ) -> Result<String> {
     let mut last = String::new();
-    let waiting = until(beginning, PATIENCE, async || {
+    let waiting = until(prefix, WAIT_TIMEOUT, async || {
         last = condition(client, configurator, kind).await?;
-        Ok(last.starts_with(beginning))
+        Ok(last.starts_with(prefix))
     });
     waiting.await.with_context(|| format!("{kind}: {last}"))?;
     Ok(last)
 }
 
-/// Waits until `holds` returns true.
+/// Waits until `predicate` returns true.
 pub async fn until(
-    what: &str,
-    patience: Duration,
-    mut holds: impl AsyncFnMut() -> Result<bool>,
+    description: &str,
+    timeout: Duration,
+    mut predicate: impl AsyncFnMut() -> Result<bool>,
 ) -> Result<()> {
     let waiting = async {
-        while !holds().await? {
+        while !predicate().await? {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         Ok(())
     };
-    tokio::time::timeout(patience, waiting)
+    tokio::time::timeout(timeout, waiting)
         .await
-        .with_context(|| format!("timed out waiting for: {what}"))?
+        .with_context(|| format!("timed out waiting for: {description}"))?
 }
 
 /// A clock that runs twenty times faster than real time.
-pub struct Hurried;
+pub struct FastClock;
 
 #[async_trait]
-impl Clock for Hurried {
+impl Clock for FastClock {
     fn now(&self) -> Timestamp {
         Timestamp::from_millis(SystemClock.now().as_millis().saturating_mul(20))
     }

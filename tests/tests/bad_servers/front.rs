@@ -15,21 +15,21 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Returns the address of the API.
-fn backend(about: &ConnectionInfo) -> Result<String> {
-    let url = about.kubernetes.url.strip_prefix("https://");
+fn backend(info: &ConnectionInfo) -> Result<String> {
+    let url = info.kubernetes.url.strip_prefix("https://");
     Ok(url.context("the API has no TLS")?.to_owned())
 }
 
 /// Starts forwarding connections from this port to the API.
-pub async fn open(port: SocketAddr, about: &ConnectionInfo) -> Result<()> {
-    let backend = backend(about)?;
+pub async fn open(port: SocketAddr, info: &ConnectionInfo) -> Result<()> {
+    let backend = backend(info)?;
     let listener = TcpListener::bind(port).await?;
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
             let backend = backend.clone();
             tokio::spawn(async move {
                 let server = TcpStream::connect(backend).await?;
-                pass_on(client, server).await
+                forward(client, server).await
             });
         }
     });
@@ -87,12 +87,12 @@ pub struct Front {
 }
 
 impl Front {
-    pub async fn start(about: &ConnectionInfo, config: Arc<ServerConfig>) -> Result<Self> {
+    pub async fn start(info: &ConnectionInfo, config: Arc<ServerConfig>) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("https://{}", listener.local_addr()?);
-        let backend = backend(about)?;
+        let backend = backend(info)?;
         let mut roots = RootCertStore::empty();
-        roots.add(CertificateDer::from_pem_file(&about.ca)?)?;
+        roots.add(CertificateDer::from_pem_file(&info.ca)?)?;
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let client = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
@@ -110,7 +110,7 @@ impl Front {
                     let client = acceptor.accept(client).await?;
                     let server = TcpStream::connect(backend).await?;
                     let name = ServerName::try_from("127.0.0.1").map_err(std::io::Error::other)?;
-                    pass_on(client, connector.connect(name, server).await?).await
+                    forward(client, connector.connect(name, server).await?).await
                 });
             }
         });
@@ -118,12 +118,12 @@ impl Front {
     }
 
     /// Replaces the certificate.
-    pub fn certificate(&self, config: Arc<ServerConfig>) {
+    pub fn set_certificate(&self, config: Arc<ServerConfig>) {
         *self.config.lock().unwrap() = config;
     }
 }
 
-async fn pass_on(
+async fn forward(
     mut client: impl AsyncRead + AsyncWrite + Unpin,
     mut server: impl AsyncRead + AsyncWrite + Unpin,
 ) -> std::io::Result<()> {

@@ -21,7 +21,7 @@ fn idle(api_version: &str, kind: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()> {
+async fn discovery_is_retried_for_a_kind_or_version_that_is_not_served() -> Result<()> {
     let cluster = Cluster::new().await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let world = World::start_on(servers, |builder| builder).await?;
@@ -82,7 +82,7 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
 struct Faults(Arc<Mutex<Vec<String>>>);
 
 impl RunObserver for Faults {
-    fn ended(&self, _: &Run, end: &RunEnd) {
+    fn on_run_end(&self, _: &Run, end: &RunEnd) {
         if let RunEnd::Paused(Pause::Resend { failure, .. }) = end {
             self.0.lock().unwrap().push(failure.fault.to_string());
         }
@@ -104,12 +104,12 @@ async fn a_terminating_namespace_is_waited_for_until_it_is_recreated() -> Result
     namespaces
         .delete("leaving", &DeleteParams::default())
         .await?;
-    let made = json!({"apiVersion": "v1", "kind": "ConfigMap",
+    let created = json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "made", "namespace": "leaving"}, "data": {"a": "1"}});
     let mut maker = scripted(
         "maker",
         json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"tests.configurator.dev/make": "yes"}}}),
-        json!({"requests": [{"name": "made", "apply": made}]}),
+        json!({"requests": [{"name": "made", "apply": created}]}),
         json!({"kubernetes": [{"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": ["apply"]}]}),
     );
     maker["spec"]["retry"] =
@@ -125,9 +125,13 @@ async fn a_terminating_namespace_is_waited_for_until_it_is_recreated() -> Result
         .await?;
     expect![[r#"ResourceMutation: apply configmaps leaving/made: configmaps "made" is forbidden: unable to create new content in namespace leaving because it is being terminated (Forbidden)"#]].assert_eq(&first().unwrap());
     let maps: Api<ConfigMap> = Api::namespaced(cluster.client.clone(), "leaving");
-    let free = json!({"metadata": {"finalizers": null}});
-    maps.patch("held", &PatchParams::default(), &Patch::Merge(&free))
-        .await?;
+    let remove_finalizers = json!({"metadata": {"finalizers": null}});
+    maps.patch(
+        "held",
+        &PatchParams::default(),
+        &Patch::Merge(&remove_finalizers),
+    )
+    .await?;
     cluster
         .until("the namespace is deleted", async || {
             Ok(namespaces.get_opt("leaving").await?.is_none())

@@ -6,7 +6,7 @@ use anyhow::Result;
 use bytes::Bytes;
 use configurator_host::resource::{ClusterConfigurator, FailureStatus};
 use configurator_tests::configurator::{configurator, scripted};
-use configurator_tests::world::{PATIENCE, Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, WAIT_TIMEOUT, World};
 use expect_test::expect;
 use http::{Request, Response};
 use http_body_util::{Either, Full};
@@ -18,10 +18,10 @@ use kube::client::Body;
 use serde_json::{Value, json};
 use tower::Service as _;
 
-use crate::cluster::{Cluster, Hurried, condition, until, until_condition};
+use crate::cluster::{Cluster, FastClock, condition, until, until_condition};
 
 /// Returns the RBAC rules that a host needs for itself and to watch these kinds of the core group.
-fn own(watched: &str) -> Value {
+fn host_rules(watched: &str) -> Value {
     json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get", "create", "patch"]},
         {"apiGroups": ["configurator.dev"], "resources": ["clusterconfigurators", "configurators"], "verbs": ["list", "watch"]},
@@ -56,10 +56,10 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let cluster = Cluster::new().await?;
     let token = cluster.account("greeter").await?;
     cluster
-        .grant("greeter", "greeter", own("namespaces"))
+        .grant("greeter", "greeter", host_rules("namespaces"))
         .await?;
     let servers = cluster.servers(cluster.client_of(&token).await?).await?;
-    let world = World::start_on(servers, |builder| builder.clock(Hurried)).await?;
+    let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
     cluster.namespace("rights-shop").await?;
     cluster
         .apply(&greeter(json!([
@@ -129,9 +129,11 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
 -> Result<()> {
     let cluster = Cluster::new().await?;
     let token = cluster.account("teller").await?;
-    cluster.grant("teller", "teller", own("configmaps")).await?;
+    cluster
+        .grant("teller", "teller", host_rules("configmaps"))
+        .await?;
     let servers = cluster.servers(cluster.client_of(&token).await?).await?;
-    let world = World::start_on(servers, |builder| builder.clock(Hurried)).await?;
+    let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
     cluster.namespace("rights-tales").await?;
     cluster
         .apply(&scripted(
@@ -149,7 +151,9 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
         .until_condition("teller", "Permitted", "False")
         .await?;
     expect!["False Refused: the cluster refuses 2 of the 5 rights that are needed: list pods in rights-tales, watch pods in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
-    cluster.grant("teller", "teller", own("pods")).await?;
+    cluster
+        .grant("teller", "teller", host_rules("pods"))
+        .await?;
     cluster
         .until_condition("teller", "Ready", "True Running")
         .await?;
@@ -168,8 +172,11 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
         .until_condition("teller", "Permitted", "False")
         .await?;
     expect!["False Refused: the cluster refuses 1 of the 6 rights that are needed: patch pods/status in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
-    let right = json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
-    cluster.grant("teller", "teller-status", right).await?;
+    let status_rule =
+        json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
+    cluster
+        .grant("teller", "teller-status", status_rule)
+        .await?;
     let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "rights-tales");
     cluster
         .until("the status", async || {
@@ -183,21 +190,23 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     world.stop().await
 }
 
-/// Returns the embedded API, which does not support access reviews while `knows` is false.
-async fn forgetful(knows: tokio::sync::watch::Receiver<bool>) -> Result<Servers> {
-    let servers = Place::default().open().await?;
+/// Returns the embedded API, which does not support access reviews while `has_reviews` is false.
+async fn without_access_reviews(
+    has_reviews: tokio::sync::watch::Receiver<bool>,
+) -> Result<Servers> {
+    let servers = StoreLocation::default().open().await?;
     let server = servers.server.clone().unwrap();
     let front = tower::service_fn(move |request: Request<Body>| {
         let mut server = server.clone();
-        let is_hidden = !*knows.borrow() && request.uri().path().contains("accessreviews");
+        let is_hidden = !*has_reviews.borrow() && request.uri().path().contains("accessreviews");
         async move {
             if !is_hidden {
-                let answer = server.call(request).await?;
-                return Ok::<_, Infallible>(answer.map(Either::Left));
+                let response = server.call(request).await?;
+                return Ok::<_, Infallible>(response.map(Either::Left));
             }
             let body = Full::new(Bytes::from("404 page not found"));
-            let answer = Response::builder().status(404);
-            Ok(answer.body(Either::Right(body)).unwrap())
+            let response = Response::builder().status(404);
+            Ok(response.body(Either::Right(body)).unwrap())
         }
     });
     Ok(Servers {
@@ -208,9 +217,9 @@ async fn forgetful(knows: tokio::sync::watch::Receiver<bool>) -> Result<Servers>
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
-    let (know, knows) = tokio::sync::watch::channel(false);
-    let servers = forgetful(knows).await?;
-    let world = World::start_on(servers, |builder| builder.clock(Hurried)).await?;
+    let (enable_reviews, has_reviews) = tokio::sync::watch::channel(false);
+    let servers = without_access_reviews(has_reviews).await?;
+    let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
     world
         .apply(
             &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "rights-shop"}}),
@@ -226,7 +235,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
             Ok(maps.get_opt("hello").await?.is_some())
         })
         .await?;
-    know.send_replace(true);
+    enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
     expect!["True AllAllowed: the cluster allows the 7 rights that are needed"].assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
@@ -236,7 +245,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .apply(&greeter(json!([greeting_rule(), rule])))
         .await?;
     let mut actual = String::new();
-    until("the review of many permissions", PATIENCE, async || {
+    until("the review of many permissions", WAIT_TIMEOUT, async || {
         actual = condition(&world.client, "greeter", "Permitted").await?;
         Ok(actual.contains("256"))
     })

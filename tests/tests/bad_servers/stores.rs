@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 
 /// Returns a Configurator that sends a store request for one ConfigMap.
-fn storing(request: Value) -> Value {
+fn store_configurator(request: Value) -> Value {
     scripted(
         "storing",
         json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"tests.configurator.dev/store": "yes"}}}),
@@ -37,7 +37,7 @@ fn object() -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<()> {
     let cluster = Cluster::new().await?;
-    let options = cluster.about.etcd_options("tests/claimed/");
+    let options = cluster.info.etcd_options("tests/claimed/");
     let store = Arc::new(EtcdConfigStore::new(options));
     store.claim("another").await?;
     let servers = Servers {
@@ -46,7 +46,7 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
     };
     let world = World::start_on(servers, |builder| builder).await?;
     let put = json!({"name": "kept", "put": {"key": "kept", "value": "1"}});
-    cluster.apply(&storing(put)).await?;
+    cluster.apply(&store_configurator(put)).await?;
     cluster.apply(&object()).await?;
     let actual = cluster
         .until_condition("storing", "Degraded", "True SinkUnavailable")
@@ -70,10 +70,10 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_missing_or_kv_v1_mount_is_waited_for() -> Result<()> {
     let cluster = Cluster::new().await?;
-    let vault = Operator::new(&cluster.about)?;
+    let vault = Operator::new(&cluster.info)?;
     let secrets = Arc::new(VaultSecretStore::new(VaultOptions {
         mount: "later".into(),
-        ..cluster.about.vault_options()
+        ..cluster.info.vault_options()
     })?);
     let servers = Servers {
         secrets: secrets.clone(),
@@ -81,7 +81,7 @@ async fn a_missing_or_kv_v1_mount_is_waited_for() -> Result<()> {
     };
     let world = World::start_on(servers, |builder| builder).await?;
     let secret = json!({"name": "made", "secret": "made"});
-    cluster.apply(&storing(secret)).await?;
+    cluster.apply(&store_configurator(secret)).await?;
     cluster.apply(&object()).await?;
     let actual = cluster
         .until_condition("storing", "Degraded", "True SinkUnavailable")

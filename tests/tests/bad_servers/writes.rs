@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_host::kubernetes_faults::is_uid_mismatch;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::Client;
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
@@ -67,38 +67,43 @@ async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<
 }
 
 /// Returns the server's response to each kind of write whose uid precondition does not match the object.
-async fn changes_of_another(client: &Client) -> Result<String> {
+async fn writes_with_wrong_uid(client: &Client) -> Result<String> {
     let pods: Api<DynamicObject> =
         configurator_host::objects::api(client, "v1", "Pod", "default").await?;
     let apply = PatchParams::apply("test").force();
     let uid = "00000000-0000-0000-0000-000000000000";
     let mut merge = json!({"metadata": {"uid": uid, "labels": {"a": "b"}}});
-    let whole = json!({"apiVersion": "v1", "kind": "Pod",
+    let full = json!({"apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": "written", "uid": uid}, "status": {"message": "seen"}});
     let mut actual = String::new();
-    let mut note = |what: &str, answer: Result<DynamicObject, kube::Error>| match answer {
-        Err(kube::Error::Api(status)) => {
-            actual += &format!("{what}: {} {}\n", status.code, is_uid_mismatch(&status));
-        }
-        answer => actual += &format!("{what}: {answer:?}\n"),
-    };
+    let mut record =
+        |description: &str, response: Result<DynamicObject, kube::Error>| match response {
+            Err(kube::Error::Api(status)) => {
+                actual += &format!(
+                    "{description}: {} {}\n",
+                    status.code,
+                    is_uid_mismatch(&status)
+                );
+            }
+            response => actual += &format!("{description}: {response:?}\n"),
+        };
     let plain = PatchParams::default();
-    let answer = pods.patch("written", &plain, &Patch::Merge(&merge)).await;
-    note("merge", answer);
+    let response = pods.patch("written", &plain, &Patch::Merge(&merge)).await;
+    record("merge", response);
     let version = pods.get("written").await?.metadata.resource_version;
     merge["metadata"]["resourceVersion"] = json!(version);
-    let answer = pods.patch("written", &plain, &Patch::Merge(&merge)).await;
-    note("merge at a version", answer);
-    let answer = pods.patch("written", &apply, &Patch::Apply(&whole)).await;
-    note("apply", answer);
-    let answer = pods
-        .patch_status("written", &apply, &Patch::Apply(&whole))
+    let response = pods.patch("written", &plain, &Patch::Merge(&merge)).await;
+    record("merge at a version", response);
+    let response = pods.patch("written", &apply, &Patch::Apply(&full)).await;
+    record("apply", response);
+    let response = pods
+        .patch_status("written", &apply, &Patch::Apply(&full))
         .await;
-    note("apply of the status", answer);
+    record("apply of the status", response);
     let absent = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "absent", "uid": uid},
         "spec": {"containers": [{"name": "c", "image": "c"}]}});
-    let answer = pods.patch("absent", &apply, &Patch::Apply(&absent)).await;
-    note("apply to an absent object", answer);
+    let response = pods.patch("absent", &apply, &Patch::Apply(&absent)).await;
+    record("apply to an absent object", response);
     Ok(actual)
 }
 
@@ -106,7 +111,7 @@ async fn changes_of_another(client: &Client) -> Result<String> {
 async fn a_write_with_the_uid_of_another_object_is_recognized() -> Result<()> {
     let cluster = Cluster::new().await?;
     cluster.apply(&pod()).await?;
-    let real = changes_of_another(&cluster.client).await?;
+    let real = writes_with_wrong_uid(&cluster.client).await?;
     expect![[r#"
         merge: 422 true
         merge at a version: 422 true
@@ -115,8 +120,8 @@ async fn a_write_with_the_uid_of_another_object_is_recognized() -> Result<()> {
         apply to an absent object: 409 true
     "#]]
     .assert_eq(&real);
-    let world = World::start_at(&Place::default(), |builder| builder).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| builder).await?;
     world.apply(&pod()).await?;
-    assert_eq!(changes_of_another(&world.client).await?, real);
+    assert_eq!(writes_with_wrong_uid(&world.client).await?, real);
     world.stop().await
 }

@@ -15,7 +15,7 @@ async fn the_chart_is_installed_and_upgraded_by_helm() {
     let chart = chart.display();
     let pod_config = file("configurators/pod-config");
     let flags = "--output values --name shop-configurator --namespace shop";
-    let rights = rbac(&[&pod_config], flags);
+    let permissions = rbac(&[&pod_config], flags);
     let more = "
 etcd: {endpoints: ['https://etcd-0:2379', 'https://etcd-1:2379'], tlsSecret: etcd-client}
 settings:
@@ -26,7 +26,7 @@ settings:
 serviceMonitor: {enabled: true}
 podAnnotations: {team: shop}
 ";
-    let values = format!("{rights}{more}");
+    let values = format!("{permissions}{more}");
     cluster.helm(&format!("lint --strict --values - {chart}"), &values);
     let render = format!("template shop {chart} --namespace shop --values -");
     let manifests = cluster.helm(&render, &values);
@@ -92,14 +92,14 @@ podAnnotations: {team: shop}
         validatingadmissionpolicy.admissionregistration.k8s.io/shop-configurator-commands serverside-applied
         validatingadmissionpolicybinding.admissionregistration.k8s.io/shop-configurator-commands serverside-applied
     "#]]
-    .assert_eq(&cluster.accepts(&manifests));
+    .assert_eq(&cluster.apply_strictly(&manifests));
     cluster.kubectl("delete -f -", &manifests);
 
     let install = format!("upgrade --install shop {chart} --namespace shop --values -");
     let versions = || {
-        let what = "get networkpolicies,configmaps,services,roles,rolebindings,servicemonitors --namespace shop";
-        let how = "--selector app.kubernetes.io/instance=shop --output custom-columns=:kind,:metadata.resourceVersion";
-        cluster.kubectl(&format!("{what} {how} --no-headers"), "")
+        let command = "get networkpolicies,configmaps,services,roles,rolebindings,servicemonitors --namespace shop";
+        let options = "--selector app.kubernetes.io/instance=shop --output custom-columns=:kind,:metadata.resourceVersion";
+        cluster.kubectl(&format!("{command} {options} --no-headers"), "")
     };
     cluster.helm(&install, &values);
     let before = versions();
@@ -110,7 +110,7 @@ podAnnotations: {team: shop}
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn wildcards_and_misspelt_values_are_refused_by_the_chart() {
+async fn the_chart_refuses_wildcards_and_misspelled_values() {
     let cluster = Cluster::new().await;
     let chart = file("deploy/helm/configurator");
     let refused = |values: &str| refusal(&cluster, &chart, values);
@@ -130,8 +130,9 @@ async fn the_chart_refuses_replicas_without_shared_stores() {
     );
     let refused = |values: &str| {
         let stderr = cluster.helm_fails(&render, values);
-        let why = stderr.rsplit_once("): ").map(|(_, why)| why);
-        why.and_then(|why| why.lines().next())
+        let reason = stderr.rsplit_once("): ").map(|(_, reason)| reason);
+        reason
+            .and_then(|reason| reason.lines().next())
             .map(str::to_owned)
             .unwrap_or(stderr)
     };

@@ -8,7 +8,7 @@ use std::time::Duration;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, until};
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use expect_test::ExpectFile;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::{Api, Client};
@@ -16,15 +16,15 @@ use serde_json::json;
 
 /// A control plane shared by these tests. Each test leaves the objects of other tests untouched.
 pub struct Cluster {
-    pub about: ConnectionInfo,
+    pub info: ConnectionInfo,
     pub client: Client,
 }
 
 impl Cluster {
     pub async fn new() -> Self {
-        let about = ControlPlane::shared().await.unwrap();
-        let client = about.client().await.unwrap();
-        let cluster = Self { about, client };
+        let info = ControlPlane::shared().await.unwrap();
+        let client = info.client().await.unwrap();
+        let cluster = Self { info, client };
         // Clusters with the Prometheus operator have this CRD.
         cluster.kubectl("apply --server-side -f -", SERVICE_MONITORS);
         cluster.kubectl(
@@ -37,7 +37,7 @@ impl Cluster {
     /// Runs kubectl as admin and returns its output. Panics on any error or warning.
     #[track_caller]
     pub fn kubectl(&self, arguments: &str, input: &str) -> String {
-        self.kubectl_as(&self.about.kubernetes.kubeconfig, arguments, input)
+        self.kubectl_as(&self.info.kubernetes.kubeconfig, arguments, input)
             .unwrap_or_else(|stderr| panic!("kubectl {arguments}: {stderr}"))
     }
 
@@ -52,7 +52,7 @@ impl Cluster {
         command
             .args(arguments.split_whitespace())
             .env("KUBECONFIG", kubeconfig)
-            .env("HOME", &self.about.dir);
+            .env("HOME", &self.info.dir);
         output(command, input)
     }
 
@@ -69,7 +69,7 @@ impl Cluster {
     pub fn kubeconfig(&self, namespace: &str, token: &str) -> String {
         let config = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "it",
-            "clusters": [{"name": "it", "cluster": {"server": self.about.kubernetes.url, "certificate-authority": self.about.ca}}],
+            "clusters": [{"name": "it", "cluster": {"server": self.info.kubernetes.url, "certificate-authority": self.info.ca}}],
             "users": [{"name": "it", "user": {"token": token}}],
             "contexts": [{"name": "it", "context": {"cluster": "it", "user": "it", "namespace": namespace}}],
         });
@@ -78,13 +78,13 @@ impl Cluster {
 
     /// Applies manifests with strict validation, and checks that a second apply would change nothing.
     #[track_caller]
-    pub fn accepts(&self, manifests: &str) -> String {
+    pub fn apply_strictly(&self, manifests: &str) -> String {
         let apply = "apply --server-side --validate=strict -f -";
         let applied = self.kubectl(apply, manifests);
         // Controllers may be writing their fields during the comparison.
-        until("an empty diff", PATIENCE, || {
+        until("an empty diff", WAIT_TIMEOUT, || {
             let diff = "diff --server-side -f -";
-            let result = self.kubectl_as(&self.about.kubernetes.kubeconfig, diff, manifests);
+            let result = self.kubectl_as(&self.info.kubernetes.kubeconfig, diff, manifests);
             anyhow::Ok((result.as_deref() == Ok("")).then_some(()))
         })
         .unwrap();
@@ -114,8 +114,8 @@ impl Cluster {
         let mut command = Command::new(path);
         command
             .args(arguments.split_whitespace())
-            .env("KUBECONFIG", &self.about.kubernetes.kubeconfig)
-            .env("HOME", &self.about.dir)
+            .env("KUBECONFIG", &self.info.kubernetes.kubeconfig)
+            .env("HOME", &self.info.dir)
             .env_remove("XDG_CACHE_HOME");
         output(command, values)
     }
@@ -130,16 +130,16 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until `holds` returns true.
-    pub async fn until(&self, what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    /// Waits until `condition` returns true.
+    pub async fn until(&self, description: &str, mut condition: impl AsyncFnMut() -> bool) {
         let waiting = async {
-            while !holds().await {
+            while !condition().await {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        tokio::time::timeout(PATIENCE, waiting)
+        tokio::time::timeout(WAIT_TIMEOUT, waiting)
             .await
-            .unwrap_or_else(|_| panic!("timed out waiting for {what}"));
+            .unwrap_or_else(|_| panic!("timed out waiting for {description}"));
     }
 }
 
@@ -181,7 +181,7 @@ pub fn rbac(files: &[&Path], flags: &str) -> String {
 
 /// Compares a committed file with its generated content.
 #[track_caller]
-pub fn is_made(path: &str, text: &str) {
+pub fn check_generated(path: &str, text: &str) {
     let file = ExpectFile {
         path: file(path),
         position: file!(),

@@ -5,13 +5,13 @@ use expect_test::expect;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 
-use crate::cluster::{Cluster, file, is_made};
+use crate::cluster::{Cluster, check_generated, file};
 
 #[test]
 fn the_committed_manifests_match_the_generated_ones() {
     let definition = Program::new("crds").succeeds().unwrap();
-    is_made("deploy/kustomize/base/crd.yaml", &definition);
-    is_made(
+    check_generated("deploy/kustomize/base/crd.yaml", &definition);
+    check_generated(
         "deploy/helm/configurator/crds/configurator.yaml",
         &definition,
     );
@@ -19,7 +19,7 @@ fn the_committed_manifests_match_the_generated_ones() {
     let program = Program::new("rbac")
         .args("--filename configurators/pod-config --no-statuses")
         .folder(&file(""));
-    is_made(
+    check_generated(
         "deploy/kustomize/pod-config/rbac.yaml",
         &program.succeeds().unwrap(),
     );
@@ -71,7 +71,7 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
         validatingadmissionpolicybinding.admissionregistration.k8s.io/configurator-commands serverside-applied
         servicemonitor.monitoring.coreos.com/configurator serverside-applied
         networkpolicy.networking.k8s.io/configurator serverside-applied
-    "#]].assert_eq(&cluster.accepts(&manifests));
+    "#]].assert_eq(&cluster.apply_strictly(&manifests));
     // The namespace admits only Pods with minimal node privileges, and these Pods qualify.
     let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "configurator");
     cluster

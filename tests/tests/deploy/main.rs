@@ -12,7 +12,7 @@
 mod chart;
 mod cluster;
 mod kustomize;
-mod least;
+mod least_privilege;
 mod node;
 mod production;
-mod rights;
+mod rbac;

@@ -16,29 +16,29 @@ use crate::node::Node;
 async fn the_production_tutorial_works() -> Result<()> {
     // On the shared cluster, these hosts would also run the Configurators of other tests.
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-    let about = plane.about();
+    let info = plane.info();
     let cluster = Cluster {
-        about: about.clone(),
-        client: about.client().await?,
+        info: info.clone(),
+        client: info.client().await?,
     };
     let registry = RegistryServer::start().await?;
-    prepare_vault(about).await?;
+    prepare_vault(info).await?;
     let mut node = Node::new(&cluster, "configurator")?;
     let setup = format!(
         "export KUBECONFIG={kubeconfig:?} PATH={kubectl:?}:{helm:?}:$PATH
         REGISTRY={registry} ETCD={etcd} VAULT={vault} CHART={chart:?}
         cat {ca:?} {registry_ca:?} > ca.crt; cp {cert:?} tls.crt; cp {key:?} tls.key",
-        kubeconfig = about.kubernetes.kubeconfig,
+        kubeconfig = info.kubernetes.kubeconfig,
         kubectl = node.programs(),
         helm = guests::cache()?.join("controlplane"),
         registry = registry.address,
-        etcd = about.store.endpoints[0],
-        vault = about.vault.url,
+        etcd = info.store.endpoints[0],
+        vault = info.vault.url,
         chart = file("deploy/helm/configurator"),
-        ca = about.ca,
+        ca = info.ca,
         registry_ca = registry.ca,
-        cert = about.store.cert,
-        key = about.store.key,
+        cert = info.store.cert,
+        key = info.store.key,
     );
     let tutorial =
         tokio::task::spawn_blocking(move || tutorial::check_after(&setup, "to-production"));
@@ -59,13 +59,13 @@ async fn the_production_tutorial_works() -> Result<()> {
 }
 
 /// Sets up the Kubernetes login, with the policy from the documentation.
-async fn prepare_vault(about: &ConnectionInfo) -> Result<()> {
+async fn prepare_vault(info: &ConnectionInfo) -> Result<()> {
     let page = fs::read_to_string(file("docs/vault.md"))?;
     let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
     let config = json!({
-        "kubernetes_host": about.kubernetes.url,
-        "kubernetes_ca_cert": fs::read_to_string(&about.ca)?,
-        "token_reviewer_jwt": about.kubernetes.token,
+        "kubernetes_host": info.kubernetes.url,
+        "kubernetes_ca_cert": fs::read_to_string(&info.ca)?,
+        "token_reviewer_jwt": info.kubernetes.token,
         "disable_local_ca_jwt": true,
     });
     let role = json!({
@@ -73,7 +73,7 @@ async fn prepare_vault(about: &ConnectionInfo) -> Result<()> {
         "bound_service_account_namespaces": ["configurator"],
         "token_policies": ["configurator"],
     });
-    let vault = Operator::new(about)?;
+    let vault = Operator::new(info)?;
     vault.write("sys/policies/acl/configurator", policy).await?;
     vault.write("auth/kubernetes/config", config).await?;
     vault

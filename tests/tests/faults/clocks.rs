@@ -2,24 +2,29 @@
 
 use anyhow::Result;
 
-use crate::refusals::{TOO_MANY, refuse};
-use crate::scene::{Options, Scene, Shifted};
+use crate::refusals::{TOO_MANY_REQUESTS, refuse};
+use crate::scene::{Options, Scene, ShiftedClock};
 
-async fn off_by(name: &str, seconds: i64) -> Result<()> {
+async fn check_with_clock_offset(name: &str, seconds: i64) -> Result<()> {
     let options = Options {
-        clock: Shifted { seconds },
+        clock: ShiftedClock { seconds },
         ..Options::default()
     };
     let scene = Scene::on_shared(name, options).await?;
-    refuse(&scene, &[&scene.kubernetes, &scene.vault], TOO_MANY).await
+    refuse(
+        &scene,
+        &[&scene.kubernetes, &scene.vault],
+        TOO_MANY_REQUESTS,
+    )
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_is_an_hour_ahead() -> Result<()> {
-    off_by("ahead", 3600).await
+    check_with_clock_offset("ahead", 3600).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_is_an_hour_behind() -> Result<()> {
-    off_by("behind", -3600).await
+    check_with_clock_offset("behind", -3600).await
 }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_core::backoff::mix;
-use configurator_tests::proxy::{Line, Proxy};
+use configurator_tests::proxy::{ConnectionMode, Proxy};
 
 use crate::scene::{Options, Scene};
 
 /// The maximum number of requests in flight. Each cut connection can lose that many responses.
-const UNDER_WAY: usize = 4;
+const MAX_IN_FLIGHT: usize = 4;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_to_every_server_are_cut_again_and_again() -> Result<()> {
@@ -22,35 +22,35 @@ async fn connections_to_every_server_are_cut_again_and_again() -> Result<()> {
         number += 1 + usize::try_from(mix(7 ^ mix(cut as u64)) % 5)?;
         scene.until_configured(number).await?;
         let proxies = [&scene.kubernetes, &scene.vault, &scene.store[0]];
-        proxies.iter().for_each(|proxy| proxy.cut());
+        proxies.iter().for_each(|proxy| proxy.disconnect());
     }
-    scene.go_on().await?;
-    scene.converges(CUTS * 3 * UNDER_WAY).await
+    scene.change_and_delete().await?;
+    scene.converges(CUTS * 3 * MAX_IN_FLIGHT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_to_every_server_trickle() -> Result<()> {
     let scene = Scene::on_shared("trickle", Options::default()).await?;
     for proxy in [&scene.kubernetes, &scene.vault, &scene.store[0]] {
-        proxy.set_line(Line::Slow {
+        proxy.set_mode(ConnectionMode::Slow {
             bytes: 200,
             pause: Duration::from_millis(5),
         });
     }
     scene.create().await?;
     scene.until_configured(10).await?;
-    scene.go_on().await?;
+    scene.change_and_delete().await?;
     scene.converges(0).await
 }
 
 /// Blocks every connection in the middle of the work. New connections are accepted and blocked too.
 async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> Result<()> {
     let scene = Scene::on_shared(name, Options::default()).await?;
-    scene.begin().await?;
-    proxy(&scene).set_line(Line::Held);
-    scene.go_on().await?;
+    scene.start_work().await?;
+    proxy(&scene).set_mode(ConnectionMode::Held);
+    scene.change_and_delete().await?;
     scene.outlasts_every_backoff(sink).await?;
-    scene.converges(UNDER_WAY).await
+    scene.converges(MAX_IN_FLIGHT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -6,27 +6,27 @@ use configurator_tests::controlplane::ServerAction;
 use crate::scene::{Options, Scene};
 
 /// The maximum number of requests in flight, whose responses are lost.
-const UNDER_WAY: usize = 4;
+const MAX_IN_FLIGHT: usize = 4;
 
 /// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.
-async fn outage(name: &str, server: &str, [end, begin]: [ServerAction; 2]) -> Result<()> {
-    let directly = Options {
+async fn outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
+    let options = Options {
         is_api_proxied: false,
         ..Options::default()
     };
-    let (scene, plane) = Scene::on_own(name, directly).await?;
-    scene.begin().await?;
-    plane.command(end, server).await?;
+    let (scene, plane) = Scene::on_disruptable(name, options).await?;
+    scene.start_work().await?;
+    plane.command(disrupt, server).await?;
     let outage = match server {
         // The API server still responds, so its probe succeeds.
         "etcd" => scene.delays_outlast_every_backoff().await,
         _ => scene.outlasts_every_backoff("kubernetes").await,
     };
-    plane.command(begin, server).await?;
+    plane.command(restore, server).await?;
     outage?;
-    scene.until_api_answers().await?;
-    scene.go_on().await?;
-    scene.converges(UNDER_WAY).await
+    scene.until_api_responds().await?;
+    scene.change_and_delete().await?;
+    scene.converges(MAX_IN_FLIGHT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

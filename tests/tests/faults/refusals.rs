@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_tests::proxy::{Proxy, Rule, Seen};
+use configurator_tests::proxy::{Proxy, Rule, SeenRequest};
 
 use crate::scene::{Options, Scene};
 
@@ -11,12 +11,12 @@ use crate::scene::{Options, Scene};
 const REFUSALS: usize = 8;
 
 /// Returns the group of requests that back off together. All Vault requests form one group. API requests are grouped by object.
-fn group(seen: &Seen) -> Option<String> {
-    let is_of_every_object =
+fn group(seen: &SeenRequest) -> Option<String> {
+    let is_namespace_read =
         seen.path.starts_with("/api/v1/namespaces/") && seen.path.matches('/').count() == 4;
     match seen.path.starts_with("/v1/") {
         true => Some("vault".into()),
-        false => (!is_of_every_object).then(|| seen.to_string()),
+        false => (!is_namespace_read).then(|| seen.to_string()),
     }
 }
 
@@ -41,7 +41,7 @@ pub async fn refuse(scene: &Scene, proxies: &[&Proxy], rule: Rule) -> Result<()>
 }
 
 /// Refusals with `Retry-After`.
-pub const TOO_MANY: Rule = Rule::Refuse {
+pub const TOO_MANY_REQUESTS: Rule = Rule::Refuse {
     percent: 30,
     statuses: &[429],
     retry_after: Some(Duration::from_secs(1)),
@@ -57,13 +57,13 @@ const SERVER_ERRORS: Rule = Rule::Refuse {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_api_responds_with_too_many_requests() -> Result<()> {
     let scene = Scene::on_shared("api-429", Options::default()).await?;
-    refuse(&scene, &[&scene.kubernetes], TOO_MANY).await
+    refuse(&scene, &[&scene.kubernetes], TOO_MANY_REQUESTS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn vault_responds_with_too_many_requests() -> Result<()> {
     let scene = Scene::on_shared("vault-429", Options::default()).await?;
-    refuse(&scene, &[&scene.vault], TOO_MANY).await
+    refuse(&scene, &[&scene.vault], TOO_MANY_REQUESTS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -13,10 +13,12 @@ use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::objects;
 use configurator_host::sinks::secretstore::SecretStore;
-use configurator_tests::controlplane::{ANSWER, ConnectionInfo, ControlPlane, ControlPlaneOptions};
+use configurator_tests::controlplane::{
+    ConnectionInfo, ControlPlane, ControlPlaneOptions, RESPONSE_TIMEOUT,
+};
 use configurator_tests::operator::Operator;
-use configurator_tests::proxy::{Line, Proxy, Rule};
-use configurator_tests::world::{PATIENCE, Servers, World};
+use configurator_tests::proxy::{ConnectionMode, Proxy, Rule};
+use configurator_tests::world::{Servers, WAIT_TIMEOUT, World};
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use etcd_client::{EventType, GetOptions, WatchOptions};
 use http::{HeaderValue, header};
@@ -34,16 +36,16 @@ const CHANGED: std::ops::Range<usize> = 0..10;
 /// The Pods that are deleted.
 const DELETED: std::ops::Range<usize> = 30..35;
 /// The number of configured Pods at which the host is in the middle of its work.
-const BEGUN: usize = 4;
+const MID_WORK_PODS: usize = 4;
 /// Longer than all backoffs of a scene combined.
-const LONG: Duration = Duration::from_secs(1);
+const BEYOND_ALL_BACKOFFS: Duration = Duration::from_secs(1);
 /// The time allowed to converge to the fault-free state after the fault ends.
-const CONVERGENCE: Duration = Duration::from_secs(30);
+const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A host that runs `pod-config` on its own Pods. `name` is also its namespace and its prefix in the stores.
 pub struct Scene {
     pub name: String,
-    pub about: ConnectionInfo,
+    pub info: ConnectionInfo,
     /// A client for the test itself, separate from the host's.
     pub client: Client,
     pub world: World,
@@ -57,9 +59,9 @@ pub struct Scene {
     /// The config store's revision before anything was written.
     revision: i64,
     /// The number of transactions that each member of the config store had received at that point.
-    asked: Vec<Option<usize>>,
+    etcd_requests: Vec<Option<usize>>,
     secrets: VaultSecretStore,
-    turn: Option<MutexGuard<'static, ()>>,
+    guard: Option<MutexGuard<'static, ()>>,
 }
 
 /// A lock that allows one host at a time on the shared servers, because a host runs every Configurator that it finds.
@@ -72,7 +74,7 @@ pub struct Options {
     /// The host's Vault login. Defaults to a separate token that does not expire.
     pub auth: Option<VaultAuth>,
     /// The host's clock.
-    pub clock: Shifted,
+    pub clock: ShiftedClock,
     /// The retries of the Configurator.
     pub retry: Value,
 }
@@ -82,7 +84,7 @@ impl Default for Options {
         Self {
             is_api_proxied: true,
             auth: None,
-            clock: Shifted::default(),
+            clock: ShiftedClock::default(),
             // All backoffs combined last less than half a second.
             retry: json!({"maxAttempts": 4, "initialDelay": "50ms", "maxDelay": "200ms"}),
         }
@@ -91,13 +93,13 @@ impl Default for Options {
 
 /// The system clock with an offset.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Shifted {
+pub struct ShiftedClock {
     /// The number of seconds that the clock is ahead.
     pub seconds: i64,
 }
 
 #[async_trait]
-impl Clock for Shifted {
+impl Clock for ShiftedClock {
     fn now(&self) -> Timestamp {
         Timestamp::from_millis(SystemClock.now().as_millis() + self.seconds * 1000)
     }
@@ -120,13 +122,13 @@ pub struct Outcome {
 
 /// A host's activity according to the servers' logs.
 #[derive(Debug, Clone)]
-pub struct Record {
+pub struct Activity {
     /// Requests to the API, including those that the proxy refused.
     pub kubernetes: usize,
     /// Requests to Vault, including those that the proxy refused.
     pub vault: usize,
     /// Transactions that etcd received, both reads and writes.
-    pub asked: usize,
+    pub etcd_requests: usize,
     /// Transactions that changed the config store.
     pub transactions: usize,
     /// The successful changes, with the number of times each was sent.
@@ -134,19 +136,19 @@ pub struct Record {
 }
 
 /// A scene without a fault.
-pub struct Quiet {
+pub struct Baseline {
     pub outcome: Outcome,
-    pub record: Record,
+    pub activity: Activity,
 }
 
 /// Returns the fault-free scene, which runs once per process.
-pub async fn quiet() -> Result<&'static Quiet> {
-    static QUIET: OnceCell<Quiet> = OnceCell::const_new();
-    QUIET
+pub async fn baseline() -> Result<&'static Baseline> {
+    static BASELINE: OnceCell<Baseline> = OnceCell::const_new();
+    BASELINE
         .get_or_try_init(|| async {
-            let about = ControlPlane::shared().await?;
-            let _turn = SHARED.lock().await;
-            let scene = Scene::start(about, "quiet", Options::default()).await?;
+            let info = ControlPlane::shared().await?;
+            let _guard = SHARED.lock().await;
+            let scene = Scene::start(info, "quiet", Options::default()).await?;
             scene.create().await?;
             scene.until("every pod is configured", PODS, None).await?;
             scene.change().await?;
@@ -154,16 +156,16 @@ pub async fn quiet() -> Result<&'static Quiet> {
                 .until("the changes are applied", PODS, Some(CHANGED.len()))
                 .await?;
             scene.delete().await?;
-            let left = PODS - DELETED.len();
+            let remaining = PODS - DELETED.len();
             scene
-                .until("the deleted Pods are cleaned up", left, None)
+                .until("the deleted Pods are cleaned up", remaining, None)
                 .await?;
             let outcome = scene.outcome().await?;
-            assert_eq!(outcome.secrets.len(), left);
-            let record = scene.record().await?;
-            println!("without a fault: {record}");
+            assert_eq!(outcome.secrets.len(), remaining);
+            let activity = scene.activity().await?;
+            println!("without a fault: {activity}");
             scene.world.stop().await?;
-            Ok(Quiet { outcome, record })
+            Ok(Baseline { outcome, activity })
         })
         .await
 }
@@ -171,38 +173,38 @@ pub async fn quiet() -> Result<&'static Quiet> {
 impl Scene {
     /// Waits for exclusive use of the shared servers, and starts the host on them.
     pub async fn on_shared(name: &str, options: Options) -> Result<Self> {
-        Box::pin(quiet()).await?;
-        let turn = SHARED.lock().await;
-        let about = ControlPlane::shared().await?;
-        let mut scene = Self::start(about, name, options).await?;
-        scene.turn = Some(turn);
+        Box::pin(baseline()).await?;
+        let guard = SHARED.lock().await;
+        let info = ControlPlane::shared().await?;
+        let mut scene = Self::start(info, name, options).await?;
+        scene.guard = Some(guard);
         Ok(scene)
     }
 
     /// Waits for exclusive use of the servers that may be paused and killed, and starts the host on them.
-    pub async fn on_own(name: &str, options: Options) -> Result<(Self, ControlPlane)> {
-        static TURN: Mutex<()> = Mutex::const_new(());
-        Box::pin(quiet()).await?;
-        let turn = TURN.lock().await;
-        let plane = own().await?;
-        let mut scene = Self::start(plane.about().clone(), name, options).await?;
-        scene.turn = Some(turn);
+    pub async fn on_disruptable(name: &str, options: Options) -> Result<(Self, ControlPlane)> {
+        static LOCK: Mutex<()> = Mutex::const_new(());
+        Box::pin(baseline()).await?;
+        let guard = LOCK.lock().await;
+        let plane = disruptable_servers().await?;
+        let mut scene = Self::start(plane.info().clone(), name, options).await?;
+        scene.guard = Some(guard);
         Ok((scene, plane))
     }
 
     /// Starts the host, which has nothing to do yet. `name` must not be a substring of another scene's name.
-    async fn start(about: ConnectionInfo, name: &str, options: Options) -> Result<Self> {
+    async fn start(info: ConnectionInfo, name: &str, options: Options) -> Result<Self> {
         let seed = name
             .bytes()
             .fold(0, |seed, byte| mix(seed ^ u64::from(byte)));
         println!("{name}: the proxies have the seed {seed}");
-        let kubernetes = Proxy::of_http(&about, &about.kubernetes.url, seed).await?;
-        let vault = Proxy::of_http(&about, &about.vault.url, seed).await?;
+        let kubernetes = Proxy::start_http(&info, &info.kubernetes.url, seed).await?;
+        let vault = Proxy::start_http(&info, &info.vault.url, seed).await?;
         let mut store = Vec::new();
-        for endpoint in &about.store.endpoints {
-            store.push(Proxy::of_bytes(endpoint, seed).await?);
+        for endpoint in &info.store.endpoints {
+            store.push(Proxy::start_tcp(endpoint, seed).await?);
         }
-        let client = about.client().await?;
+        let client = info.client().await?;
         // Delete the leftovers of an earlier scene. In the first scene the kind does not exist yet.
         if let Ok(configurators) = objects::api(
             &client,
@@ -222,14 +224,14 @@ impl Scene {
         Api::all(client.clone())
             .create(&PostParams::default(), &namespace)
             .await?;
-        let operator = Operator::new(&about)?;
+        let operator = Operator::new(&info)?;
         let token = operator
             .token(json!({"policies": ["root"], "display_name": name}))
             .await?;
-        let through = |url: String, auth| VaultOptions {
+        let vault_options = |url: String, auth| VaultOptions {
             prefix: name.to_owned(),
             timeout_seconds: 5,
-            ca: Some(about.ca.clone()),
+            ca: Some(info.ca.clone()),
             ..VaultOptions::new(vec![url], auth)
         };
         let auth = options.auth.unwrap_or_else(|| VaultAuth::token(&*token));
@@ -237,32 +239,32 @@ impl Scene {
         let config = EtcdConfigStore::new(EtcdOptions {
             endpoints: store.iter().map(Proxy::url).collect(),
             timeout: Duration::from_secs(3),
-            ..about.etcd_options(&prefix)
+            ..info.etcd_options(&prefix)
         });
         let servers = Servers {
             cluster: client.clone().into(),
             server: None,
             config: Arc::new(config),
             secrets: Arc::new(VaultSecretStore::with_clock(
-                through(vault.url(), auth),
+                vault_options(vault.url(), auth),
                 options.clock,
             )?),
         };
         let url = match options.is_api_proxied {
             true => kubernetes.url(),
-            false => about.kubernetes.url.clone(),
+            false => info.kubernetes.url.clone(),
         };
-        let members: Vec<&str> = about.store.endpoints.iter().map(String::as_str).collect();
+        let members: Vec<&str> = info.store.endpoints.iter().map(String::as_str).collect();
         for member in &members {
             // A member that was killed may still be restarting.
-            patiently(async || revision(&mut about.etcd(&[member]).await?).await).await?;
+            with_retries(async || revision(&mut info.etcd(&[member]).await?).await).await?;
         }
-        let mut etcd = about.etcd(&members).await?;
+        let mut etcd = info.etcd(&members).await?;
         let revision = revision(&mut etcd).await?;
-        let asked = asked(&about).await?;
-        let hosts = hosts_cluster(&about, &url, name).await?;
+        let etcd_requests = etcd_requests(&info).await?;
+        let host_connection = connect_as_host(&info, &url, name).await?;
         let world = World::start_on(servers, |builder| {
-            builder.client(hosts).clock(options.clock)
+            builder.client(host_connection).clock(options.clock)
         })
         .await?;
         world
@@ -273,9 +275,9 @@ impl Scene {
             })
             .await?;
         world.settled(&[name]).await?;
-        let root = VaultAuth::token(about.vault.token.as_str());
+        let root = VaultAuth::token(info.vault.token.as_str());
         Ok(Self {
-            secrets: VaultSecretStore::new(through(about.vault.url.clone(), root))?,
+            secrets: VaultSecretStore::new(vault_options(info.vault.url.clone(), root))?,
             name: name.to_owned(),
             client,
             world,
@@ -285,20 +287,20 @@ impl Scene {
             operator,
             etcd,
             revision,
-            asked,
-            turn: None,
-            about,
+            etcd_requests,
+            guard: None,
+            info,
         })
     }
 
     /// Creates, changes and deletes pods, without waiting for anything.
     pub async fn work(&self) -> Result<()> {
         self.create().await?;
-        self.go_on().await
+        self.change_and_delete().await
     }
 
     /// Gives the host all Pods at once, so that it cannot keep pace with their creation. Returns when it has started on them.
-    pub async fn begin(&self) -> Result<()> {
+    pub async fn start_work(&self) -> Result<()> {
         let api = self
             .world
             .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
@@ -317,11 +319,11 @@ impl Scene {
             .await?;
         self.create().await?;
         suspend(false).await?;
-        self.until_configured(BEGUN).await
+        self.until_configured(MID_WORK_PODS).await
     }
 
     /// Changes pods, and deletes others.
-    pub async fn go_on(&self) -> Result<()> {
+    pub async fn change_and_delete(&self) -> Result<()> {
         self.change().await?;
         self.delete().await
     }
@@ -330,8 +332,8 @@ impl Scene {
     pub async fn until_configured(&self, number: usize) -> Result<()> {
         self.world
             .until("enough Pods are configured", || async {
-                let every = ListParams::default();
-                let found = self.config_maps().list_metadata(&every).await?;
+                let params = ListParams::default();
+                let found = self.config_maps().list_metadata(&params).await?;
                 // One ConfigMap belongs to the cluster itself.
                 Ok(found.items.len() > number)
             })
@@ -351,7 +353,7 @@ impl Scene {
                 Ok(is_parked())
             })
             .await?;
-        tokio::time::sleep(LONG).await;
+        tokio::time::sleep(BEYOND_ALL_BACKOFFS).await;
         Ok(())
     }
 
@@ -367,7 +369,7 @@ impl Scene {
         self.world
             .until("delayed objects", || async { Ok(is_delayed()) })
             .await?;
-        tokio::time::sleep(LONG).await;
+        tokio::time::sleep(BEYOND_ALL_BACKOFFS).await;
         Ok(())
     }
 
@@ -418,7 +420,7 @@ impl Scene {
     }
 
     /// Waits until the API responds again.
-    pub async fn until_api_answers(&self) -> Result<()> {
+    pub async fn until_api_responds(&self) -> Result<()> {
         self.world
             .until("the API is back", || async {
                 Ok(self
@@ -432,7 +434,7 @@ impl Scene {
 
     /// Returns how often the host has listed its Pods, streamed or paged, according to the audit log.
     pub fn lists(&self) -> Result<usize> {
-        let events = lines(&self.about.kubernetes.audit)?;
+        let events = audit_events(&self.info.kubernetes.audit)?;
         let is_streamed = |event: &Value| {
             let uri = event["requestURI"].as_str().unwrap_or_default();
             event["stage"] == "ResponseStarted" && uri.contains("sendInitialEvents=true")
@@ -446,22 +448,22 @@ impl Scene {
     }
 
     /// Returns how many of the host's requests got this status, according to the audit log.
-    pub fn answers(&self, status: u16) -> Result<usize> {
-        let events = lines(&self.about.kubernetes.audit)?;
-        let is_meant = |event: &&Value| {
+    pub fn responses_with_status(&self, status: u16) -> Result<usize> {
+        let events = audit_events(&self.info.kubernetes.audit)?;
+        let matches = |event: &&Value| {
             event["userAgent"] == self.name.as_str() && event["responseStatus"]["code"] == status
         };
-        Ok(events.iter().filter(is_meant).count())
+        Ok(events.iter().filter(matches).count())
     }
 
     /// Returns the token that the host used last, according to Vault's audit log.
     pub fn token(&self) -> Result<String> {
         let path = format!("secret/data/{}/", self.name);
-        let events = lines(&self.about.vault.audit)?;
+        let events = audit_events(&self.info.vault.audit)?;
         let last = events.iter().rev().find(|event| {
             let request = &event["request"];
-            let is_hosts = request["client_token"] != self.about.vault.token.as_str();
-            is_hosts
+            let is_from_host = request["client_token"] != self.info.vault.token.as_str();
+            is_from_host
                 && request["path"]
                     .as_str()
                     .is_some_and(|found| found.starts_with(&path))
@@ -481,11 +483,14 @@ impl Scene {
             .members()
             .iter()
             .find(|member| member.id() == leader);
-        Ok(found.context("the config store has no leader")?.name().to_owned())
+        Ok(found
+            .context("the config store has no leader")?
+            .name()
+            .to_owned())
     }
 
     /// Waits until Vault no longer recognizes a token.
-    pub async fn until_ended(&self, token: &str) -> Result<()> {
+    pub async fn until_token_expired(&self, token: &str) -> Result<()> {
         self.world
             .until("the token expires", || async {
                 let body = json!({"token": token});
@@ -499,9 +504,9 @@ impl Scene {
     }
 
     /// Ends the fault.
-    pub fn lift(&self) {
+    pub fn end_fault(&self) {
         for proxy in self.store.iter().chain([&self.kubernetes, &self.vault]) {
-            proxy.set_line(Line::Open);
+            proxy.set_mode(ConnectionMode::Open);
             proxy.set_rule(Rule::Forward);
         }
     }
@@ -509,71 +514,77 @@ impl Scene {
     /// Ends the fault, waits for the fault-free state, and compares the servers' logs with those of the fault-free scene. `lost` is the
     /// number of responses that the fault may have lost. Their requests may have been sent again.
     pub async fn converges(&self, lost: usize) -> Result<()> {
-        let quiet = Box::pin(quiet()).await?;
-        self.lift();
+        let baseline = Box::pin(baseline()).await?;
+        self.end_fault();
         let start = tokio::time::Instant::now();
         let mut last = None;
         let waiting = async {
             loop {
                 // A server that has just restarted may still refuse requests.
                 match self.outcome().await {
-                    Ok(outcome) if outcome == quiet.outcome => return,
-                    Ok(outcome) => last = Some(Ok(difference(&quiet.outcome, &outcome))),
+                    Ok(outcome) if outcome == baseline.outcome => return,
+                    Ok(outcome) => last = Some(Ok(difference(&baseline.outcome, &outcome))),
                     Err(error) => last = Some(Err(error)),
                 }
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        if tokio::time::timeout(CONVERGENCE, waiting).await.is_err() {
+        if tokio::time::timeout(CONVERGENCE_TIMEOUT, waiting)
+            .await
+            .is_err()
+        {
             anyhow::bail!(
                 "{}: the state differs from the fault-free state: {last:#?}; {:?}",
                 self.name,
                 self.world.report()
             );
         }
-        let took = start.elapsed();
+        let elapsed = start.elapsed();
         self.world
-            .settled_within(&[&self.name], CONVERGENCE)
+            .settled_within(&[&self.name], CONVERGENCE_TIMEOUT)
             .await?;
-        let record = patiently(async || self.record().await).await?;
+        let activity = with_retries(async || self.activity().await).await?;
         println!(
-            "{}: converged {took:?} after the fault ended: {record}",
+            "{}: converged {elapsed:?} after the fault ended: {activity}",
             self.name
         );
-        self.check(&record, quiet, lost);
+        self.check(&activity, baseline, lost);
         let failures = self.failures().await?;
         assert!(failures.is_empty(), "{}: {failures:#?}", self.name);
         Ok(())
     }
 
-    fn check(&self, record: &Record, quiet: &Quiet, lost: usize) {
+    fn check(&self, activity: &Activity, baseline: &Baseline, lost: usize) {
         let name = &self.name;
-        let most = &quiet.record;
+        let expected = &baseline.activity;
         assert!(
-            record.kubernetes <= 2 * most.kubernetes,
-            "{name}: too many requests: {record}; without a fault: {most}"
+            activity.kubernetes <= 2 * expected.kubernetes,
+            "{name}: too many requests: {activity}; without a fault: {expected}"
         );
         assert!(
-            record.vault <= 2 * most.vault,
-            "{name}: too many requests: {record}; without a fault: {most}"
+            activity.vault <= 2 * expected.vault,
+            "{name}: too many requests: {activity}; without a fault: {expected}"
         );
         assert!(
-            record.asked <= 2 * most.asked,
-            "{name}: too many requests: {record}; without a fault: {most}"
+            activity.etcd_requests <= 2 * expected.etcd_requests,
+            "{name}: too many requests: {activity}; without a fault: {expected}"
         );
-        let surplus: Vec<_> = record
+        let surplus: Vec<_> = activity
             .changes
             .iter()
             .filter_map(|(change, times)| {
-                let mut most = most.changes.get(change).copied().unwrap_or_default();
+                let mut expected = expected.changes.get(change).copied().unwrap_or_default();
                 // A deleted Pod is terminating first. That state gets a run only sometimes, because the Pod may disappear earlier.
-                if most > 0 && DELETED.clone().any(|number| change.contains(&pod(number))) {
-                    most = most.max(2);
+                if expected > 0 && DELETED.clone().any(|number| change.contains(&pod(number))) {
+                    expected = expected.max(2);
                 }
-                Some((change, times.checked_sub(most).filter(|more| *more > 0)?))
+                Some((
+                    change,
+                    times.checked_sub(expected).filter(|excess| *excess > 0)?,
+                ))
             })
             .collect();
-        let sum: usize = surplus.iter().map(|(_, more)| *more).sum();
+        let sum: usize = surplus.iter().map(|(_, excess)| *excess).sum();
         assert!(
             sum <= lost,
             "{name}: changed more than without a fault: {surplus:#?}"
@@ -607,7 +618,7 @@ impl Scene {
             .kvs()
             .iter()
             .map(|pair| (self.stored(pair.key()), self.stored(pair.value())))
-            .filter(|(key, _)| !is_own(key))
+            .filter(|(key, _)| !is_internal_key(key))
             .collect();
         let mut secrets = Vec::new();
         for number in 0..PODS {
@@ -638,7 +649,7 @@ impl Scene {
                     && changed.is_none_or(|changed| high == changed))
             })
             .await?;
-        self.world.settled_within(&[&self.name], PATIENCE).await
+        self.world.settled_within(&[&self.name], WAIT_TIMEOUT).await
     }
 
     /// Masks the parts of a text that differ between scenes: the name and the uids.
@@ -654,10 +665,10 @@ impl Scene {
     }
 
     /// Returns the host's activity according to the servers' logs.
-    pub async fn record(&self) -> Result<Record> {
+    pub async fn activity(&self) -> Result<Activity> {
         let mut changes = BTreeMap::new();
         let mut kubernetes = self.kubernetes.refused();
-        for event in lines(&self.about.kubernetes.audit)? {
+        for event in audit_events(&self.info.kubernetes.audit)? {
             let is_watch = event["verb"] == "watch";
             let stage = if is_watch {
                 "ResponseStarted"
@@ -673,8 +684,8 @@ impl Scene {
                 .any(|verb| event["verb"] == *verb);
             let code = event["responseStatus"]["code"].as_u64().unwrap_or_default();
             // The host writes statuses and Events itself, so they do not count.
-            let is_of_a_run = event["objectRef"]["resource"] == "configmaps";
-            if is_change && is_of_a_run && code < 300 {
+            let is_from_run = event["objectRef"]["resource"] == "configmaps";
+            if is_change && is_from_run && code < 300 {
                 let change = format!(
                     "{} {} {}",
                     event["verb"], event["requestURI"], event["requestObject"]
@@ -683,11 +694,11 @@ impl Scene {
             }
         }
         let mut vault = self.vault.refused();
-        for event in lines(&self.about.vault.audit)? {
+        for event in audit_events(&self.info.vault.audit)? {
             let request = &event["request"];
-            let is_hosts = request["client_token"] != self.about.vault.token.as_str()
+            let is_from_host = request["client_token"] != self.info.vault.token.as_str()
                 && event.to_string().contains(&self.name);
-            if event["type"] != "response" || !is_hosts {
+            if event["type"] != "response" || !is_from_host {
                 continue;
             }
             vault += 1;
@@ -701,18 +712,21 @@ impl Scene {
                 *changes.entry(self.normalize(&change)).or_default() += 1;
             }
         }
-        let asked = asked(&self.about).await?;
-        let asked = asked.iter().zip(&self.asked).map(|(now, before)| {
-            let now = now.unwrap_or_default();
-            // The counter of a killed member restarts from zero.
-            now.checked_sub(before.unwrap_or_default()).unwrap_or(now)
-        });
-        let asked = asked.sum();
+        let etcd_requests = etcd_requests(&self.info).await?;
+        let etcd_requests = etcd_requests
+            .iter()
+            .zip(&self.etcd_requests)
+            .map(|(now, before)| {
+                let now = now.unwrap_or_default();
+                // The counter of a killed member restarts from zero.
+                now.checked_sub(before.unwrap_or_default()).unwrap_or(now)
+            });
+        let etcd_requests = etcd_requests.sum();
         let transactions = self.transactions(&mut changes).await?;
-        Ok(Record {
+        Ok(Activity {
             kubernetes,
             vault,
-            asked,
+            etcd_requests,
             transactions,
             changes,
         })
@@ -730,8 +744,8 @@ impl Scene {
         etcd.put(last.as_str(), "", None).await?;
         let mut transactions = std::collections::BTreeSet::new();
         loop {
-            let answer = watch.message().await?.context("the watch ended")?;
-            for event in answer.events() {
+            let response = watch.message().await?.context("the watch ended")?;
+            for event in response.events() {
                 let pair = event.kv().context("an event without a key")?;
                 if pair.key() == last.as_bytes() {
                     if pair.mod_revision() > end {
@@ -752,20 +766,20 @@ impl Scene {
     }
 }
 
-impl std::fmt::Display for Record {
+impl std::fmt::Display for Activity {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
             "{} requests to the API, {} to Vault, {} to etcd, {} etcd transactions",
-            self.kubernetes, self.vault, self.asked, self.transactions
+            self.kubernetes, self.vault, self.etcd_requests, self.transactions
         )
     }
 }
 
 /// Returns servers that may be paused and killed. A test that does so must restart them.
-async fn own() -> Result<ControlPlane> {
-    static OWN: OnceCell<ControlPlane> = OnceCell::const_new();
-    let plane = OWN.get_or_try_init(|| async {
+async fn disruptable_servers() -> Result<ControlPlane> {
+    static DISRUPTABLE: OnceCell<ControlPlane> = OnceCell::const_new();
+    let plane = DISRUPTABLE.get_or_try_init(|| async {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         // The pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
         std::thread::spawn(move || {
@@ -774,11 +788,11 @@ async fn own() -> Result<ControlPlane> {
                 .build()
                 .unwrap();
             runtime.block_on(async {
-                let plan = ControlPlaneOptions {
+                let options = ControlPlaneOptions {
                     stores: 3,
                     ..ControlPlaneOptions::default()
                 };
-                let _ = sender.send(ControlPlane::start(&plan).await);
+                let _ = sender.send(ControlPlane::start(&options).await);
                 std::future::pending::<()>().await;
             });
         });
@@ -788,7 +802,7 @@ async fn own() -> Result<ControlPlane> {
 }
 
 /// Retries until the attempt succeeds. Use it for queries to servers that may be unavailable.
-pub async fn patiently<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
+pub async fn with_retries<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     let trying = async {
         loop {
             match attempt().await {
@@ -797,7 +811,7 @@ pub async fn patiently<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
             }
         }
     };
-    match tokio::time::timeout(PATIENCE, trying).await {
+    match tokio::time::timeout(WAIT_TIMEOUT, trying).await {
         Ok(found) => Ok(found),
         Err(_) => attempt().await,
     }
@@ -809,32 +823,32 @@ pub fn pod(number: usize) -> String {
 }
 
 /// Returns whether a key is the host's own, such as its ledger or the owner of the prefix.
-fn is_own(key: &str) -> bool {
+fn is_internal_key(key: &str) -> bool {
     key.starts_with("ledger/") || key == "owner" || key == "end"
 }
 
 fn difference(expected: &Outcome, found: &Outcome) -> Vec<String> {
-    let words = |outcome: &Outcome| -> Vec<String> {
+    let describe = |outcome: &Outcome| -> Vec<String> {
         let maps = outcome.config_maps.iter().chain(&outcome.keys);
         let maps = maps.map(|(key, value)| format!("{key} = {value}"));
         let secrets = outcome.secrets.iter().map(|pod| format!("secret of {pod}"));
         maps.chain(secrets).collect()
     };
-    let (expected, found) = (words(expected), words(found));
-    let missing = expected.iter().filter(|word| !found.contains(word));
-    let surplus = found.iter().filter(|word| !expected.contains(word));
+    let (expected, found) = (describe(expected), describe(found));
+    let missing = expected.iter().filter(|line| !found.contains(line));
+    let surplus = found.iter().filter(|line| !expected.contains(line));
     missing
-        .map(|word| format!("missing: {word}"))
-        .chain(surplus.map(|word| format!("not expected: {word}")))
+        .map(|line| format!("missing: {line}"))
+        .chain(surplus.map(|line| format!("not expected: {line}")))
         .collect()
 }
 
 /// Masks the parts of a text that differ between runs: uids, and the `life` field of ledger records.
 fn mask_random_ids(text: &str) -> String {
     const UID: &str = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
-    let replaced = |pattern: &str, text: &str, word: &str| {
+    let replaced = |pattern: &str, text: &str, mask: &str| {
         let pattern = regex::Regex::new(pattern).unwrap();
-        pattern.replace_all(text, word).into_owned()
+        pattern.replace_all(text, mask).into_owned()
     };
     replaced(
         "\"life\":[0-9]+",
@@ -844,7 +858,7 @@ fn mask_random_ids(text: &str) -> String {
 }
 
 /// Reads the events of an audit log. The last line may be incomplete.
-fn lines(path: &std::path::Path) -> Result<Vec<Value>> {
+fn audit_events(path: &std::path::Path) -> Result<Vec<Value>> {
     let text = std::fs::read_to_string(path)?;
     Ok(text
         .lines()
@@ -853,8 +867,8 @@ fn lines(path: &std::path::Path) -> Result<Vec<Value>> {
 }
 
 /// Returns the host's connection to the API. Its user agent is `name`, which identifies it in the audit log.
-async fn hosts_cluster(about: &ConnectionInfo, url: &str, name: &str) -> Result<Cluster> {
-    let kubeconfig = Kubeconfig::read_from(&about.kubernetes.kubeconfig)?;
+async fn connect_as_host(info: &ConnectionInfo, url: &str, name: &str) -> Result<Cluster> {
+    let kubeconfig = Kubeconfig::read_from(&info.kubernetes.kubeconfig)?;
     let mut config =
         kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
     config.cluster_url = url.parse()?;
@@ -866,34 +880,34 @@ async fn hosts_cluster(about: &ConnectionInfo, url: &str, name: &str) -> Result<
 
 /// Returns the number of transactions that each member of the config store has received, from its metrics. Only hosts send transactions,
 /// which they also use for reads. The entry of an unavailable member is `None`.
-async fn asked(about: &ConnectionInfo) -> Result<Vec<Option<usize>>> {
-    let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;
-    let mut identity = std::fs::read(&about.store.cert)?;
-    identity.extend(std::fs::read(&about.store.key)?);
+async fn etcd_requests(info: &ConnectionInfo) -> Result<Vec<Option<usize>>> {
+    let ca = reqwest::Certificate::from_pem(&std::fs::read(&info.ca)?)?;
+    let mut identity = std::fs::read(&info.store.cert)?;
+    identity.extend(std::fs::read(&info.store.key)?);
     let http = reqwest::Client::builder()
         .tls_certs_only([ca])
         .identity(reqwest::Identity::from_pem(&identity)?)
-        .timeout(ANSWER)
+        .timeout(RESPONSE_TIMEOUT)
         .no_proxy()
         .build()?;
-    let mut asked = Vec::new();
-    for endpoint in &about.store.endpoints {
-        let Ok(answer) = http.get(format!("{endpoint}/metrics")).send().await else {
-            asked.push(None);
+    let mut etcd_requests = Vec::new();
+    for endpoint in &info.store.endpoints {
+        let Ok(response) = http.get(format!("{endpoint}/metrics")).send().await else {
+            etcd_requests.push(None);
             continue;
         };
-        let text = answer.error_for_status()?.text().await?;
+        let text = response.error_for_status()?.text().await?;
         let handled = text.lines().filter(|line| {
             line.starts_with("grpc_server_handled_total") && line.contains("grpc_method=\"Txn\"")
         });
         let counts = handled.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
-        asked.push(Some(counts.sum::<f64>() as usize));
+        etcd_requests.push(Some(counts.sum::<f64>() as usize));
     }
-    Ok(asked)
+    Ok(etcd_requests)
 }
 
 /// Returns the latest revision.
 pub async fn revision(etcd: &mut etcd_client::Client) -> Result<i64> {
-    let answer = etcd.get("none", None).await?;
-    Ok(answer.header().context("no header")?.revision())
+    let response = etcd.get("none", None).await?;
+    Ok(response.header().context("no header")?.revision())
 }

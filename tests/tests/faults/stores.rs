@@ -3,33 +3,33 @@
 use anyhow::Result;
 use configurator_tests::controlplane::{ControlPlane, ServerAction};
 
-use crate::scene::{Options, Scene, patiently};
+use crate::scene::{Options, Scene, with_retries};
 
 /// The maximum number of requests in flight, whose responses are lost.
-const UNDER_WAY: usize = 4;
+const MAX_IN_FLIGHT: usize = 4;
 
-/// Applies `end` to the servers in the middle of the host's work, and `begin` after longer than all backoffs combined.
+/// Applies `disrupt` to the servers in the middle of the host's work, and `restore` after longer than all backoffs combined.
 async fn outage(
     name: &str,
     sink: &str,
     servers: &[&str],
-    [end, begin]: [ServerAction; 2],
+    [disrupt, restore]: [ServerAction; 2],
 ) -> Result<()> {
-    let (scene, plane) = Scene::on_own(name, Options::default()).await?;
-    scene.begin().await?;
+    let (scene, plane) = Scene::on_disruptable(name, Options::default()).await?;
+    scene.start_work().await?;
     for server in servers {
-        plane.command(end, server).await?;
+        plane.command(disrupt, server).await?;
     }
-    scene.go_on().await?;
+    scene.change_and_delete().await?;
     let outage = scene.outlasts_every_backoff(sink).await;
     for server in servers {
-        plane.command(begin, server).await?;
+        plane.command(restore, server).await?;
     }
     outage?;
-    if servers.contains(&"vault") && begin == ServerAction::Start {
+    if servers.contains(&"vault") && restore == ServerAction::Start {
         plane.unseal().await?;
     }
-    scene.converges(UNDER_WAY).await
+    scene.converges(MAX_IN_FLIGHT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -69,16 +69,16 @@ async fn the_config_store_loses_its_quorum() -> Result<()> {
 }
 
 /// The leader is lost but a quorum remains. The host must continue before the old leader returns.
-async fn no_leader(name: &str, [end, begin]: [ServerAction; 2]) -> Result<()> {
-    let (scene, plane) = Scene::on_own(name, Options::default()).await?;
-    scene.begin().await?;
+async fn no_leader(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<()> {
+    let (scene, plane) = Scene::on_disruptable(name, Options::default()).await?;
+    scene.start_work().await?;
     let leader = scene.leader().await?;
-    plane.command(end, &leader).await?;
-    scene.go_on().await?;
-    let converged = scene.converges(UNDER_WAY).await;
-    plane.command(begin, &leader).await?;
+    plane.command(disrupt, &leader).await?;
+    scene.change_and_delete().await?;
+    let converged = scene.converges(MAX_IN_FLIGHT).await;
+    plane.command(restore, &leader).await?;
     converged?;
-    assert_ne!(patiently(async || scene.leader().await).await?, leader);
+    assert_ne!(with_retries(async || scene.leader().await).await?, leader);
     Ok(())
 }
 
@@ -120,14 +120,15 @@ async fn vault_is_stopped() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn vault_is_sealed() -> Result<()> {
-    let (scene, plane): (Scene, ControlPlane) = Scene::on_own("sealed", Options::default()).await?;
-    scene.begin().await?;
+    let (scene, plane): (Scene, ControlPlane) =
+        Scene::on_disruptable("sealed", Options::default()).await?;
+    scene.start_work().await?;
     scene
         .operator
         .write("sys/seal", serde_json::json!({}))
         .await?;
-    scene.go_on().await?;
+    scene.change_and_delete().await?;
     scene.outlasts_every_backoff("secretstore").await?;
     plane.unseal().await?;
-    scene.converges(UNDER_WAY).await
+    scene.converges(MAX_IN_FLIGHT).await
 }

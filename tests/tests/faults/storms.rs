@@ -24,10 +24,10 @@ async fn eight_other_clients_write_the_same_objects() -> Result<()> {
         ..Options::default()
     };
     let scene = Scene::on_shared("storm", options).await?;
-    let is_over = CancellationToken::new();
+    let stop = CancellationToken::new();
     let mut writers = Vec::new();
     for writer in 0..WRITERS {
-        let (config_maps, is_over) = (scene.config_maps(), is_over.clone());
+        let (config_maps, stop) = (scene.config_maps(), stop.clone());
         writers.push(tokio::spawn(async move {
             let params = PatchParams::apply(&format!("writer-{writer}")).force();
             let write = async |object: usize, data: Option<Value>| {
@@ -48,7 +48,7 @@ async fn eight_other_clients_write_the_same_objects() -> Result<()> {
                 }
             };
             let mut round = writer as u64;
-            while !is_over.is_cancelled() {
+            while !stop.is_cancelled() {
                 round = mix(round);
                 let data = json!({"level": format!("writer {writer}")});
                 write((round % CONTESTED as u64) as usize, Some(data)).await?;
@@ -60,17 +60,17 @@ async fn eight_other_clients_write_the_same_objects() -> Result<()> {
         }));
     }
     scene.create().await?;
-    let stormy = scene
+    let conflicts = scene
         .world
         .until("conflicts", || async {
-            Ok(scene.answers(409)? >= CONFLICTS)
+            Ok(scene.responses_with_status(409)? >= CONFLICTS)
         })
         .await;
-    is_over.cancel();
+    stop.cancel();
     for writer in writers {
         writer.await??;
     }
-    stormy?;
-    scene.go_on().await?;
+    conflicts?;
+    scene.change_and_delete().await?;
     scene.converges(0).await
 }

@@ -6,7 +6,7 @@ use configurator_tests::operator::Operator;
 use configurator_vault::VaultAuth;
 use serde_json::json;
 
-use crate::scene::{Options, Scene, patiently};
+use crate::scene::{Options, Scene, with_retries};
 
 async fn token(vault: &Operator, name: &str, ttl: &str) -> Result<String> {
     vault
@@ -37,9 +37,9 @@ async fn a_token_expires_and_is_replaced() -> Result<()> {
     vault
         .write("auth/token/revoke", json!({"token": first}))
         .await?;
-    scene.begin().await?;
-    scene.until_ended(&short).await?;
-    scene.go_on().await?;
+    scene.start_work().await?;
+    scene.until_token_expired(&short).await?;
+    scene.change_and_delete().await?;
     scene.outlasts_every_backoff("secretstore").await?;
     std::fs::write(&file, token(&vault, "ended", "1h").await?)?;
     scene.converges(0).await
@@ -47,11 +47,11 @@ async fn a_token_expires_and_is_replaced() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_token_is_revoked_and_the_host_logs_in_again() -> Result<()> {
-    let about = ControlPlane::shared().await?;
+    let info = ControlPlane::shared().await?;
     let everything = json!({
         "policy": "path \"*\" { capabilities = [\"create\", \"read\", \"update\", \"delete\", \"list\"] }"
     });
-    let vault = Operator::new(&about)?;
+    let vault = Operator::new(&info)?;
     vault.write("sys/policies/acl/revoked", everything).await?;
     let role = "auth/approle/role/revoked";
     vault
@@ -67,11 +67,11 @@ async fn a_token_is_revoked_and_the_host_logs_in_again() -> Result<()> {
         ..Options::default()
     };
     let scene = Scene::on_shared("revoked", options).await?;
-    scene.begin().await?;
-    let token = patiently(async || scene.token()).await?;
+    scene.start_work().await?;
+    let token = with_retries(async || scene.token()).await?;
     vault
         .write("auth/token/revoke", json!({"token": token}))
         .await?;
-    scene.go_on().await?;
+    scene.change_and_delete().await?;
     scene.converges(0).await
 }

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_tests::controlplane::ServerAction;
-use configurator_tests::proxy::{Line, Rule};
+use configurator_tests::proxy::{ConnectionMode, Rule};
 use etcd_client::CompactionOptions;
 
 use crate::scene::{Options, PODS, Scene, revision};
@@ -11,9 +11,11 @@ use crate::scene::{Options, PODS, Scene, revision};
 async fn watches_disconnect_at_random() -> Result<()> {
     const BREAKS: u64 = 3;
     let scene = Scene::on_shared("watches", Options::default()).await?;
-    scene.kubernetes.set_rule(Rule::BreakWatches { parts: 4 });
+    scene
+        .kubernetes
+        .set_rule(Rule::BreakWatches { max_frames: 4 });
     // The rule does not affect watches that are already open.
-    scene.kubernetes.cut();
+    scene.kubernetes.disconnect();
     for number in 0..PODS {
         scene.create_pod(number).await?;
         if scene.kubernetes.broken() < BREAKS {
@@ -22,27 +24,30 @@ async fn watches_disconnect_at_random() -> Result<()> {
         }
     }
     assert!(scene.kubernetes.broken() >= BREAKS);
-    scene.go_on().await?;
+    scene.change_and_delete().await?;
     scene.converges(0).await
 }
 
 /// While the watch is cut, objects are created, changed and deleted, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_history_of_a_watch_is_compacted() -> Result<()> {
-    let (scene, plane) = Scene::on_own("compaction", Options::default()).await?;
-    scene.begin().await?;
-    scene.kubernetes.set_line(Line::Held);
-    scene.go_on().await?;
-    let mut etcd = scene.about.etcd(&[&scene.about.kubernetes.etcd]).await?;
+    let (scene, plane) = Scene::on_disruptable("compaction", Options::default()).await?;
+    scene.start_work().await?;
+    scene.kubernetes.set_mode(ConnectionMode::Held);
+    scene.change_and_delete().await?;
+    let mut etcd = scene.info.etcd(&[&scene.info.kubernetes.etcd]).await?;
     let now = revision(&mut etcd).await?;
     let physical = CompactionOptions::new().with_physical();
     etcd.compact(now, Some(physical)).await?;
     // Restart the API server to drop its cached history too.
     plane.command(ServerAction::Kill, "kube-apiserver").await?;
     plane.command(ServerAction::Start, "kube-apiserver").await?;
-    scene.until_api_answers().await?;
+    scene.until_api_responds().await?;
     let lists = scene.lists()?;
     scene.converges(4).await?;
-    assert!(scene.lists()? > lists, "the watch resumed without a new list");
+    assert!(
+        scene.lists()? > lists,
+        "the watch resumed without a new list"
+    );
     Ok(())
 }

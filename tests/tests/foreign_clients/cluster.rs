@@ -13,7 +13,7 @@ use configurator_tests::controlplane::{
 };
 use configurator_tests::guests;
 use configurator_tests::program::until;
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use kube::Client;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::runtime::wait::await_condition;
@@ -33,16 +33,16 @@ enum Kind {
     Embedded(Box<Embedded>),
     /// Shared with other tests, so it is never stopped.
     Shared(Box<ConnectionInfo>),
-    Own(ControlPlane),
+    Dedicated(ControlPlane),
 }
 
 /// The embedded API, served from a file.
 struct Embedded {
     folder: tempfile::TempDir,
-    served: Option<Served>,
+    running: Option<RunningServer>,
 }
 
-struct Served {
+struct RunningServer {
     addr: SocketAddr,
     stop: oneshot::Sender<()>,
     done: JoinHandle<()>,
@@ -53,7 +53,7 @@ impl Embedded {
     async fn open(&self) -> ApiServer {
         let path = self.folder.path().join("cluster.redb");
         // The previous user may still be releasing the store.
-        let store = until("the store is free", PATIENCE, || {
+        let store = until("the store is free", WAIT_TIMEOUT, || {
             match Store::open(&path, StoreOptions::default()) {
                 Err(OpenError::HeldByAnotherProcess { .. }) => Ok(None),
                 opened => opened.map(Some),
@@ -72,10 +72,10 @@ impl Embedded {
         let shutdown = async move {
             let _ = stopped.await;
         };
-        let (at, serving) = server.serve(options, shutdown).await.unwrap();
-        std::fs::write(self.folder.path().join("kubeconfig"), at.kubeconfig()).unwrap();
-        self.served = Some(Served {
-            addr: at.addr,
+        let (endpoint, serving) = server.serve(options, shutdown).await.unwrap();
+        std::fs::write(self.folder.path().join("kubeconfig"), endpoint.kubeconfig()).unwrap();
+        self.running = Some(RunningServer {
+            addr: endpoint.addr,
             stop,
             done: tokio::spawn(serving),
         });
@@ -87,7 +87,7 @@ impl Cluster {
     pub async fn embedded() -> Self {
         let mut embedded = Embedded {
             folder: tempfile::tempdir().unwrap(),
-            served: None,
+            running: None,
         };
         let server = embedded.open().await;
         embedded.serve(server, "127.0.0.1:0".parse().unwrap()).await;
@@ -97,18 +97,18 @@ impl Cluster {
 
     /// Returns a real control plane that other tests also use.
     pub async fn shared() -> Self {
-        let about = ControlPlane::shared().await.unwrap();
-        let kubeconfig = about.kubernetes.kubeconfig.clone();
-        Self::of(Kind::Shared(Box::new(about)), kubeconfig).await
+        let info = ControlPlane::shared().await.unwrap();
+        let kubeconfig = info.kubernetes.kubeconfig.clone();
+        Self::of(Kind::Shared(Box::new(info)), kubeconfig).await
     }
 
     /// Starts a real control plane that can be stopped.
-    pub async fn own() -> Self {
+    pub async fn dedicated() -> Self {
         let plane = ControlPlane::start(&ControlPlaneOptions::default())
             .await
             .unwrap();
-        let kubeconfig = plane.about().kubernetes.kubeconfig.clone();
-        Self::of(Kind::Own(plane), kubeconfig).await
+        let kubeconfig = plane.info().kubernetes.kubeconfig.clone();
+        Self::of(Kind::Dedicated(plane), kubeconfig).await
     }
 
     async fn of(kind: Kind, kubeconfig: PathBuf) -> Self {
@@ -133,8 +133,9 @@ impl Cluster {
         let is_established = |found: Option<&DynamicObject>| {
             let conditions = found.and_then(|found| found.data["status"]["conditions"].as_array());
             conditions.is_some_and(|all| {
-                all.iter()
-                    .any(|one| one["type"] == "Established" && one["status"] == "True")
+                all.iter().any(|condition| {
+                    condition["type"] == "Established" && condition["status"] == "True"
+                })
             })
         };
         cluster
@@ -156,15 +157,17 @@ impl Cluster {
     pub async fn restart_after(&mut self, meanwhile: impl AsyncFnOnce(Client)) {
         match &mut self.kind {
             Kind::Embedded(embedded) => {
-                let served = embedded.served.take().unwrap();
-                let _ = served.stop.send(());
-                served.done.await.unwrap();
+                let running = embedded.running.take().unwrap();
+                let _ = running.stop.send(());
+                running.done.await.unwrap();
                 let server = embedded.open().await;
                 meanwhile(Client::new(server.clone(), &self.namespace)).await;
-                embedded.serve(server, served.addr).await;
+                embedded.serve(server, running.addr).await;
             }
-            Kind::Shared(about) => panic!("cannot restart {}: other tests use it", about.kubernetes.url),
-            Kind::Own(plane) => {
+            Kind::Shared(info) => {
+                panic!("cannot restart {}: other tests use it", info.kubernetes.url)
+            }
+            Kind::Dedicated(plane) => {
                 plane
                     .command(ServerAction::Kill, "kube-apiserver")
                     .await
@@ -185,7 +188,7 @@ impl Cluster {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        tokio::time::timeout(PATIENCE, waiting)
+        tokio::time::timeout(WAIT_TIMEOUT, waiting)
             .await
             .expect("the server did not restart");
     }
@@ -222,15 +225,15 @@ impl Cluster {
         api.create(&PostParams::default(), &object).await.unwrap()
     }
 
-    /// Waits until `holds` returns true for the object or its absence, and returns the object.
+    /// Waits until `condition` returns true for the object or its absence, and returns the object.
     pub async fn until(
         &self,
         api: &Api<DynamicObject>,
         name: &str,
-        holds: impl Fn(Option<&DynamicObject>) -> bool,
+        condition: impl Fn(Option<&DynamicObject>) -> bool,
     ) -> Option<DynamicObject> {
-        let waiting = await_condition(api.clone(), name, holds);
-        tokio::time::timeout(PATIENCE, waiting)
+        let waiting = await_condition(api.clone(), name, condition);
+        tokio::time::timeout(WAIT_TIMEOUT, waiting)
             .await
             .unwrap_or_else(|_| panic!("timed out waiting for {name}"))
             .unwrap()

@@ -11,27 +11,27 @@ use crate::program::Program;
 /// Returns the events that an informer delivered, one per line, excluding redeliveries.
 fn transcript(program: &Program, informer: &str) -> String {
     let printed = program.printed();
-    let of = |verb: &'static str| move |document: &Value| document[verb] == informer;
+    let is_event = |verb: &'static str| move |document: &Value| document[verb] == informer;
     let mut lines = Vec::new();
     for document in &printed {
         let text = |field: &str| document[field].as_str().unwrap_or_default().to_owned();
-        if of("synced")(document) {
+        if is_event("synced")(document) {
             lines.push(format!("synced: {}", document["objects"]));
-        } else if of("added")(document) {
+        } else if is_event("added")(document) {
             let when = if document["initial"] == true {
                 ", at first"
             } else {
                 ""
             };
             lines.push(format!("added {}: {}{when}", text("name"), text("value")));
-        } else if of("updated")(document) {
+        } else if is_event("updated")(document) {
             let (before, after) = (text("before"), text("value"));
             lines.push(format!("updated {}: {before} -> {after}", text("name")));
-        } else if of("deleted")(document) && document["missed"] == true {
+        } else if is_event("deleted")(document) && document["missed"] == true {
             let name = text("name");
             let name = name.split('/').next_back().unwrap_or_default();
             lines.push(format!("deleted {name}: unknown"));
-        } else if of("deleted")(document) {
+        } else if is_event("deleted")(document) {
             lines.push(format!("deleted {}: {}", text("name"), text("value")));
         }
     }
@@ -46,7 +46,7 @@ fn transcript(program: &Program, informer: &str) -> String {
 
 /// Waits until an informer has delivered `count` changes.
 #[track_caller]
-fn changes(program: &Program, informer: &str, count: usize) {
+fn until_changes(program: &Program, informer: &str, count: usize) {
     program.until(count, informer, |document| {
         ["added", "updated", "deleted"]
             .iter()
@@ -56,7 +56,7 @@ fn changes(program: &Program, informer: &str, count: usize) {
 
 async fn check(mut cluster: Cluster) {
     let maps = cluster.config_maps().await;
-    let all = cluster.widgets().await;
+    let widgets = cluster.widgets().await;
     cluster
         .create(config_map("first", json!({"watched": "yes"}), "1"))
         .await;
@@ -66,47 +66,47 @@ async fn check(mut cluster: Cluster) {
 
     let mut program = Program::start(&cluster, "informer", &["-resync", "1s"]);
     program.until(3, "synced", |document| !document["synced"].is_null());
-    changes(&program, "configmaps", 1);
-    changes(&program, "widgets", 2);
-    changes(&program, "red", 1);
+    until_changes(&program, "configmaps", 1);
+    until_changes(&program, "widgets", 2);
+    until_changes(&program, "red", 1);
 
     // A watcher with a selector sees an addition when an object starts to match, and a deletion when it stops.
     cluster
         .create(config_map("second", json!({"watched": "yes"}), "1"))
         .await;
-    changes(&program, "configmaps", 2);
+    until_changes(&program, "configmaps", 2);
     merge(&maps, "first", json!({"data": {"value": "2"}})).await;
-    changes(&program, "configmaps", 3);
+    until_changes(&program, "configmaps", 3);
     merge(
         &maps,
         "plain",
         json!({"metadata": {"labels": {"watched": "now"}}}),
     )
     .await;
-    changes(&program, "configmaps", 4);
+    until_changes(&program, "configmaps", 4);
     merge(
         &maps,
         "second",
         json!({"metadata": {"labels": {"watched": null}}}),
     )
     .await;
-    changes(&program, "configmaps", 5);
+    until_changes(&program, "configmaps", 5);
     cluster.delete(&maps, "first").await;
-    changes(&program, "configmaps", 6);
-    merge(&all, "sky", json!({"spec": {"color": "red"}})).await;
-    changes(&program, "widgets", 3);
-    changes(&program, "red", 2);
-    merge(&all, "rose", json!({"spec": {"color": "green"}})).await;
-    changes(&program, "widgets", 4);
-    changes(&program, "red", 3);
+    until_changes(&program, "configmaps", 6);
+    merge(&widgets, "sky", json!({"spec": {"color": "red"}})).await;
+    until_changes(&program, "widgets", 3);
+    until_changes(&program, "red", 2);
+    merge(&widgets, "rose", json!({"spec": {"color": "green"}})).await;
+    until_changes(&program, "widgets", 4);
+    until_changes(&program, "red", 3);
 
     // Listers respond from the informers' caches.
-    let answer = program.ask("configmaps watched=now", |document| {
+    let response = program.request("configmaps watched=now", |document| {
         document["listed"] == "configmaps"
     });
-    assert_eq!(answer["values"], json!({"plain": "1"}));
-    let answer = program.ask("widgets red", |document| document["listed"] == "widgets");
-    assert_eq!(answer["names"], json!(["sky"]));
+    assert_eq!(response["values"], json!({"plain": "1"}));
+    let response = program.request("widgets red", |document| document["listed"] == "widgets");
+    assert_eq!(response["names"], json!(["sky"]));
     for name in ["plain", "sky", "rose"] {
         program.until(2, "a resync", |document| {
             !document["again"].is_null() && document["name"] == name
@@ -115,24 +115,24 @@ async fn check(mut cluster: Cluster) {
 
     cluster.restart().await;
     let maps = cluster.config_maps().await;
-    let all = cluster.widgets().await;
+    let widgets = cluster.widgets().await;
     cluster
         .create(config_map("third", json!({"watched": "yes"}), "1"))
         .await;
-    changes(&program, "configmaps", 7);
+    until_changes(&program, "configmaps", 7);
     cluster.delete(&maps, "plain").await;
-    changes(&program, "configmaps", 8);
+    until_changes(&program, "configmaps", 8);
     // An informer that sees this Widget has reconnected.
     cluster.create(widget("dusk", "red")).await;
-    changes(&program, "widgets", 5);
-    changes(&program, "red", 4);
-    cluster.delete(&all, "sky").await;
-    changes(&program, "widgets", 6);
-    changes(&program, "red", 5);
-    let answer = program.ask("configmaps watched", |document| {
+    until_changes(&program, "widgets", 5);
+    until_changes(&program, "red", 4);
+    cluster.delete(&widgets, "sky").await;
+    until_changes(&program, "widgets", 6);
+    until_changes(&program, "red", 5);
+    let response = program.request("configmaps watched", |document| {
         document["listed"] == "configmaps"
     });
-    assert_eq!(answer["names"], json!(["third"]));
+    assert_eq!(response["names"], json!(["third"]));
 
     expect![[r#"
         added first: 1, at first
@@ -162,19 +162,19 @@ async fn check(mut cluster: Cluster) {
         added dusk: red
         deleted sky: red"#]]
     .assert_eq(&transcript(&program, "red"));
-    is_calm(program);
+    stop_and_check_errors(program);
 }
 
 /// Stops a program and checks that its only errors are about the unavailable server.
 #[track_caller]
-fn is_calm(program: Program) {
+fn stop_and_check_errors(program: Program) {
     let ended = program.end();
     let broken = ended
         .printed
         .iter()
         .filter(|document| !document["broken"].is_null());
     let broken = broken.map(|document| document["error"].as_str().unwrap().to_owned());
-    for complaint in broken.chain(ended.complaints()) {
+    for warning in broken.chain(ended.warnings()) {
         let outage_messages = [
             "connection refused",
             "EOF",
@@ -182,8 +182,8 @@ fn is_calm(program: Program) {
             "too old resource version",
         ];
         assert!(
-            outage_messages.iter().any(|part| complaint.contains(part)),
-            "{complaint}"
+            outage_messages.iter().any(|part| warning.contains(part)),
+            "{warning}"
         );
     }
 }
@@ -194,8 +194,8 @@ async fn informers_follow_the_embedded_api() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn informers_follow_a_real_control_plane_alike() {
-    check(Cluster::own().await).await;
+async fn informers_follow_a_real_control_plane() {
+    check(Cluster::dedicated().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -208,7 +208,7 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
     }
     let program = Program::start(&cluster, "informer", &[]);
     program.until(3, "synced", |document| !document["synced"].is_null());
-    changes(&program, "configmaps", 3);
+    until_changes(&program, "configmaps", 3);
     cluster
         .restart_after(async |client| {
             let maps: Api<ConfigMap> = Api::default_namespaced(client);
@@ -222,7 +222,7 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
             maps.create(&PostParams::default(), &new).await.unwrap();
         })
         .await;
-    changes(&program, "configmaps", 6);
+    until_changes(&program, "configmaps", 6);
     let actual = transcript(&program, "configmaps");
     let mut lines: Vec<&str> = actual.lines().collect();
     lines.sort_unstable();
@@ -235,5 +235,5 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
         synced: 3
         updated changed: 1 -> 2"#]]
     .assert_eq(&lines.join("\n"));
-    is_calm(program);
+    stop_and_check_errors(program);
 }

@@ -34,40 +34,43 @@ async fn check(cluster: Cluster) {
     let maps = cluster.config_maps().await;
     cluster.create(widget("first", "red")).await;
     let operator = start(&cluster);
-    let has = |what: Value| {
-        operator.until(1, &what.to_string(), |document| {
-            what.as_object()
+    let until_printed = |fields: Value| {
+        operator.until(1, &fields.to_string(), |document| {
+            fields
+                .as_object()
                 .unwrap()
                 .iter()
                 .all(|(key, value)| document[key] == *value)
         });
     };
-    has(json!({"did": "create", "widget": "first", "color": "red"}));
-    has(json!({"did": "see", "type": "ADDED", "config_map": "first", "color": "red"}));
+    until_printed(json!({"did": "create", "widget": "first", "color": "red"}));
+    until_printed(json!({"did": "see", "type": "ADDED", "config_map": "first", "color": "red"}));
     let mut second = widget("second", "red");
     second["spec"]["size"] = json!(7);
     cluster.create(second).await;
-    has(json!({"did": "begin", "widget": "second"}));
-    has(json!({"did": "create", "widget": "second"}));
+    until_printed(json!({"did": "begin", "widget": "second"}));
+    until_printed(json!({"did": "create", "widget": "second"}));
     merge(
         &widgets,
         "first",
         json!({"metadata": {"labels": {"kind": "warm"}}}),
     )
     .await;
-    has(json!({"did": "label", "widget": "first"}));
+    until_printed(json!({"did": "label", "widget": "first"}));
     merge(&widgets, "first", json!({"spec": {"color": "blue"}})).await;
-    has(json!({"did": "update", "widget": "first", "old": "red", "new": "blue"}));
-    has(json!({"did": "see", "type": "MODIFIED", "config_map": "first", "color": "blue"}));
+    until_printed(json!({"did": "update", "widget": "first", "old": "red", "new": "blue"}));
+    until_printed(
+        json!({"did": "see", "type": "MODIFIED", "config_map": "first", "color": "blue"}),
+    );
 
     // kopf holds the objects that it handles with a finalizer, until their daemons have ended.
     cluster.delete(&widgets, "second").await;
-    has(json!({"did": "end", "widget": "second"}));
-    has(json!({"did": "delete", "widget": "second", "alike": ["second"]}));
+    until_printed(json!({"did": "end", "widget": "second"}));
+    until_printed(json!({"did": "delete", "widget": "second", "alike": ["second"]}));
     cluster
         .until(&maps, "second", |found| found.is_none())
         .await;
-    has(json!({"did": "see", "type": "DELETED", "config_map": "second"}));
+    until_printed(json!({"did": "see", "type": "DELETED", "config_map": "second"}));
 
     // kopf stores the last handled state in the object.
     let is_idle = |found: Option<&kube::api::DynamicObject>| {
@@ -77,7 +80,7 @@ async fn check(cluster: Cluster) {
                 .metadata
                 .annotations
                 .as_ref()
-                .and_then(|all| all.get(SEEN));
+                .and_then(|all| all.get(LAST_HANDLED));
             progress.is_none_or(|progress| progress.is_empty())
                 && seen.is_some_and(|seen| seen.contains("blue"))
         })
@@ -95,10 +98,14 @@ async fn check(cluster: Cluster) {
         .await
         .iter()
         .map(|event| {
-            let about = &event["involvedObject"];
+            let involved = &event["involvedObject"];
             format!(
                 "{} {} {} {}: {}",
-                about["kind"], about["name"], event["type"], event["reason"], event["message"]
+                involved["kind"],
+                involved["name"],
+                event["type"],
+                event["reason"],
+                event["message"]
             )
         })
         .collect();
@@ -111,7 +118,7 @@ async fn check(cluster: Cluster) {
 
     let ended = operator.terminate();
     assert_eq!(
-        ended.complaints(),
+        ended.warnings(),
         ["Handler 'create' failed temporarily: not yet"; 2]
     );
     assert_eq!(ended.printed.last().unwrap(), &json!({"did": "stop"}));
@@ -124,7 +131,7 @@ async fn check(cluster: Cluster) {
     cluster.until(&maps, "first", |found| found.is_none()).await;
 }
 
-const SEEN: &str = "kopf.zalando.org/last-handled-configuration";
+const LAST_HANDLED: &str = "kopf.zalando.org/last-handled-configuration";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kopf_works_on_the_embedded_api() {
@@ -132,6 +139,6 @@ async fn kopf_works_on_the_embedded_api() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kopf_works_on_a_real_control_plane_alike() {
+async fn kopf_works_on_a_real_control_plane() {
     check(Cluster::shared().await).await;
 }

@@ -3,31 +3,31 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use expect_test::expect;
 use kube::api::PostParams;
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, merge, widget};
-use crate::program::{Ended, Program};
+use crate::program::{ClientOutput, Program};
 
 impl Program {
-    /// Waits until the manager has done `what` to the Widget `count` times.
+    /// Waits until the manager has done `action` to the Widget `count` times.
     #[track_caller]
-    fn has_done(&self, count: usize, what: &str, widget: &str) {
-        self.until(count, &format!("{what} {widget}"), |document| {
-            document["did"] == what && document["widget"] == widget
+    fn until_done(&self, count: usize, action: &str, widget: &str) {
+        self.until(count, &format!("{action} {widget}"), |document| {
+            document["did"] == action && document["widget"] == widget
         });
     }
 
     /// Waits until the manager has written a status with this number of matching Widgets.
     #[track_caller]
-    fn has_counted(&self, widget: &str, generation: u64, alike: u64) {
+    fn until_counted(&self, widget: &str, generation: u64, matching: u64) {
         self.until(1, &format!("status of {widget}"), |document| {
             document["did"] == "status"
                 && document["widget"] == widget
                 && document["generation"] == generation
-                && document["alike"] == alike
+                && document["alike"] == matching
         });
     }
 }
@@ -48,20 +48,20 @@ async fn check(cluster: Cluster) {
     // The first manager is the leader, and the second is on standby.
     let leader = Program::start(&cluster, "manager", &[]);
     leader.until(1, "to lead", |document| document["did"] == "lead");
-    leader.has_counted("first", 1, 1);
-    let waiting = Program::start(&cluster, "manager", &[]);
-    waiting.until(1, "to start", |document| document["did"] == "start");
+    leader.until_counted("first", 1, 1);
+    let standby = Program::start(&cluster, "manager", &[]);
+    standby.until(1, "to start", |document| document["did"] == "start");
 
     // The status of one object depends on other objects, through a cache index.
     cluster.create(widget("second", "red")).await;
-    leader.has_counted("first", 1, 2);
-    leader.has_counted("second", 1, 2);
+    leader.until_counted("first", 1, 2);
+    leader.until_counted("second", 1, 2);
 
     // The manager restores owned objects that were changed or deleted.
     merge(&maps, "first", json!({"data": {"rgb": "none"}})).await;
-    leader.has_done(2, "write", "first");
+    leader.until_done(2, "write", "first");
     cluster.delete(&maps, "second").await;
-    leader.has_done(2, "write", "second");
+    leader.until_done(2, "write", "second");
     cluster.delete(&accounts, "second").await;
     cluster
         .until(&accounts, "second", |found| {
@@ -71,8 +71,8 @@ async fn check(cluster: Cluster) {
 
     // A Secret that the manager watches only by name affects what it writes.
     merge(&secrets, "palette", json!({"stringData": {"red": "#e00"}})).await;
-    leader.has_done(3, "write", "first");
-    leader.has_done(3, "write", "second");
+    leader.until_done(3, "write", "first");
+    leader.until_done(3, "write", "second");
 
     merge(
         &widgets,
@@ -80,7 +80,7 @@ async fn check(cluster: Cluster) {
         json!({"spec": {"color": "green", "size": 5}}),
     )
     .await;
-    leader.has_counted("second", 2, 1);
+    leader.until_counted("second", 2, 1);
     merge(
         &widgets,
         "first",
@@ -96,16 +96,16 @@ async fn check(cluster: Cluster) {
 
     // The first manager releases its Lease when it stops, and the second takes over.
     let first = leader.end();
-    waiting.until(1, "to lead", |document| document["did"] == "lead");
+    standby.until(1, "to lead", |document| document["did"] == "lead");
     cluster.create(widget("third", "green")).await;
-    waiting.has_counted("third", 1, 2);
+    standby.until_counted("third", 1, 2);
     cluster.delete(&widgets, "first").await;
-    waiting.has_done(1, "release", "first");
+    standby.until_done(1, "release", "first");
     for api in [&maps, &accounts] {
         cluster.until(api, "first", |found| found.is_none()).await;
     }
     // Events are sent asynchronously.
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while events(&cluster, "v1", "involvedObject", "message")
         .await
         .len()
@@ -114,7 +114,7 @@ async fn check(cluster: Cluster) {
         assert!(Instant::now() < deadline, "{}", state(&cluster).await);
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    let second = waiting.end();
+    let second = standby.end();
 
     expect![[r##"
         Widget second: green of size 5, generation 2 of which 2 is seen, 2 alike, Ready True (it is green), held by ["clients.configurator.dev/manager"]
@@ -158,12 +158,12 @@ async fn check(cluster: Cluster) {
         events.k8s.io/v1 Event: Widget third: Normal Written: ConfigMap third is created"##]]
     .assert_eq(&state(&cluster).await);
     for ended in [first, second] {
-        is_calm(&ended);
+        assert_no_errors(&ended);
     }
 }
 
 #[track_caller]
-fn is_calm(ended: &Ended) {
+fn assert_no_errors(ended: &ClientOutput) {
     let errors: Vec<_> = ended
         .printed
         .iter()
@@ -172,9 +172,9 @@ fn is_calm(ended: &Ended) {
     assert!(errors.is_empty(), "{errors:?}");
     // A manager that stops releases its Lease and cancels in-flight requests, and may log errors about that.
     let lost = "error received after stop sequence was engaged: leader election lost";
-    let mut complaints = ended.complaints();
-    complaints.retain(|complaint| complaint != lost && !complaint.ends_with("context canceled"));
-    assert_eq!(complaints, [""; 0]);
+    let mut warnings = ended.warnings();
+    warnings.retain(|warning| warning != lost && !warning.ends_with("context canceled"));
+    assert_eq!(warnings, [""; 0]);
 }
 
 /// Returns the state that the managers left behind.
@@ -228,15 +228,15 @@ async fn state(cluster: &Cluster) -> String {
 }
 
 /// Returns the deduplicated Events of an API.
-async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeSet<String> {
+async fn events(cluster: &Cluster, api: &str, regarding: &str, note: &str) -> BTreeSet<String> {
     let events = cluster.list(api, "Event").await;
     // A manager that stops reports that it stopped leading only if it has time.
-    let is_last_word = |event: &&Value| text(&event[note]).ends_with(" stopped leading");
+    let is_shutdown_event = |event: &&Value| text(&event[note]).ends_with(" stopped leading");
     let summaries = events
         .iter()
-        .filter(|event| !is_last_word(event))
+        .filter(|event| !is_shutdown_event(event))
         .map(|event| {
-            let about = &event[about];
+            let regarding = &event[regarding];
             let mut note = text(&event[note]).to_owned();
             // A manager reports its leadership under a random name.
             if let Some(end) = note.find(" became leader") {
@@ -244,8 +244,8 @@ async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeS
             }
             format!(
                 "{api} Event: {} {}: {} {}: {note}",
-                text(&about["kind"]),
-                text(&about["name"]),
+                text(&regarding["kind"]),
+                text(&regarding["name"]),
                 text(&event["type"]),
                 text(&event["reason"])
             )
@@ -289,6 +289,6 @@ async fn a_manager_works_on_the_embedded_api() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_manager_works_on_a_real_control_plane_alike() {
+async fn a_manager_works_on_a_real_control_plane() {
     check(Cluster::shared().await).await;
 }

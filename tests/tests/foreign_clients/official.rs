@@ -55,8 +55,8 @@ async fn check(cluster: Cluster, informer: fn(&Cluster) -> Command) {
     merge(&maps, "first", json!({"data": {"value": "2"}})).await;
     until_events(3);
     // An object that stops matching the selector is reported as deleted.
-    let unlabelled = json!({"metadata": {"labels": {"watched": "no"}}});
-    merge(&maps, "first", unlabelled).await;
+    let unlabeled = json!({"metadata": {"labels": {"watched": "no"}}});
+    merge(&maps, "first", unlabeled).await;
     until_events(4);
     maps.delete("second", &DeleteParams::default())
         .await

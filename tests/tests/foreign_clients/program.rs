@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 /// A client that prints one document per line, and exits when its standard input closes.
 pub struct Program {
     running: Running,
-    questions: Option<ChildStdin>,
+    stdin: Option<ChildStdin>,
 }
 
 impl Program {
@@ -37,8 +37,8 @@ impl Program {
     pub fn of(mut command: Command) -> Self {
         command.stdin(Stdio::piped());
         let mut running = Running::start(command).unwrap();
-        let questions = running.stdin();
-        Self { running, questions }
+        let stdin = running.stdin();
+        Self { running, stdin }
     }
 
     /// Returns the documents printed so far.
@@ -46,57 +46,57 @@ impl Program {
         documents(&self.running.stdout())
     }
 
-    /// Waits until the client has printed `count` documents for which `holds` returns true.
+    /// Waits until the client has printed `count` documents for which `predicate` returns true.
     #[track_caller]
-    pub fn until(&self, count: usize, what: &str, holds: impl Fn(&Value) -> bool) {
+    pub fn until(&self, count: usize, description: &str, predicate: impl Fn(&Value) -> bool) {
         let enough = |text: &str| {
             documents(text)
                 .iter()
-                .filter(|document| holds(document))
+                .filter(|document| predicate(document))
                 .count()
                 >= count
         };
-        self.running.until_stdout(what, enough).unwrap();
+        self.running.until_stdout(description, enough).unwrap();
     }
 
-    /// Sends a query and returns the next document for which `is_answer` returns true.
+    /// Sends a query and returns the next document for which `is_response` returns true.
     #[track_caller]
-    pub fn ask(&mut self, question: &str, is_answer: impl Fn(&Value) -> bool) -> Value {
+    pub fn request(&mut self, query: &str, is_response: impl Fn(&Value) -> bool) -> Value {
         let before = self
             .printed()
             .iter()
-            .filter(|document| is_answer(document))
+            .filter(|document| is_response(document))
             .count();
-        let questions = self.questions.as_mut().unwrap();
-        writeln!(questions, "{question}").unwrap();
-        self.until(before + 1, question, &is_answer);
-        let mut answers = self
+        let stdin = self.stdin.as_mut().unwrap();
+        writeln!(stdin, "{query}").unwrap();
+        self.until(before + 1, query, &is_response);
+        let mut responses = self
             .printed()
             .into_iter()
-            .filter(|document| is_answer(document));
-        answers.nth(before).unwrap()
+            .filter(|document| is_response(document));
+        responses.nth(before).unwrap()
     }
 
     /// Closes the client's standard input, waits for it to exit, and returns its output.
     #[track_caller]
-    pub fn end(mut self) -> Ended {
-        drop(self.questions.take());
+    pub fn end(mut self) -> ClientOutput {
+        drop(self.stdin.take());
         self.finish()
     }
 
     /// Stops the client with SIGTERM and returns its output.
     #[track_caller]
-    pub fn terminate(self) -> Ended {
+    pub fn terminate(self) -> ClientOutput {
         self.running.signal("TERM").unwrap();
         self.finish()
     }
 
     #[track_caller]
-    fn finish(mut self) -> Ended {
-        let status = self.running.ended().unwrap();
+    fn finish(mut self) -> ClientOutput {
+        let status = self.running.wait_for_exit().unwrap();
         let log = self.running.stderr();
         assert!(status.success(), "{status}: {log}");
-        Ended {
+        ClientOutput {
             printed: self.printed(),
             log,
         }
@@ -104,23 +104,23 @@ impl Program {
 }
 
 /// The output of a client that has exited.
-pub struct Ended {
+pub struct ClientOutput {
     /// The documents that the client printed.
     pub printed: Vec<Value>,
     log: String,
 }
 
-impl Ended {
+impl ClientOutput {
     /// Returns the logged warnings and errors, each as its message followed by its error.
-    pub fn complaints(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<String> {
         self.log
             .lines()
             .filter_map(|line| {
                 let line: Value = serde_json::from_str(line)
                     .unwrap_or_else(|error| panic!("{error}: {line}: {}", self.log));
-                let of = |names: [&str; 2]| names.iter().find_map(|name| line[name].as_str());
-                let level = of(["level", "severity"]).unwrap();
-                let message = of(["msg", "message"]).unwrap();
+                let field = |names: [&str; 2]| names.iter().find_map(|name| line[name].as_str());
+                let level = field(["level", "severity"]).unwrap();
+                let message = field(["msg", "message"]).unwrap();
                 let error = line["error"].as_str();
                 let error = error.map(|error| format!(": {error}")).unwrap_or_default();
                 (!matches!(level, "info" | "debug")).then(|| format!("{message}{error}"))
@@ -131,8 +131,8 @@ impl Ended {
 
 fn documents(text: &str) -> Vec<Value> {
     // The last line may be incomplete.
-    let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    whole
+    let complete_lines = text.rfind('\n').map_or("", |end| &text[..end]);
+    complete_lines
         .lines()
         .map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}")))
         .collect()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use configurator_core::fault::FaultKind;
 use expect_test::expect;
 
-use crate::bench::{Names, Server, get, local_sink, send, shown, sink, sink_with};
+use crate::fixture::{FakeResolver, Server, get, local_sink, render, send, sink, sink_with};
 
 /// Hosts that resolve to an address that is forbidden unless it is listed.
 const FORBIDDEN: &[&str] = &[
@@ -127,11 +127,11 @@ const FORBIDDEN: &[&str] = &[
 /// No connection is attempted. An attempt would show up as an outage, or as a response if the address is the server's.
 #[tokio::test]
 async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is_made() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let port = server.port();
     let mut table = String::new();
     // Even the widest network does not cover the addresses that must be listed individually.
-    let names = Arc::new(Names::default());
+    let names = Arc::new(FakeResolver::default());
     names.set("localhost", &["127.0.0.1"]);
     names.set("localhost.", &["127.0.0.1"]);
     let strict = sink_with(&names, &[]);
@@ -271,9 +271,9 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
 /// A URL does not reveal where a name leads. Only the resolved addresses do.
 #[tokio::test]
 async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealing_it() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let port = server.port();
-    let names = Arc::new(Names::default());
+    let names = Arc::new(FakeResolver::default());
     let sink = sink_with(&names, &["*.shop.svc:* = private"]);
     for address in [
         "127.0.0.1",
@@ -307,8 +307,8 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
         // An allowed address does not hide a forbidden one.
         names.set("both.example.com", &["1.1.1.1", address]);
         for name in ["hooks.shop.svc", "hooks.example.com", "both.example.com"] {
-            let answer = send(&sink, get(format!("http://{name}{port}/"))).await;
-            let actual = shown(answer).replace(&port, ":PORT");
+            let result = send(&sink, get(format!("http://{name}{port}/"))).await;
+            let actual = render(result).replace(&port, ":PORT");
             let expected = format!(
                 "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"
             );
@@ -316,20 +316,20 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
         }
     }
     names.set("hooks.example.com", &["10.0.0.7"]);
-    let answer = send(&sink, get(format!("http://hooks.example.com{port}/"))).await;
-    assert!(!shown(answer).contains("10.0.0.7"));
+    let result = send(&sink, get(format!("http://hooks.example.com{port}/"))).await;
+    assert!(!render(result).contains("10.0.0.7"));
     names.set("hooks.example.com", &[]);
-    let answer = send(&sink, get(format!("http://hooks.example.com{port}/"))).await;
-    let actual = shown(answer).replace(&port, ":PORT");
+    let result = send(&sink, get(format!("http://hooks.example.com{port}/"))).await;
+    let actual = render(result).replace(&port, ":PORT");
     expect!["HttpUnavailable: hooks.example.com:PORT: the name has no address"].assert_eq(&actual);
     assert_eq!(server.connections(), 0);
 }
 
 #[tokio::test]
 async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let port = server.port();
-    let names = Arc::new(Names::default());
+    let names = Arc::new(FakeResolver::default());
     names.set("hooks.shop.svc", &["127.0.0.1"]);
     let mut reached = 0;
     for (listed, host) in [
@@ -346,8 +346,8 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
         ("* = ::ffff:127.0.0.1".to_owned(), "hooks.shop.svc"),
     ] {
         let sink = sink_with(&names, &[&listed]);
-        let answer = send(&sink, get(format!("http://{host}{port}/"))).await;
-        assert!(answer.is_ok(), "{listed}: {answer:?}");
+        let result = send(&sink, get(format!("http://{host}{port}/"))).await;
+        assert!(result.is_ok(), "{listed}: {result:?}");
         reached += 1;
     }
     for (listed, host) in [
@@ -364,8 +364,8 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
         ("*", "127.0.0.1"),
     ] {
         let sink = sink_with(&names, &[listed]);
-        let answer = send(&sink, get(format!("http://{host}{port}/"))).await;
-        let kind = answer.unwrap_err().kind;
+        let result = send(&sink, get(format!("http://{host}{port}/"))).await;
+        let kind = result.unwrap_err().kind;
         assert_eq!(kind, FaultKind::ResourcePermission, "{listed}");
     }
     assert_eq!(server.connections(), reached);
@@ -374,7 +374,7 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
 /// The address that was checked is the one that is used; the name stays in the request.
 #[tokio::test]
 async fn a_name_is_resolved_by_the_host_and_stays_in_the_request() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let port = server.port();
     for name in ["localhost", "LOCALHOST"] {
         let request = get(format!("http://{name}{port}/"));
@@ -395,7 +395,7 @@ async fn a_name_is_resolved_by_the_host_and_stays_in_the_request() {
 
 #[tokio::test]
 async fn a_url_must_name_its_host_plainly() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let port = server.port();
     let sink = sink(&["127.0.0.1:*", "localhost:* = 127.0.0.1 ::1", "[::1]:*"]);
     let mut table = String::new();
@@ -436,8 +436,8 @@ async fn a_url_must_name_its_host_plainly() {
         "http://①②⑦.0.0.1:PORT/",
         "http://lőcalhost:PORT/",
     ] {
-        let answer = send(&sink, get(url.replace(":PORT", &port))).await;
-        let line = shown(answer).replace(&port, ":PORT");
+        let result = send(&sink, get(url.replace(":PORT", &port))).await;
+        let line = render(result).replace(&port, ":PORT");
         table += &format!("{url}\n    {line}\n");
         assert!(!line.contains("s3cret"), "{line}");
     }
@@ -528,12 +528,11 @@ fn proxies_of_the_environment_are_not_used() {
         .unwrap();
     // A process cannot safely change its own environment, so a child process sends the request.
     if let Ok(url) = std::env::var(TARGET) {
-        let answer = runtime.block_on(send(&local_sink(), get(url)));
-        assert_eq!(answer.unwrap().http_response.unwrap().status, 200);
+        let result = runtime.block_on(send(&local_sink(), get(url)));
+        assert_eq!(result.unwrap().http_response.unwrap().status, 200);
         return;
     }
-    let (server, proxy) =
-        runtime.block_on(async { (Server::willing().await, Server::willing().await) });
+    let (server, proxy) = runtime.block_on(async { (Server::ok().await, Server::ok().await) });
     let mut other = std::process::Command::new(std::env::current_exe().unwrap());
     other.args(["--exact", TEST]).env(TARGET, server.url("/"));
     for name in ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"] {

@@ -9,7 +9,7 @@
 )]
 
 mod addresses;
-mod answers;
-mod bench;
+mod fixture;
 mod pool;
 mod requests;
+mod responses;

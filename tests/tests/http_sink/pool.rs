@@ -7,7 +7,7 @@ use configurator_core::request::ObjectRef;
 use configurator_host::sinks::Scope;
 use configurator_host::sinks::http::{HttpOptions, HttpSink};
 
-use crate::bench::{Names, Server, get, options, scope, send, send_as, sink_with};
+use crate::fixture::{FakeResolver, Server, get, options, scope, send, send_as, sink_with};
 
 fn scope_of(configurator: &str) -> Scope {
     Scope {
@@ -18,7 +18,7 @@ fn scope_of(configurator: &str) -> Scope {
 
 #[tokio::test]
 async fn the_requests_of_a_configurator_share_a_connection() {
-    let server = Server::patient().await;
+    let server = Server::keep_alive().await;
     let sink = server.sink();
     for number in 0..20 {
         let url = server.url(&format!("/{number}"));
@@ -31,7 +31,7 @@ async fn the_requests_of_a_configurator_share_a_connection() {
 /// A server may tie a login to a connection.
 #[tokio::test]
 async fn a_configurator_never_uses_the_connection_of_another() {
-    let server = Server::patient().await;
+    let server = Server::keep_alive().await;
     let sink = server.sink();
     for configurator in ["a", "b", "a", "b"] {
         let request = get(server.url("/"));
@@ -44,7 +44,7 @@ async fn a_configurator_never_uses_the_connection_of_another() {
 
 #[tokio::test]
 async fn the_operator_can_disable_connection_reuse() {
-    let server = Server::patient().await;
+    let server = Server::keep_alive().await;
     let sink = HttpSink::new(HttpOptions {
         idle_connections: 0,
         ..options(&[&server.host])
@@ -58,8 +58,8 @@ async fn the_operator_can_disable_connection_reuse() {
 /// A connection of one Configurator does not grant access to another Configurator.
 #[tokio::test]
 async fn a_name_is_checked_for_each_configurator_and_each_connection() {
-    let server = Server::patient().await;
-    let names = Arc::new(Names::default());
+    let server = Server::keep_alive().await;
+    let names = Arc::new(FakeResolver::default());
     let sink = sink_with(&names, &["hooks.shop.svc:* = private 127.0.0.1"]);
     let port = server.port();
     let url = format!("http://hooks.shop.svc{port}/");
@@ -77,8 +77,8 @@ async fn a_name_is_checked_for_each_configurator_and_each_connection() {
 /// Each port is checked separately, even if the name was already resolved for another port.
 #[tokio::test]
 async fn a_connection_to_one_port_permits_no_other() {
-    let (server, other) = (Server::patient().await, Server::patient().await);
-    let names = Arc::new(Names::default());
+    let (server, other) = (Server::keep_alive().await, Server::keep_alive().await);
+    let names = Arc::new(FakeResolver::default());
     names.set("hooks.shop.svc", &["127.0.0.1"]);
     let listed = format!("hooks.shop.svc{} = 127.0.0.1", server.port());
     let sink = sink_with(&names, &[&listed]);
@@ -94,9 +94,9 @@ async fn a_connection_to_one_port_permits_no_other() {
 async fn connections_are_kept_only_to_the_most_recently_used_servers() {
     let mut servers = Vec::new();
     for _ in 0..17 {
-        servers.push(Server::patient().await);
+        servers.push(Server::keep_alive().await);
     }
-    let names = Arc::new(Names::default());
+    let names = Arc::new(FakeResolver::default());
     let sink = sink_with(&names, &["* = 127.0.0.1"]);
     for server in servers.iter().chain(&servers[1..]) {
         send(&sink, get(server.url("/"))).await.unwrap();

@@ -2,7 +2,7 @@
 
 use configurator_core::capability::{Capabilities, HttpRule};
 use configurator_core::ceiling::Ceiling;
-use configurator_core::plan::{EntryId, Kept, Plan, PlanRules};
+use configurator_core::plan::{EarlierSuccesses, EntryId, Plan, PlanRules};
 use configurator_core::request::{
     HttpRequest, ObjectRef, Operation, Request, Requests, SecretRequest, SecretVerb,
 };
@@ -11,13 +11,13 @@ use configurator_host::sinks::Sink as _;
 use configurator_tests::unlimited::execute;
 use expect_test::{Expect, expect};
 
-use crate::bench::{Server, get, post, scope, send, sink, with_headers};
+use crate::fixture::{Server, get, post, scope, send, sink, with_headers};
 
 /// Sends a request to a server that accepts everything. Checks how the request arrives, or why it is not sent.
 async fn check_arrival(request: impl FnOnce(&Server) -> HttpRequest, expected: Expect) {
-    let server = Server::willing().await;
-    let answer = send(&server.sink(), request(&server)).await;
-    match answer {
+    let server = Server::ok().await;
+    let response = send(&server.sink(), request(&server)).await;
+    match response {
         Ok(_) => expected.assert_eq(&server.requests().join("\n")),
         Err(fault) => {
             assert_eq!(server.requests(), Vec::<String>::new(), "{fault}");
@@ -97,7 +97,7 @@ async fn a_request_arrives_as_it_was_written() {
 }
 
 #[tokio::test]
-async fn a_handler_may_bring_its_own_idempotency_key() {
+async fn a_handler_may_set_its_own_idempotency_key() {
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("IDEMPOTENCY-Key", "mine")]),
         expect![[r#"
@@ -221,7 +221,7 @@ async fn a_header_or_method_that_cannot_be_sent_is_named_and_its_value_is_not_sh
 
 #[tokio::test]
 async fn only_read_methods_are_reported_as_unchanged() {
-    let server = Server::willing().await;
+    let server = Server::ok().await;
     let sink = server.sink();
     let mut table = String::new();
     for method in ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"] {
@@ -229,8 +229,8 @@ async fn only_read_methods_are_reported_as_unchanged() {
             method: method.into(),
             ..get(server.url("/"))
         };
-        let answer = send(&sink, request).await.unwrap();
-        table += &format!("{method}: {}\n", answer.changed);
+        let response = send(&sink, request).await.unwrap();
+        table += &format!("{method}: {}\n", response.changed);
     }
     expect![[r#"
         GET: false
@@ -255,7 +255,7 @@ async fn a_url_that_is_too_long_is_refused_without_an_outage() {
 
 /// The host looks up the rule that allows a request before it sends any part of the output.
 #[test]
-fn the_plan_checks_method_and_host_before_the_sink_is_asked() {
+fn the_plan_checks_method_and_host_before_the_sink_is_called() {
     let capabilities = Capabilities {
         http: vec![HttpRule {
             hosts: vec!["hooks.example.com".into(), "*.internal.example:8443".into()],
@@ -295,7 +295,7 @@ fn the_plan_checks_method_and_host_before_the_sink_is_asked() {
                 number: 1,
             },
         };
-        let plan = Plan::of(requests, &Kept::new(), rules).unwrap();
+        let plan = Plan::of(requests, &EarlierSuccesses::new(), rules).unwrap();
         let actual = match plan.refused(time::Timestamp::from_millis(0)) {
             None => "sent".to_owned(),
             Some(results) => results[0].error.as_ref().unwrap().to_string(),

@@ -18,28 +18,28 @@ pub fn output(mut output: HandlerOutput) -> HandlerOutput {
     let requests = output.requests.resource_requests.iter_mut();
     for request in requests.chain(reads).chain(pre_terminate) {
         match &mut request.operation {
-            Operation::Kubernetes(request) => each(request.body.as_mut()),
-            Operation::Secret(request) => each(request.value.as_mut()),
-            Operation::Extension(request) => each(request.body.as_mut()),
+            Operation::Kubernetes(request) => canonicalize(request.body.as_mut()),
+            Operation::Secret(request) => canonicalize(request.value.as_mut()),
+            Operation::Extension(request) => canonicalize(request.body.as_mut()),
             Operation::Config(_) | Operation::Http(_) => {}
         }
     }
-    each(output.pass_through_args.iter_mut().map(|(_, one)| one));
-    each(output.statuses.iter_mut().map(|one| &mut one.status));
-    each(output.data.as_mut());
-    each(output.output.as_mut());
-    each(output.details.as_mut());
+    canonicalize(output.pass_through_args.iter_mut().map(|(_, item)| item));
+    canonicalize(output.statuses.iter_mut().map(|item| &mut item.status));
+    canonicalize(output.data.as_mut());
+    canonicalize(output.output.as_mut());
+    canonicalize(output.details.as_mut());
     for entry in output.desired.iter_mut().flat_map(|set| &mut set.entries) {
         match &mut entry.content {
-            Content::Kubernetes(object) => each([object]),
-            Content::Secret(secret) => each(secret.value.as_mut()),
+            Content::Kubernetes(object) => canonicalize([object]),
+            Content::Secret(secret) => canonicalize(secret.value.as_mut()),
             Content::Config(_) => {}
         }
     }
     output
 }
 
-fn each<'d>(documents: impl IntoIterator<Item = &'d mut Document>) {
+fn canonicalize<'d>(documents: impl IntoIterator<Item = &'d mut Document>) {
     for document in documents {
         *document = Document::parse(text(document.as_str())).unwrap();
     }
@@ -99,8 +99,8 @@ fn equivalent_documents_have_the_same_canonical_form() {
         ("0.10", "0.1"),
         ("12345678901234567890123", "12345678901234567890123"),
     ];
-    for (one, other) in same {
-        assert_eq!(text(one), text(other));
+    for (left, right) in same {
+        assert_eq!(text(left), text(right));
     }
     assert_ne!(text("9007199254740993"), text("9007199254740992"));
 }

@@ -8,7 +8,7 @@ use configurator_core::handler::{
 };
 use configurator_core::request::SinkName;
 use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
-use configurator_tests::pipeline_plan::Planned;
+use configurator_tests::pipeline_plan::SamplePlan;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ pub struct Case {
     #[serde(default)]
     items: u32,
     #[serde(default)]
-    batch: Vec<Batched>,
+    batch: Vec<BatchItem>,
     #[serde(default)]
     parameters: Option<String>,
     #[serde(default)]
@@ -34,11 +34,11 @@ pub struct Case {
     #[serde(default)]
     outputs: Vec<(String, String)>,
     #[serde(default)]
-    last: Option<Last>,
+    last: Option<LastEntry>,
     #[serde(default)]
     cause: Option<Value>,
     #[serde(default)]
-    plan: Option<Planned>,
+    plan: Option<SamplePlan>,
     #[serde(default)]
     pub seed: u64,
     /// True if passed-on documents are shown exactly as written.
@@ -48,7 +48,7 @@ pub struct Case {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Batched {
+struct BatchItem {
     event: String,
     object: String,
 }
@@ -56,13 +56,13 @@ struct Batched {
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Entry {
-    Group(Vec<Answer>),
-    One(Answer),
+    Group(Vec<CaseResult>),
+    One(CaseResult),
 }
 
 #[derive(Deserialize, Clone)]
 #[serde(deny_unknown_fields)]
-struct Answer {
+struct CaseResult {
     name: String,
     #[serde(default)]
     objects: Vec<String>,
@@ -100,7 +100,7 @@ struct Response {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Last {
+struct LastEntry {
     #[serde(default)]
     error: Option<String>,
     #[serde(default)]
@@ -141,7 +141,7 @@ impl Case {
             pass_through_args: documents(&self.args),
             last: self.last.as_ref().map(state),
             outputs: documents(&self.outputs),
-            plan: self.plan.as_ref().map(Planned::plan),
+            plan: self.plan.as_ref().map(SamplePlan::plan),
             context: Context {
                 configurator: "conformance".into(),
                 phase: "install".into(),
@@ -158,7 +158,7 @@ impl Case {
     }
 
     fn objects(&self) -> ResourceObject {
-        let watched = |batched: &Batched| WatchedObject {
+        let watched = |batched: &BatchItem| WatchedObject {
             object: document(&batched.object),
             event: match &*batched.event {
                 "modified" => WatchEvent::Modified,
@@ -196,36 +196,40 @@ fn document(text: &str) -> Document {
 }
 
 fn documents(texts: &[(String, String)]) -> Vec<(String, Document)> {
-    let of = |(name, text): &(String, String)| (name.clone(), document(text));
-    texts.iter().map(of).collect()
+    let convert = |(name, text): &(String, String)| (name.clone(), document(text));
+    texts.iter().map(convert).collect()
 }
 
 fn entries(entries: &[(String, Entry)]) -> Vec<(String, ResultEntry)> {
-    let of = |(name, entry): &(String, Entry)| {
+    let convert = |(name, entry): &(String, Entry)| {
         let entry = match entry {
-            Entry::One(answer) => ResultEntry::One(result(answer)),
-            Entry::Group(answers) => ResultEntry::Group(answers.iter().map(result).collect()),
+            Entry::One(case_result) => ResultEntry::One(result(case_result)),
+            Entry::Group(results) => ResultEntry::Group(results.iter().map(result).collect()),
         };
         (name.clone(), entry)
     };
-    entries.iter().map(of).collect()
+    entries.iter().map(convert).collect()
 }
 
-fn result(answer: &Answer) -> RequestResult {
-    let sink = match (answer.sink, &answer.response) {
+fn result(case_result: &CaseResult) -> RequestResult {
+    let sink = match (case_result.sink, &case_result.response) {
         (Some(sink), _) => sink,
         (None, Some(_)) => SinkName::Http,
         (None, None) => SinkName::Kubernetes,
     };
     RequestResult {
-        request_name: answer.name.clone(),
+        request_name: case_result.name.clone(),
         sink,
-        is_declarative: answer.declarative,
-        query_objects: answer.objects.iter().map(|text| document(text)).collect(),
+        is_declarative: case_result.declarative,
+        query_objects: case_result
+            .objects
+            .iter()
+            .map(|text| document(text))
+            .collect(),
         created: NOW.parse().unwrap(),
-        finished: (!answer.declarative).then(|| NOW.parse().unwrap()),
-        error: answer.error.as_ref().map(fault),
-        http_response: answer.response.as_ref().map(|response| HttpResponse {
+        finished: (!case_result.declarative).then(|| NOW.parse().unwrap()),
+        error: case_result.error.as_ref().map(fault),
+        http_response: case_result.response.as_ref().map(|response| HttpResponse {
             status: response.status,
             headers: response.headers.clone(),
             body: match response.bytes.as_slice() {
@@ -246,7 +250,7 @@ fn fault(failure: &Failure) -> Fault {
     }
 }
 
-fn state(last: &Last) -> HandlerState {
+fn state(last: &LastEntry) -> HandlerState {
     HandlerState {
         failed: last.error.is_some(),
         fatal: last.fatal,

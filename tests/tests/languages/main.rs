@@ -8,12 +8,12 @@
 
 mod canonical;
 mod case;
-mod mistakes;
+mod errors;
 mod scenarios;
 mod templates;
 mod transcript;
 mod tutorials;
-mod walk;
+mod walkthrough;
 
 use std::path::{Path, PathBuf};
 
@@ -39,19 +39,19 @@ fn check(language: &str) {
     .unwrap();
     let module = runtime.load_blocking(&bytes, language).unwrap();
     let cases = cases();
-    let mut text = transcript::described(module.description());
+    let mut text = transcript::render_description(module.description());
     for case in &cases {
-        let actual = transcript::called(&runtime, &module, case);
+        let actual = transcript::render_call(&runtime, &module, case);
         assert_eq!(
             actual,
-            transcript::called(&runtime, &module, case),
+            transcript::render_call(&runtime, &module, case),
             "{}: the same input produced different outputs",
             case.name
         );
         text.push_str(&actual);
     }
     expect_file![guests::workspace().join("tests/modules/conformance/golden.txt")].assert_eq(&text);
-    transcript::check_chance(&runtime, &module);
+    transcript::check_seeded_rng(&runtime, &module);
     scenarios::check(language, folder);
 }
 
@@ -109,10 +109,10 @@ async fn all_languages_configure_a_real_application_identically() -> Result<()> 
     let Some(application) = scenarios::application()? else {
         return Ok(());
     };
-    let expected = scenarios::configured("rust", &application).await?;
+    let expected = scenarios::configured_keys("rust", &application).await?;
     assert_eq!(expected.len(), 12, "{expected:?}");
     for language in ["go", "javascript", "python", "c"] {
-        let keys = scenarios::configured(language, &application).await?;
+        let keys = scenarios::configured_keys(language, &application).await?;
         assert_eq!(keys, expected, "{language}");
     }
     Ok(())

@@ -8,7 +8,7 @@ use configurator_host::module_source::ModuleDirectory;
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
 use configurator_tests::guests;
-use configurator_tests::world::{Place, World, read};
+use configurator_tests::world::{StoreLocation, World, read};
 use serde_json::Value;
 
 /// Runs the scenarios of `workload-config` and of the language's example with the modules in this folder.
@@ -20,27 +20,33 @@ pub fn check(language: &str, modules: PathBuf) {
     })
     .unwrap();
     let example = format!("examples/{language}-hello");
-    let mut wrong = Vec::new();
-    for (folder, at_least) in [("configurators/workload-config", 3), (&*example, 1)] {
+    let mut problems = Vec::new();
+    for (folder, min_files) in [("configurators/workload-config", 3), (&*example, 1)] {
         let files = Scenario::files(&guests::workspace().join(folder)).unwrap();
-        assert!(files.len() >= at_least, "{folder} has too few scenarios");
+        assert!(files.len() >= min_files, "{folder} has too few scenarios");
         for file in files {
             let mut scenario = Scenario::read(&file).unwrap();
             scenario.modules.push(modules.clone());
             let played = simulator.play(&scenario).unwrap();
-            for mistake in played.mistakes(&scenario).unwrap() {
-                wrong.push(format!("{folder} {}: {mistake}", scenario.name()));
+            for problem in played.problems(&scenario).unwrap() {
+                problems.push(format!("{folder} {}: {problem}", scenario.name()));
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
 
 /// Runs this language's `workload-config` on a real application, and returns every key of the config store with its value. The key's owner
 /// is omitted, because uids differ between runs.
-pub async fn configured(language: &str, application: &[Value]) -> Result<Vec<(String, String)>> {
+pub async fn configured_keys(
+    language: &str,
+    application: &[Value],
+) -> Result<Vec<(String, String)>> {
     let modules = ModuleDirectory::new(super::modules(language));
-    let world = World::start_at(&Place::default(), |builder| builder.modules(modules)).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.modules(modules)
+    })
+    .await?;
     world.configure("workload-config", |_| {}).await?;
     for object in application {
         world.apply(object).await?;

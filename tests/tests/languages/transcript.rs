@@ -16,11 +16,11 @@ use crate::canonical;
 use crate::case::Case;
 
 /// Renders the handlers, in order.
-pub fn described(description: &ModuleDescription) -> String {
+pub fn render_description(description: &ModuleDescription) -> String {
     let mut text = String::from("handlers\n");
     for handler in &description.handlers {
-        let written = |document: &Option<Document>| {
-            document.as_ref().map(|one| canonical::text(one.as_str()))
+        let canonical_text = |document: &Option<Document>| {
+            document.as_ref().map(|json| canonical::text(json.as_str()))
         };
         writeln!(
             text,
@@ -29,8 +29,8 @@ pub fn described(description: &ModuleDescription) -> String {
             handler.description,
             handler.view,
             handler.accepts,
-            written(&handler.parameters_schema),
-            written(&handler.capabilities)
+            canonical_text(&handler.parameters_schema),
+            canonical_text(&handler.capabilities)
         )
         .unwrap();
     }
@@ -38,15 +38,15 @@ pub fn described(description: &ModuleDescription) -> String {
 }
 
 /// Calls a handler and renders its output and its log.
-pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> String {
+pub fn render_call(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> String {
     let lines: Arc<Mutex<Vec<LogLine>>> = Arc::default();
-    let kept = Arc::clone(&lines);
+    let log = Arc::clone(&lines);
     let report = runtime.call_blocking(
         module,
         &case.handler,
         &case.input(),
         &CallLimits::default(),
-        Arc::new(move |line| kept.lock().unwrap().push(line)),
+        Arc::new(move |line| log.lock().unwrap().push(line)),
     );
     let mut text = format!("\n# {}\n", case.name);
     match report.result {
@@ -143,14 +143,14 @@ fn write_output(text: &mut String, output: HandlerOutput) {
             writeln!(text, "  before a deletion {request:?}").unwrap();
         }
     }
-    let rest = [
+    let remaining = [
         ("next", next),
         ("data", data.map(|data| data.to_string())),
         ("progress", progress.map(|progress| format!("{progress:?}"))),
         ("output", output.map(|output| output.to_string())),
         ("details", details.map(|details| details.to_string())),
     ];
-    for (name, value) in rest {
+    for (name, value) in remaining {
         if let Some(value) = value {
             writeln!(text, "{name} {value}").unwrap();
         }
@@ -169,8 +169,8 @@ fn shortened(document: &str) -> String {
 }
 
 /// Checks that the language's generator returns the same number for the same seed, and a different number for a different seed.
-pub fn check_chance(runtime: &GuestRuntime, module: &Arc<Module>) {
-    let number = |seed| called(runtime, module, &Case::of_seed("random", seed));
+pub fn check_seeded_rng(runtime: &GuestRuntime, module: &Arc<Module>) {
+    let number = |seed| render_call(runtime, module, &Case::of_seed("random", seed));
     assert_eq!(number(1), number(1));
     assert_ne!(number(1), number(2));
 }

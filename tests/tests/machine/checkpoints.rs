@@ -5,16 +5,16 @@ use std::sync::Arc;
 use anyhow::Result;
 use configurator_host::clock::SystemClock;
 use configurator_host::testplane::{FaultMode, TestSupport};
-use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::definition;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use super::things::*;
 
 /// Returns a machine whose first step reports a status in each of three entries.
-fn counting(interval: &str, last: Value) -> Value {
+fn counting_machine(interval: &str, last: Value) -> Value {
     let count = json!([
         {"again": true, "status": {"made": {"first": 1}}},
         {"again": true, "status": {"made": {"second": 2}}},
@@ -28,31 +28,31 @@ fn counting(interval: &str, last: Value) -> Value {
 }
 
 /// Starts the machine, and returns when its third entry waits for the config store.
-async fn held(place: &Place, interval: &str) -> Result<(Things, Gate)> {
-    let (world, gate) = held_at(place).await?;
+async fn start_blocked(location: &StoreLocation, interval: &str) -> Result<(Things, Gate)> {
+    let (world, gate) = start_gated(location).await?;
     let last = json!({"requests": [{"name": "put", "put": {"key": "count", "value": "{cause}"}}]});
-    world.apply(&counting(interval, last)).await?;
+    world.apply(&counting_machine(interval, last)).await?;
     world.apply(&thing("one", json!({}))).await?;
     gate.arrivals(1).await;
     Ok((Things { world }, gate))
 }
 
-async fn made(things: &Things) -> Result<String> {
+async fn reported_status(things: &Things) -> Result<String> {
     Ok(things.get("one").await?["status"]["made"].to_string())
 }
 
 async fn check_writes(interval: &str, expected: Expect) -> Result<()> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let client = servers.cluster.client.clone();
     let support = TestSupport::new(client, Arc::new(SystemClock), FaultMode::Forbidden);
     let world =
         World::start_on(servers, |builder| support.configure(builder, |sinks| sinks)).await?;
     world.apply(&definition("Thing")).await?;
-    world.apply(&counting(interval, json!({}))).await?;
+    world.apply(&counting_machine(interval, json!({}))).await?;
     world.apply(&thing("one", json!({}))).await?;
     let things = Things { world };
     things.until_phase("Done").await?;
-    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    assert_eq!(reported_status(&things).await?, r#"{"first":1,"second":2}"#);
     things.world.stop().await?;
     let requests = support.requests("things").into_iter();
     let writes = requests.filter(|(class, _)| class.resource == "things/status");
@@ -73,7 +73,7 @@ async fn entries_within_the_interval_share_their_writes() -> Result<()> {
 
 /// Returns how often the host reads the object for a step of four entries. The second entry sends these requests.
 async fn count_reads(requests: Value) -> Result<u64> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let client = servers.cluster.client.clone();
     let support = TestSupport::new(client, Arc::new(SystemClock), FaultMode::Forbidden);
     let world =
@@ -113,12 +113,12 @@ async fn entries_within_the_interval_read_the_object_again_only_after_writing_it
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn deferred_writes_are_made_at_the_deadline_while_an_entry_runs() -> Result<()> {
-    let (things, gate) = held(&Place::default(), "500ms").await?;
-    let is_written = || async { Ok(made(&things).await?.contains("second")) };
+async fn deferred_writes_are_flushed_at_the_deadline_while_an_entry_runs() -> Result<()> {
+    let (things, gate) = start_blocked(&StoreLocation::default(), "500ms").await?;
+    let is_written = || async { Ok(reported_status(&things).await?.contains("second")) };
     things.world.until("the status", is_written).await?;
     things.until_phase("Work").await?;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     things.until_phase("Done").await?;
     things.world.stop().await
 }
@@ -126,24 +126,24 @@ async fn deferred_writes_are_made_at_the_deadline_while_an_entry_runs() -> Resul
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failure_writes_the_deferred_status() -> Result<()> {
     let failing = json!({"fail": {"message": "no", "isFatal": true}});
-    let things = Things::declared(&counting("1h", failing)).await?;
+    let things = Things::with_configurator(&counting_machine("1h", failing)).await?;
     things.until_phase("Failed").await?;
-    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    assert_eq!(reported_status(&things).await?, r#"{"first":1,"second":2}"#);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_host_that_stops_stores_the_deferred_state() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let (things, gate) = held(&place, "1h").await?;
+    let (things, gate) = start_blocked(&location, "1h").await?;
     assert_eq!(things.get("one").await?["status"], Value::Null);
     things.world.begin_stop().await;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     things.world.stop().await?;
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.until_phase("Done").await?;
     assert_eq!(things.key("after").await?.as_deref(), Some("recovered"));
     things.world.stop().await
@@ -152,20 +152,20 @@ async fn a_host_that_stops_stores_the_deferred_state() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deferred_status_that_is_refused_fails_one_entry() -> Result<()> {
     let large = json!([{"again": true, "status": {"made": {"large": "x".repeat(100_000)}}}, {}]);
-    let things = Things::with(json!({"checkpointInterval": "1h", "phases": [
+    let things = Things::with_machine(json!({"checkpointInterval": "1h", "phases": [
         {"name": "Work", "onDone": "Done", "onError": "Report", "serial": [steps("large", large)]},
         {"name": "Report", "onDone": "Done", "serial": [step("small", json!({"status": {"made": {"small": 1}}}))]},
         {"name": "Done", "terminal": true},
     ]}))
     .await?;
     things.until_phase("Done").await?;
-    assert_eq!(made(&things).await?, r#"{"small":1}"#);
+    assert_eq!(reported_status(&things).await?, r#"{"small":1}"#);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_state_is_stored_before_requests_that_are_sent_only_once() -> Result<()> {
-    let (world, gate) = held_at(&Place::default()).await?;
+    let (world, gate) = start_gated(&StoreLocation::default()).await?;
     let mut once = put("once", "1");
     once["once"] = json!(true);
     world
@@ -185,21 +185,21 @@ async fn the_state_is_stored_before_requests_that_are_sent_only_once() -> Result
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_repeats_the_entries_since_the_last_write() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let (things, _gate) = held(&place, "1h").await?;
-    assert_eq!(made(&things).await?, "null");
+    let (things, _gate) = start_blocked(&location, "1h").await?;
+    assert_eq!(reported_status(&things).await?, "null");
     things.world.kill().await?;
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.until_phase("Done").await?;
-    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    assert_eq!(reported_status(&things).await?, r#"{"first":1,"second":2}"#);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_command_writes_the_deferred_state() -> Result<()> {
-    let (things, _gate) = held(&Place::default(), "1h").await?;
+    let (things, _gate) = start_blocked(&StoreLocation::default(), "1h").await?;
     things
         .command("Signal", json!({"signal": {"name": "any"}}))
         .await?;

@@ -1,9 +1,9 @@
 //! A failure is retried, ends the phase, or waits for a person to decide.
 
 use anyhow::Result;
-use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::definition;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
 use serde_json::{Value, json};
 
@@ -25,7 +25,7 @@ async fn a_step_fails_permanently_past_its_threshold_and_can_be_resumed() -> Res
         })
     };
     let failing = json!({"fail": {"message": "attempt {attempt}"}});
-    let things = Things::with(spec(failing)).await?;
+    let things = Things::with_machine(spec(failing)).await?;
     things.until_phase("Interrupted").await?;
     expect![[r#"
         Interrupted
@@ -33,10 +33,10 @@ async fn a_step_fails_permanently_past_its_threshold_and_can_be_resumed() -> Res
             first: done
             second: fatal, error "still failing after 3 attempts: attempt 3"
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     let first = things.key("first").await?;
-    let well = json!({"requests": [{"name": "put", "put": {"key": "second", "value": "{attempt} {cause}"}}]});
-    things.world.apply(&machine(spec(well))).await?;
+    let succeeding = json!({"requests": [{"name": "put", "put": {"key": "second", "value": "{attempt} {cause}"}}]});
+    things.world.apply(&machine(spec(succeeding))).await?;
     things.until_generation().await?;
     assert_eq!(things.command("Resume", json!({})).await?, "done");
     things.until_phase("Done").await?;
@@ -47,7 +47,7 @@ async fn a_step_fails_permanently_past_its_threshold_and_can_be_resumed() -> Res
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_error_code_has_a_remedy_or_guidance_for_the_user() -> Result<()> {
-    let things = Things::with(json!({
+    let things = Things::with_machine(json!({
         "requeueAfter": "20ms",
         "phases": [
             {"name": "Work", "onDone": "Done", "onError": "Interrupted", "serial": [
@@ -76,13 +76,13 @@ async fn an_error_code_has_a_remedy_or_guidance_for_the_user() -> Result<()> {
             busy: fatal, error {"code":"ENI_BUSY","message":"busy"}, guidance "Detach it in the **console**, then resume."
             quota: done
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_that_lasts_too_long_has_failed() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "onError": "Interrupted", "serial": [{
             "name": "slow", "handler": "root", "timeout": "100ms",
             "parameters": {"script": {"wait": {"signals": ["never"]}}},
@@ -97,16 +97,16 @@ async fn a_step_that_lasts_too_long_has_failed() -> Result<()> {
           Work: fatal, error "\"slow\" took longer than 100ms"
             slow: fatal, error "\"slow\" took longer than 100ms"
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Result<()> {
-    let gate = Gate::new(Pass::Unavailable);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    let gate = Gate::new(GateMode::Unavailable);
+    let sink_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     let things = Things { world };
@@ -125,17 +125,17 @@ async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Re
         Interrupted
           Work: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
             bind: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
-    "#]].assert_eq(&things.drawn("one").await?);
+    "#]].assert_eq(&things.render_state("one").await?);
     assert_eq!(gate.refused(), 1, "the request must not be resent");
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_waits_for_an_unavailable_sink() -> Result<()> {
-    let gate = Gate::new(Pass::Unavailable);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    let gate = Gate::new(GateMode::Unavailable);
+    let sink_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     let things = Things { world };
@@ -150,7 +150,7 @@ async fn a_step_waits_for_an_unavailable_sink() -> Result<()> {
         .world
         .until("a request is refused", || async { Ok(gate.refused() > 0) })
         .await?;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     things.until_phase("Done").await?;
     things.world.stop().await
 }

@@ -7,7 +7,7 @@ use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use configurator_host::observer::{MachineNotice, RunObserver};
 use configurator_tests::machine::definition;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
 use serde_json::{Value, json};
 
@@ -51,7 +51,7 @@ spec:
             InitMeta: done
             PrepareStorage: done
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     assert_eq!(things.key("storage").await?.as_deref(), Some("1"));
     things.world.stop().await
 }
@@ -80,8 +80,8 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
                 let found = configurators.get("things").await?.data;
                 let conditions = found["status"]["conditions"].as_array().cloned();
                 let mut conditions = conditions.unwrap_or_default().into_iter();
-                let is_it = |condition: &Value| condition["type"] == "ModuleLoaded";
-                let loaded = conditions.find(is_it).unwrap_or_default();
+                let is_module_loaded = |condition: &Value| condition["type"] == "ModuleLoaded";
+                let loaded = conditions.find(is_module_loaded).unwrap_or_default();
                 assert_eq!(found["status"]["previousModuleDigest"], Value::Null);
                 Ok(loaded["reason"] == reason)
             })
@@ -108,8 +108,8 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
 }
 
 /// Sets up an interrupted flow that resumes on a signal. Then starts another flow with this policy for unfinished flows.
-async fn another_begins(when_unfinished: &str) -> Result<Things> {
-    let things = Things::with(json!({
+async fn start_second_flow(when_unfinished: &str) -> Result<Things> {
+    let things = Things::with_machine(json!({
         "phases": [
             {"name": "Creating", "flow": "create", "onDone": "Running", "onError": "Interrupted"},
             {"name": "Interrupted", "stable": true, "events": [{"when": "object.spec.go == true", "to": "Modifying"}]},
@@ -138,8 +138,8 @@ async fn another_begins(when_unfinished: &str) -> Result<Things> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unfinished_flow_is_finished_before_another_begins() -> Result<()> {
-    let things = another_begins("Finish").await?;
+async fn an_unfinished_flow_is_finished_before_another_starts() -> Result<()> {
+    let things = start_second_flow("Finish").await?;
     things.until_phase("Running").await?;
     expect![[r#"
         Running
@@ -148,15 +148,15 @@ async fn an_unfinished_flow_is_finished_before_another_begins() -> Result<()> {
           Modifying: done
             modify: done
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     assert!(things.key("create").await?.is_some());
     assert!(things.key("modify").await?.is_some());
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unfinished_flow_is_cancelled_when_the_next_flow_is_set_to_cancel_it() -> Result<()> {
-    let things = another_begins("Cancel").await?;
+async fn an_unfinished_flow_is_canceled_when_the_next_flow_is_set_to_cancel_it() -> Result<()> {
+    let things = start_second_flow("Cancel").await?;
     things.until_phase("Running").await?;
     assert_eq!(things.key("create").await?, None);
     assert!(things.key("modify").await?.is_some());
@@ -167,7 +167,7 @@ async fn an_unfinished_flow_is_cancelled_when_the_next_flow_is_set_to_cancel_it(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flow_can_refuse_to_start_while_another_is_unfinished() -> Result<()> {
-    let things = another_begins("Refuse").await?;
+    let things = start_second_flow("Refuse").await?;
     let refused = "configurator_flows_total{configurator_namespace=\"\",configurator=\"things\",flow=\"modify\",outcome=\"refused\"}";
     things
         .world
@@ -184,7 +184,7 @@ async fn a_flow_can_refuse_to_start_while_another_is_unfinished() -> Result<()> 
 }
 
 /// Returns a machine whose flow waits for a signal and then runs `step`.
-fn waits_and_then(step: Value) -> Value {
+fn wait_then_run(step: Value) -> Value {
     machine(json!({
         "phases": [
             {"name": "Work", "flow": "work", "onDone": "Done", "onError": "Interrupted"},
@@ -199,24 +199,24 @@ fn waits_and_then(step: Value) -> Value {
 }
 
 /// Creates one Thing whose flow waits.
-async fn waiting(step: Value) -> Result<Things> {
+async fn start_waiting(step: Value) -> Result<Things> {
     let things = Things::start().await?;
-    things.world.apply(&waits_and_then(step)).await?;
+    things.world.apply(&wait_then_run(step)).await?;
     things.world.apply(&thing("one", json!({}))).await?;
-    things.until_node("Work/wait", has_begun).await?;
+    things.until_node("Work/wait", has_started).await?;
     Ok(things)
 }
 
-fn has_begun(node: &Value) -> bool {
+fn has_started(node: &Value) -> bool {
     node.get("startTime").is_some()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_flow_keeps_the_definition_that_it_started_with() -> Result<()> {
-    let things = waiting(put("earlier", "1")).await?;
+    let things = start_waiting(put("earlier", "1")).await?;
     things
         .world
-        .apply(&waits_and_then(put("later", "1")))
+        .apply(&wait_then_run(put("later", "1")))
         .await?;
     things.until_generation().await?;
     let go = || json!({"signal": {"name": "go"}});
@@ -226,7 +226,7 @@ async fn a_running_flow_keeps_the_definition_that_it_started_with() -> Result<()
     assert_eq!(things.key("later").await?, None);
 
     things.command("Restart", json!({})).await?;
-    things.until_node("Work/wait", has_begun).await?;
+    things.until_node("Work/wait", has_started).await?;
     things.command("Signal", go()).await?;
     things.until_phase("Done").await?;
     assert_eq!(things.key("later").await?.as_deref(), Some("1"));
@@ -235,7 +235,7 @@ async fn a_running_flow_keeps_the_definition_that_it_started_with() -> Result<()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flow_with_a_tampered_tree_is_not_run() -> Result<()> {
-    let things = waiting(put("earlier", "1")).await?;
+    let things = start_waiting(put("earlier", "1")).await?;
     let trees = things.world.config.scan("trees/").await?;
     let forged = trees
         .into_iter()
@@ -243,19 +243,19 @@ async fn a_flow_with_a_tampered_tree_is_not_run() -> Result<()> {
     things.world.config.write(forged.collect(), &[]).await?;
     things
         .world
-        .apply(&waits_and_then(put("later", "1")))
+        .apply(&wait_then_run(put("later", "1")))
         .await?;
     things.until_generation().await?;
-    let why = things.until_failed().await?;
-    expect![[r#"the stored state is not trusted, so the machine stops: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c is missing from the config store or was modified. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&why);
+    let reason = things.until_failed().await?;
+    expect![[r#"the stored state is not trusted, so the machine stops: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c is missing from the config store or was modified. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&reason);
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flow_whose_handler_was_removed_is_interrupted() -> Result<()> {
     let then = json!({"name": "then", "handler": "remedy"});
-    let things = waiting(then.clone()).await?;
-    let mut other = waits_and_then(then);
+    let things = start_waiting(then.clone()).await?;
+    let mut other = wait_then_run(then);
     other["spec"]["module"]["file"] = "nothing.wasm".into();
     other["spec"]["machine"]["flows"] = json!({"work": {"serial": [{"handler": "root"}]}});
     things.world.apply(&other).await?;
@@ -269,7 +269,7 @@ async fn a_flow_whose_handler_was_removed_is_interrupted() -> Result<()> {
           Work: fatal, error "the module does not have the handler \"remedy\" any more; it has: root"
             then: fatal, error "the module does not have the handler \"remedy\" any more; it has: root"
             wait: done
-    "#]].assert_eq(&things.drawn("one").await?);
+    "#]].assert_eq(&things.render_state("one").await?);
     things.world.stop().await
 }
 
@@ -278,7 +278,7 @@ async fn a_flow_whose_handler_was_removed_is_interrupted() -> Result<()> {
 struct Journal(Arc<Mutex<Vec<String>>>);
 
 impl RunObserver for Journal {
-    fn machine_noticed(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
+    fn on_machine_notice(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
         let notice = format!("{object}: {notice:?}");
         // Omit the duration and the Command's identity.
         let summary = notice
@@ -294,7 +294,10 @@ impl RunObserver for Journal {
 async fn an_embedder_is_notified_before_and_after_each_step_and_flow() -> Result<()> {
     let journal = Journal::default();
     let observer = journal.clone();
-    let world = World::start_at(&Place::default(), |builder| builder.observer(observer)).await?;
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.observer(observer)
+    })
+    .await?;
     let things = Things { world };
     things.world.apply(&definition("Thing")).await?;
     let first = json!({"fail": {"message": "no", "causes": ["entered", "again"]}});

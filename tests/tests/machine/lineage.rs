@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::{Machine, definition};
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::expect;
 use kube::api::{Api, DynamicObject, PostParams};
 use serde_json::{Value, json};
@@ -43,16 +43,16 @@ async fn refusal(things: &Things) -> Result<String> {
     let outcome = things.command("Signal", go());
     tokio::select! {
         outcome = outcome => panic!("the machine continued: {outcome:?}"),
-        why = things.until_failed() => why,
+        reason = things.until_failed() => reason,
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_machine_continues_when_its_configurator_is_recreated() -> Result<()> {
-    let things = Things::with(spec()).await?;
+    let things = Things::with_machine(spec()).await?;
     until_waiting(&things).await?;
-    things.drop_key("before").await?;
-    things.drop_configurator().await?;
+    things.delete_key("before").await?;
+    things.delete_configurator().await?;
     things.world.apply(&machine(spec())).await?;
     assert_eq!(things.command("Signal", go()).await?, "done");
     things.until_phase("Done").await?;
@@ -62,18 +62,18 @@ async fn a_machine_continues_when_its_configurator_is_recreated() -> Result<()> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Result<()> {
-    let things = Things::with(spec()).await?;
+    let things = Things::with_machine(spec()).await?;
     until_waiting(&things).await?;
     let older = things.get("one").await?["status"].clone();
     assert_eq!(things.command("Signal", go()).await?, "done");
     things.until_phase("Done").await?;
     things.world.settled(&["things"]).await?;
-    things.drop_key("sent").await?;
-    things.drop_configurator().await?;
+    things.delete_key("sent").await?;
+    things.delete_configurator().await?;
     things.put_status(&older).await?;
     things.world.apply(&machine(spec())).await?;
-    let why = refusal(&things).await?;
-    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 6 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    let reason = refusal(&things).await?;
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 6 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.key("sent").await?, None, "nothing is sent twice");
     // A person restarts the machine.
     assert_eq!(things.command("Restart", json!({})).await?, "done");
@@ -83,7 +83,7 @@ async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Resul
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_does_not_move_between_configurators() -> Result<()> {
-    let things = Things::with(spec()).await?;
+    let things = Things::with_machine(spec()).await?;
     until_waiting(&things).await?;
     let mut other = machine(spec());
     other["metadata"]["name"] = json!("others");
@@ -97,7 +97,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     things.until_phase("Done").await?;
     things.world.settled(&["things"]).await?;
     let moved = things.get("one").await?["status"].clone();
-    things.drop_key("sent").await?;
+    things.delete_key("sent").await?;
     things.world.apply(&other).await?;
     things
         .merge(json!({"metadata": {"labels": {"other": "yes"}}}))
@@ -122,32 +122,32 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
         .merge_status(json!({"status": {"other": moved}}))
         .await?;
     let outcome = others.command("one", "Signal", go());
-    let why = tokio::select! {
+    let reason = tokio::select! {
         outcome = outcome => panic!("the machine continued: {outcome:?}"),
-        why = things.until_failed_in("others") => why?,
+        reason = things.until_failed_in("others") => reason?,
     };
-    expect!["the stored state is not trusted, so the machine stops: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     things.world.stop().await
 }
 
 /// Before the host sends a request that must not be repeated, it records that state's revision in the config store.
-async fn a_rollback_does_not_send_again(place: Value) -> Result<String> {
-    let servers = Place::default().open().await?;
-    let gate = Gate::new(Pass::Open);
-    let before = gate.clone();
+async fn refusal_after_rollback(state_location: Value) -> Result<String> {
+    let servers = StoreLocation::default().open().await?;
+    let gate = Gate::new(GateMode::Open);
+    let sink_gate = gate.clone();
     let world = World::start_on(servers.clone(), |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+        builder.decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     let things = Things { world };
     things.world.apply(&definition("Thing")).await?;
     let mut spec = spec();
-    spec["state"] = place;
+    spec["state"] = state_location;
     things.world.apply(&machine(spec)).await?;
     things.world.apply(&thing("one", json!({}))).await?;
     until_waiting(&things).await?;
     let older = things.get("one").await?["status"].clone();
-    gate.set(Pass::Held);
+    gate.set(GateMode::Held);
     let arrived = gate.arrived();
     let _ = things
         .machine()
@@ -156,16 +156,16 @@ async fn a_rollback_does_not_send_again(place: Value) -> Result<String> {
         .await?;
     gate.arrivals(arrived + 1).await;
     things.world.kill().await?;
-    put_back(&servers, &older).await?;
+    restore_status(&servers, &older).await?;
     let world = World::start_on(servers, |builder| builder).await?;
     let things = Things { world };
-    let why = refusal(&things).await?;
+    let reason = refusal(&things).await?;
     assert_eq!(things.key("sent").await?, None, "nothing is sent twice");
     things.world.stop().await?;
-    Ok(why)
+    Ok(reason)
 }
 
-async fn put_back(servers: &Servers, status: &Value) -> Result<()> {
+async fn restore_status(servers: &Servers, status: &Value) -> Result<()> {
     let client = &servers.cluster.client;
     let things: Api<DynamicObject> =
         configurator_host::objects::api(client, "example.org/v1", "Thing", "default").await?;
@@ -181,14 +181,14 @@ async fn put_back(servers: &Servers, status: &Value) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_is_not_sent_again_after_a_rollback_of_the_status() -> Result<()> {
-    let why = a_rollback_does_not_send_again(json!({"in": "Status"})).await?;
-    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    let reason = refusal_after_rollback(json!({"in": "Status"})).await?;
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Result<()> {
-    let world = World::start_at(&Place::default(), |builder| {
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder.state_retention(Duration::ZERO)
     })
     .await?;
@@ -197,7 +197,7 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
     things.world.apply(&machine(spec())).await?;
     things.world.apply(&thing("one", json!({}))).await?;
     until_waiting(&things).await?;
-    things.drop_configurator().await?;
+    things.delete_configurator().await?;
     things
         .world
         .until("the records are removed", || async {
@@ -207,8 +207,8 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
         })
         .await?;
     things.world.apply(&machine(spec())).await?;
-    let why = refusal(&things).await?;
-    expect!["the stored state is not trusted, so the machine stops: the config store has no record of it: it is a state of another Configurator, or the record was removed. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    let reason = refusal(&things).await?;
+    expect!["the stored state is not trusted, so the machine stops: the config store has no record of it: it is a state of another Configurator, or the record was removed. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     until_waiting(&things).await?;
     things.world.stop().await
@@ -216,9 +216,9 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn records_are_kept_for_a_configurator_that_may_be_recreated() -> Result<()> {
-    let things = Things::with(spec()).await?;
+    let things = Things::with_machine(spec()).await?;
     until_waiting(&things).await?;
-    things.drop_configurator().await?;
+    things.delete_configurator().await?;
     let keys = async |prefix: &str| anyhow::Ok(things.world.config.scan(prefix).await?.len());
     things
         .world

@@ -8,7 +8,7 @@ use super::things::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_object_goes_through_its_phases_to_the_end() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {
             "name": "PreFlight", "onDone": "InFlight", "onError": "Failed", "view": "CheckList",
             "parallel": [put("account", "1"), put("quota", "1")],
@@ -39,7 +39,7 @@ async fn an_object_goes_through_its_phases_to_the_end() -> Result<()> {
             account: done
             quota: done
     "#]]
-    .assert_eq(&things.drawn("one").await?);
+    .assert_eq(&things.render_state("one").await?);
     expect![[r#"[{"body":null,"error":null,"name":"put","objects":["{\"key\":\"basic/account\",\"value\":\"1\"}"],"status":null},{"body":null,"error":null,"name":"put","objects":["{\"key\":\"basic/quota\",\"value\":\"1\"}"],"status":null}]"#]].assert_eq(&things.key("first").await?.unwrap());
     expect![[r#"InFlight/first={"made":"x"} | to-second=7"#]]
         .assert_eq(&things.key("second").await?.unwrap());
@@ -49,7 +49,7 @@ async fn an_object_goes_through_its_phases_to_the_end() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stable_phase_is_left_when_an_event_condition_is_true() -> Result<()> {
-    let things = Things::with(json!({
+    let things = Things::with_machine(json!({
         "initialPhase": "Creating",
         "phases": [
             {"name": "Running", "stable": true, "events": [
@@ -91,19 +91,23 @@ async fn an_object_in_a_terminal_phase_is_left_alone_until_it_is_deleted() -> Re
     spec["parameters"] = json!({
         "script": {"requests": [{"name": "put", "put": {"key": "gone", "value": "1"}}]},
     });
-    let things = Things::declared(&configurator).await?;
+    let things = Things::with_configurator(&configurator).await?;
     things.until_phase("Done").await?;
     let work = things.key("work").await?;
-    things.drop_key("work").await?;
+    things.delete_key("work").await?;
     things.merge(json!({"spec": {"changed": true}})).await?;
     things.world.settled(&["things"]).await?;
     assert!(work.is_some());
-    assert_eq!(things.key("work").await?, None, "the phase must not run again");
+    assert_eq!(
+        things.key("work").await?,
+        None,
+        "the phase must not run again"
+    );
     things.delete().await?;
     things
         .world
         .until("the object is deleted", || async {
-            Ok(things.all().await?.get_opt("one").await?.is_none())
+            Ok(things.api().await?.get_opt("one").await?.is_none())
         })
         .await?;
     assert!(things.key("gone").await?.is_some());
@@ -113,7 +117,7 @@ async fn an_object_in_a_terminal_phase_is_left_alone_until_it_is_deleted() -> Re
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_handler_may_name_the_phase_that_follows() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "onError": "Elsewhere", "serial": [step("leap", json!({"next": "Elsewhere"})), put("after", "1")]},
         {"name": "Elsewhere", "terminal": true},
         {"name": "Done", "terminal": true},
@@ -125,8 +129,8 @@ async fn a_handler_may_name_the_phase_that_follows() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_object_whose_first_phase_is_stable_shows_it() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+async fn a_stable_initial_phase_is_written_to_the_status() -> Result<()> {
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Idle", "stable": true, "events": [{"when": "object.spec.go == true", "to": "Done"}]},
         {"name": "Done", "terminal": true},
     ]}))
@@ -151,7 +155,7 @@ async fn an_object_whose_first_phase_is_stable_shows_it() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn status_updates_of_handlers_are_merged() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "First", "onDone": "Second", "parallel": [
             step("a", json!({"status": {"made": {"a": 1, "both": "a"}, "gone": true}})),
             step("b", json!({"status": {"made": {"b": 2}}})),

@@ -5,7 +5,7 @@ use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
 use configurator_tests::machine::definition;
 use configurator_tests::recording_config_store::RecordingConfigStore;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use kube::Client;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use super::things::*;
 
 /// Returns servers whose config store records the host's writes.
 async fn servers() -> Result<(Servers, RecordingConfigStore)> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let recorder = RecordingConfigStore::wrap(servers.config.clone());
     let config = recorder.store();
     Ok((Servers { config, ..servers }, recorder))
@@ -64,19 +64,19 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
     });
     world.apply(&object).await?;
     world.apply(&configurator).await?;
-    let is_made = async |is_there: bool| {
+    let has_key_state = async |exists: bool| {
         let keys = servers.config.scan("basic/made").await?;
-        anyhow::Ok(keys.is_empty() != is_there)
+        anyhow::Ok(keys.is_empty() != exists)
     };
-    let until_made = async |is_there| {
-        configurator_tests::world::until("the handler's key", || is_made(is_there)).await
+    let until_key = async |exists| {
+        configurator_tests::world::until("the handler's key", || has_key_state(exists)).await
     };
-    until_made(true).await?;
+    until_key(true).await?;
     recorder.hold_removals();
     label(&world, "v1", "ConfigMap", "no").await?;
-    until_made(false).await?;
+    until_key(false).await?;
     label(&world, "v1", "ConfigMap", "yes").await?;
-    until_made(true).await?;
+    until_key(true).await?;
     world.settled(&["recorded"]).await?;
     recorder.release_removals();
     // The removal executes before the host stops.
@@ -88,7 +88,7 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
     let maps: Api<k8s_openapi::api::core::v1::ConfigMap> = Api::default_namespaced(client);
     maps.delete("one", &DeleteParams::default()).await?;
     let world = start(&servers).await?;
-    until_made(false).await?;
+    until_key(false).await?;
     world
         .until("the ledger is empty", || async {
             Ok(servers.config.scan("ledger/").await?.is_empty())
@@ -98,11 +98,11 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
 }
 
 /// Returns a machine that sends a request once and then waits.
-fn once_then_waits(place: &str) -> Value {
+fn once_then_waits(location: &str) -> Value {
     let mut once = put("sent", "1");
     once["once"] = json!(true);
     let mut configurator = machine(json!({
-        "state": {"in": place},
+        "state": {"in": location},
         "phases": [
             {"name": "Work", "onDone": "Done", "serial": [
                 once,
@@ -116,18 +116,18 @@ fn once_then_waits(place: &str) -> Value {
     configurator
 }
 
-async fn keeps_its_state(place: &str) -> Result<()> {
+async fn check_state_is_kept(location: &str) -> Result<()> {
     let (servers, recorder) = servers().await?;
     let world = start(&servers).await?;
     world.apply(&definition("Thing")).await?;
     let things = Things { world };
-    let mut one = thing("one", json!({}));
-    one["metadata"]["labels"] = json!({"handled": "yes"});
-    things.world.apply(&one).await?;
-    things.world.apply(&once_then_waits(place)).await?;
+    let mut object = thing("one", json!({}));
+    object["metadata"]["labels"] = json!({"handled": "yes"});
+    things.world.apply(&object).await?;
+    things.world.apply(&once_then_waits(location)).await?;
     things.until_key("sent").await?;
     things.world.settled(&["things"]).await?;
-    things.drop_key("sent").await?;
+    things.delete_key("sent").await?;
     let client = things.world.client.clone();
     recorder.hold_removals();
     label(&things.world, "example.org/v1", "Thing", "no").await?;
@@ -163,10 +163,10 @@ async fn keeps_its_state(place: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_object_that_matches_again_keeps_its_state() -> Result<()> {
-    keeps_its_state("ConfigStore").await
+    check_state_is_kept("ConfigStore").await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_object_that_matches_again_keeps_the_revision_of_its_state() -> Result<()> {
-    keeps_its_state("Status").await
+    check_state_is_kept("Status").await
 }

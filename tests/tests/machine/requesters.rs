@@ -17,7 +17,7 @@ use super::things::*;
 
 /// Returns the Commands of `default`, accessed as a user that RBAC knows.
 async fn commands_of(plane: &ControlPlane, user: &str) -> Result<Api<Command>> {
-    let kubeconfig = Kubeconfig::read_from(&plane.about().kubernetes.kubeconfig)?;
+    let kubeconfig = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
     let mut config =
         Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
     config.auth_info.impersonate = Some(user.to_owned());
@@ -89,7 +89,7 @@ async fn check_denied(commands: &Api<Command>, command: Command, expected: Expec
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
+    let world = World::start_on(plane.info().servers().await?, |builder| builder).await?;
     let things = Things { world };
     let client = &things.world.client;
     things.world.apply(&definition("Thing")).await?;
@@ -114,10 +114,10 @@ async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     );
 
     // Without the policy, any user who may create Commands can claim to be any other user.
-    let made = bob
+    let created = bob
         .create(&PostParams::default(), &command("Signal", "ann")?)
         .await?;
-    let requester = until_answered(&bob, &made.name_any()).await?;
+    let requester = until_processed(&bob, &created.name_any()).await?;
     assert_eq!(requester, Some(RequesterStatus::Unverified));
 
     let manifests =
@@ -128,10 +128,10 @@ async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     }
     // The policy takes a while to reach the server and the host.
     until("a verified requester", || async {
-        let made = ann
+        let created = ann
             .create(&PostParams::default(), &command("Signal", "ann")?)
             .await?;
-        let requester = until_answered(&ann, &made.name_any()).await?;
+        let requester = until_processed(&ann, &created.name_any()).await?;
         Ok(requester == Some(RequesterStatus::Verified))
     })
     .await?;
@@ -150,20 +150,20 @@ async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     let approval = ann
         .create(&PostParams::default(), &command("Approve", "ann")?)
         .await?;
-    until_answered(&ann, &approval.name_any()).await?;
+    until_processed(&ann, &approval.name_any()).await?;
     things.until_phase("Done").await?;
     things.world.stop().await
 }
 
 /// Waits until the host has processed a Command, and returns whether it considers the requester verified.
-async fn until_answered(commands: &Api<Command>, name: &str) -> Result<Option<RequesterStatus>> {
-    let answered = || async {
+async fn until_processed(commands: &Api<Command>, name: &str) -> Result<Option<RequesterStatus>> {
+    let is_processed = || async {
         let status = commands.get(name).await?.status.unwrap_or_default();
         Ok(status
             .phase
             .is_some_and(|phase| phase != CommandPhase::Pending))
     };
-    until("the Command is processed", answered).await?;
+    until("the Command is processed", is_processed).await?;
     let status = commands.get(name).await?.status;
     Ok(status.context("no status")?.requester)
 }

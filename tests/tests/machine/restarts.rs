@@ -1,17 +1,17 @@
 //! A host that stops leaves its states behind, and the next host resumes from them.
 
 use anyhow::Result;
-use configurator_tests::gate::Pass;
+use configurator_tests::gate::GateMode;
 use configurator_tests::machine::Machine;
-use configurator_tests::world::Place;
+use configurator_tests::world::StoreLocation;
 use expect_test::expect;
 use serde_json::json;
 use tempfile::TempDir;
 
 use super::things::*;
 
-fn place(folder: &TempDir) -> Place {
-    Place {
+fn location(folder: &TempDir) -> StoreLocation {
+    StoreLocation {
         folder: Some(folder.path().to_owned()),
     }
 }
@@ -19,8 +19,8 @@ fn place(folder: &TempDir) -> Place {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_waiting_machine_survives_a_restart() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = place(&folder);
-    let things = Things::start_at(&place).await?;
+    let location = location(&folder);
+    let things = Things::start_at(&location).await?;
     let spec = json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
             step("before", json!({
@@ -42,7 +42,7 @@ async fn a_waiting_machine_survives_a_restart() -> Result<()> {
     things.world.settled(&["things"]).await?;
     let before = things.key("before").await?;
     things.world.stop().await?;
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.world.settled(&["things"]).await?;
     things
         .command("Signal", json!({"signal": {"name": "go"}}))
@@ -59,10 +59,10 @@ async fn a_waiting_machine_survives_a_restart() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_host_that_stops_finishes_the_step_and_begins_no_other() -> Result<()> {
+async fn a_host_that_stops_finishes_the_step_and_starts_no_other() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = place(&folder);
-    let (world, gate) = held_at(&place).await?;
+    let location = location(&folder);
+    let (world, gate) = start_gated(&location).await?;
     let spec = json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [put("first", "{run}"), put("second", "{cause}")]},
         {"name": "Done", "terminal": true},
@@ -72,12 +72,12 @@ async fn a_host_that_stops_finishes_the_step_and_begins_no_other() -> Result<()>
     gate.arrivals(1).await;
     world.begin_stop().await;
     let config = world.config.clone();
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     world.stop().await?;
     let keys = config.scan("basic/").await?;
     assert_eq!(keys.len(), 1, "{keys:?}");
     drop(config);
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.until_phase("Done").await?;
     assert_eq!(
         things.world.config.scan("basic/first").await?,
@@ -91,8 +91,8 @@ async fn a_host_that_stops_finishes_the_step_and_begins_no_other() -> Result<()>
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wait_of_an_hour_does_not_end_early_after_a_restart() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = place(&folder);
-    let things = Things::start_at(&place).await?;
+    let location = location(&folder);
+    let things = Things::start_at(&location).await?;
     let entered =
         || json!({"requests": [{"name": "put", "put": {"key": "entered", "value": "{entry}"}}]});
     let mut first = entered();
@@ -108,7 +108,7 @@ async fn a_wait_of_an_hour_does_not_end_early_after_a_restart() -> Result<()> {
         .await?;
     things.world.settled(&["things"]).await?;
     things.world.stop().await?;
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.world.settled(&["things"]).await?;
     assert_eq!(things.key("entered").await?.as_deref(), Some("1"));
     // A change to the object wakes the machine immediately.
@@ -121,8 +121,8 @@ async fn a_wait_of_an_hour_does_not_end_early_after_a_restart() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn running_parallel_steps_are_finished_and_stored_when_the_host_stops() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = place(&folder);
-    let (world, gate) = held_at(&place).await?;
+    let location = location(&folder);
+    let (world, gate) = start_gated(&location).await?;
     let branch = |name: &str| {
         let step = |number| put(&format!("{name}{number}"), "{cause}");
         json!({"name": name, "serial": [step(1), step(2)]})
@@ -135,9 +135,9 @@ async fn running_parallel_steps_are_finished_and_stored_when_the_host_stops() ->
     world.apply(&thing("one", json!({}))).await?;
     gate.arrivals(3).await;
     world.begin_stop().await;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     world.stop().await?;
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.until_phase("Done").await?;
     for branch in ["a", "b", "c"] {
         let causes = [
@@ -155,8 +155,8 @@ async fn running_parallel_steps_are_finished_and_stored_when_the_host_stops() ->
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_command_takes_effect_once_across_restarts() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let place = place(&folder);
-    let things = Things::start_at(&place).await?;
+    let location = location(&folder);
+    let things = Things::start_at(&location).await?;
     let entered = json!({"wait": {"signals": ["go"]}, "requests": [{"name": "put", "put": {"key": "entered", "value": "{entry}"}}]});
     let spec = json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [step("wait", entered)]},
@@ -164,7 +164,7 @@ async fn a_command_takes_effect_once_across_restarts() -> Result<()> {
     ]});
     things.world.apply(&machine(spec)).await?;
     things.world.apply(&thing("one", json!({}))).await?;
-    let is_entered = async |things: &Things, entry: &str| {
+    let until_entered = async |things: &Things, entry: &str| {
         things
             .world
             .until(entry, || async {
@@ -172,20 +172,20 @@ async fn a_command_takes_effect_once_across_restarts() -> Result<()> {
             })
             .await
     };
-    is_entered(&things, "1").await?;
+    until_entered(&things, "1").await?;
     let go = || json!({"signal": {"name": "go"}});
     things.command("Signal", go()).await?;
-    is_entered(&things, "2").await?;
+    until_entered(&things, "2").await?;
     things.world.settled(&["things"]).await?;
     things.world.stop().await?;
     {
-        let servers = place.open().await?;
+        let servers = location.open().await?;
         let client = &servers.cluster.client;
         let machine = Machine::of(client, "things", "example.org/v1", "Thing", "default").await?;
         machine.create_command("one", "Signal", go()).await?;
     }
-    let things = Things::start_at(&place).await?;
-    is_entered(&things, "3").await?;
+    let things = Things::start_at(&location).await?;
+    until_entered(&things, "3").await?;
     things.world.settled(&["things"]).await?;
     assert_eq!(
         things.key("entered").await?.as_deref(),

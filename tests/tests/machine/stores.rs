@@ -21,7 +21,7 @@ async fn a_state_can_be_stored_in_fields_with_custom_names() -> Result<()> {
     let state = json!({
         "phasePath": ".status.clusterStatus", "statePath": ".status.engine.nodes", "mementoPath": ".status.engine.memento",
     });
-    let things = Things::with(two_steps(state)).await?;
+    let things = Things::with_machine(two_steps(state)).await?;
     things
         .world
         .until("the phase is Done", || async {
@@ -35,7 +35,7 @@ async fn a_state_can_be_stored_in_fields_with_custom_names() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_can_be_in_a_config_map_beside_the_object() -> Result<()> {
-    let things = Things::with(two_steps(json!({"in": "ConfigMap"}))).await?;
+    let things = Things::with_machine(two_steps(json!({"in": "ConfigMap"}))).await?;
     let maps = things.world.objects("v1", "ConfigMap", "default").await?;
     things
         .world
@@ -73,7 +73,7 @@ async fn a_state_can_be_in_a_config_map_beside_the_object() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_can_be_in_the_config_store_and_is_deleted_with_the_object() -> Result<()> {
-    let things = Things::with(two_steps(json!({"in": "ConfigStore"}))).await?;
+    let things = Things::with_machine(two_steps(json!({"in": "ConfigStore"}))).await?;
     let stored = || async {
         let mut keys = things.world.config.scan("states/").await?;
         keys.extend(things.world.config.scan("revisions/").await?);
@@ -99,7 +99,7 @@ async fn a_state_can_be_in_the_config_store_and_is_deleted_with_the_object() -> 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_large_state_moves_out_of_the_object_and_back() -> Result<()> {
     let large = "x".repeat(300 * 1024);
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
             step("note", json!({"pass": {"large": large}})),
             steps("pause", json!([{"wait": {"signals": ["go"]}}, {}])),

@@ -4,9 +4,9 @@ use anyhow::Result;
 use configurator_core::layers::Write;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator;
-use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::{Machine, definition};
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
@@ -17,30 +17,30 @@ pub struct Things {
 
 impl Things {
     pub async fn start() -> Result<Self> {
-        Self::start_at(&Place::default()).await
+        Self::start_at(&StoreLocation::default()).await
     }
 
-    pub async fn start_at(place: &Place) -> Result<Self> {
-        let world = World::start_at(place, |builder| builder).await?;
+    pub async fn start_at(location: &StoreLocation) -> Result<Self> {
+        let world = World::start_at(location, |builder| builder).await?;
         let things = Self { world };
         things.world.apply(&definition("Thing")).await?;
         Ok(things)
     }
 
     /// Declares the machine and creates one Thing.
-    pub async fn with(spec: Value) -> Result<Self> {
-        Self::declared(&machine(spec)).await
+    pub async fn with_machine(spec: Value) -> Result<Self> {
+        Self::with_configurator(&machine(spec)).await
     }
 
     /// Declares the Configurator and creates one Thing.
-    pub async fn declared(configurator: &Value) -> Result<Self> {
+    pub async fn with_configurator(configurator: &Value) -> Result<Self> {
         let things = Self::start().await?;
         things.world.apply(configurator).await?;
         things.world.apply(&thing("one", json!({}))).await?;
         Ok(things)
     }
 
-    pub async fn all(&self) -> Result<Api<DynamicObject>> {
+    pub async fn api(&self) -> Result<Api<DynamicObject>> {
         self.world
             .objects("example.org/v1", "Thing", "default")
             .await
@@ -70,29 +70,29 @@ impl Things {
         self.machine().await?.until_phase("one", phase).await
     }
 
-    /// Waits until `holds` returns true for a node of `one`.
-    pub async fn until_node(&self, path: &str, holds: impl Fn(&Value) -> bool) -> Result<()> {
+    /// Waits until `predicate` returns true for a node of `one`.
+    pub async fn until_node(&self, path: &str, predicate: impl Fn(&Value) -> bool) -> Result<()> {
         let pointer: String = path
             .split('/')
             .map(|name| format!("/state/{name}"))
             .collect();
         let pointer = format!("/status{pointer}");
-        let is_met = |thing: &Value| thing.pointer(&pointer).is_some_and(&holds);
+        let is_met = |thing: &Value| thing.pointer(&pointer).is_some_and(&predicate);
         self.machine().await?.until("one", path, is_met).await
     }
 
     /// Renders the phase and the state of each node, one per line.
-    pub async fn drawn(&self, name: &str) -> Result<String> {
-        self.machine().await?.drawn(name).await
+    pub async fn render_state(&self, name: &str) -> Result<String> {
+        self.machine().await?.rendered(name).await
     }
 
     /// Creates a Command for `one` and returns its outcome.
-    pub async fn command(&self, verb: &str, more: Value) -> Result<String> {
-        self.machine().await?.command("one", verb, more).await
+    pub async fn command(&self, verb: &str, extra_spec: Value) -> Result<String> {
+        self.machine().await?.command("one", verb, extra_spec).await
     }
 
     pub async fn merge(&self, patch: Value) -> Result<()> {
-        self.all()
+        self.api()
             .await?
             .patch("one", &PatchParams::default(), &Patch::Merge(&patch))
             .await?;
@@ -127,12 +127,14 @@ impl Things {
     /// Like `until_failed`, for the named Configurator.
     pub async fn until_failed_in(&self, configurator: &str) -> Result<String> {
         let is_failed = || async { Ok(self.failure_of(configurator).await?.is_some()) };
-        self.world.until("the status reports a failure", is_failed).await?;
+        self.world
+            .until("the status reports a failure", is_failed)
+            .await?;
         Ok(self.failure_of(configurator).await?.unwrap_or_default())
     }
 
     /// Deletes the Configurator, and returns when its worker has ended.
-    pub async fn drop_configurator(&self) -> Result<()> {
+    pub async fn delete_configurator(&self) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         api.delete("things", &DeleteParams::default()).await?;
         let is_gone = || async { Ok(!self.world.report().reconcilers.contains_key("things")) };
@@ -141,10 +143,10 @@ impl Things {
 
     /// Replaces the status, as any client with write access could.
     pub async fn put_status(&self, status: &Value) -> Result<()> {
-        let mut thing = self.all().await?.get("one").await?;
+        let mut thing = self.api().await?.get("one").await?;
         thing.data["status"] = status.clone();
         let body = serde_json::to_vec(&thing)?;
-        self.all()
+        self.api()
             .await?
             .replace_status(
                 "one",
@@ -156,7 +158,7 @@ impl Things {
     }
 
     /// Deletes a plain key.
-    pub async fn drop_key(&self, key: &str) -> Result<()> {
+    pub async fn delete_key(&self, key: &str) -> Result<()> {
         let write = Write::Delete(format!("basic/{key}"));
         self.world.config.write(vec![write], &[]).await?;
         Ok(())
@@ -165,7 +167,7 @@ impl Things {
     /// Patches the status, as any client with write access could.
     pub async fn merge_status(&self, patch: Value) -> Result<()> {
         let patch = Patch::Merge(&patch);
-        self.all()
+        self.api()
             .await?
             .patch_status("one", &PatchParams::default(), &patch)
             .await?;
@@ -173,7 +175,7 @@ impl Things {
     }
 
     pub async fn delete(&self) -> Result<()> {
-        self.all()
+        self.api()
             .await?
             .delete("one", &DeleteParams::default())
             .await?;
@@ -182,8 +184,8 @@ impl Things {
 
     /// Waits until this plain key exists.
     pub async fn until_key(&self, key: &str) -> Result<()> {
-        let is_there = || async { Ok(self.key(key).await?.is_some()) };
-        self.world.until(&format!("{key} exists"), is_there).await
+        let exists = || async { Ok(self.key(key).await?.is_some()) };
+        self.world.until(&format!("{key} exists"), exists).await
     }
 
     pub async fn key(&self, key: &str) -> Result<Option<String>> {
@@ -235,11 +237,11 @@ pub fn put(name: &str, value: &str) -> Value {
 }
 
 /// Starts a host with the kind Thing. A gate blocks the requests of handlers to its config store.
-pub async fn held_at(place: &Place) -> Result<(World, Gate)> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(place, |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+pub async fn start_gated(location: &StoreLocation) -> Result<(World, Gate)> {
+    let gate = Gate::new(GateMode::Held);
+    let sink_gate = gate.clone();
+    let world = World::start_at(location, |builder| {
+        builder.decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     world.apply(&definition("Thing")).await?;

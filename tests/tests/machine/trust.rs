@@ -18,8 +18,8 @@ fn spec() -> Value {
     ]})
 }
 
-async fn waiting() -> Result<Things> {
-    let things = Things::with(spec()).await?;
+async fn start_waiting() -> Result<Things> {
+    let things = Things::with_machine(spec()).await?;
     things
         .until_node("Work/pause", |node| node.get("startTime").is_some())
         .await?;
@@ -29,7 +29,7 @@ async fn waiting() -> Result<Things> {
 
 /// Writes `patch` to the object's status as another client, and checks the failure that the host reports.
 async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<()> {
-    let things = waiting().await?;
+    let things = start_waiting().await?;
     let status = things.get("one").await?["status"].clone();
     things
         .merge_status(json!({"status": patch(&status)}))
@@ -38,12 +38,12 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
     let outcome = things.command("Signal", go);
     let outcome = tokio::select! {
         _ = outcome => "the machine continued".to_owned(),
-        why = things.until_failed() => why?,
+        reason = things.until_failed() => reason?,
     };
     expected.assert_eq(&outcome);
     assert_eq!(things.key("after").await?, None, "no further step runs");
     // A person restarts the machine.
-    things.drop_key("before").await?;
+    things.delete_key("before").await?;
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     things.until_key("before").await?;
     things.world.stop().await
@@ -134,42 +134,45 @@ async fn an_oversized_state_is_noticed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_state_of_another_object_is_noticed() -> Result<()> {
-    let things = waiting().await?;
+    let things = start_waiting().await?;
     things.world.apply(&thing("two", json!({}))).await?;
-    let two = || async { Ok(things.get("two").await?["status"]["memento"].is_string()) };
-    things.world.until("the other machine waits", two).await?;
+    let has_memento = || async { Ok(things.get("two").await?["status"]["memento"].is_string()) };
+    things
+        .world
+        .until("the other machine waits", has_memento)
+        .await?;
     let other = things.get("two").await?["status"].clone();
     things.put_status(&other).await?;
-    let why = things.until_failed().await?;
-    expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    let reason = things.until_failed().await?;
+    expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.key("after").await?, None, "no further step runs");
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_older_state_that_is_put_back_is_noticed() -> Result<()> {
-    let things = waiting().await?;
+async fn a_restored_older_state_is_noticed() -> Result<()> {
+    let things = start_waiting().await?;
     let older = things.get("one").await?["status"].clone();
     things
         .command("Signal", json!({"signal": {"name": "go"}}))
         .await?;
     things.until_phase("Done").await?;
     things.world.settled(&["things"]).await?;
-    things.drop_key("after").await?;
+    things.delete_key("after").await?;
     things.put_status(&older).await?;
     let outcome = things.command("Signal", json!({"signal": {"name": "go"}}));
-    let why = tokio::select! {
+    let reason = tokio::select! {
         outcome = outcome => panic!("the machine continued: {outcome:?}"),
-        why = things.until_failed() => why?,
+        reason = things.until_failed() => reason?,
     };
-    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&reason);
     assert_eq!(things.key("after").await?, None, "no step runs twice");
     things.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn edits_of_informational_status_fields_do_not_affect_the_machine() -> Result<()> {
-    let things = waiting().await?;
+    let things = start_waiting().await?;
     things
         .merge_status(json!({"status": {"state": {"Work": {"description": "mine"}}, "mine": 1}}))
         .await?;

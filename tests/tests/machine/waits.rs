@@ -1,7 +1,7 @@
 //! Machines wait for time, signals and objects.
 
 use anyhow::Result;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, Patch, PatchParams};
@@ -19,7 +19,7 @@ fn config_map(value: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_is_entered_again_when_its_wait_expires() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
             steps("wait", json!([
                 {"wait": {"afterMs": 50}, "data": {"seen": 1}},
@@ -49,7 +49,11 @@ async fn a_step_is_entered_again_when_an_object_has_changed() -> Result<()> {
     things.world.apply(&config_map("1")).await?;
     things.until_key("first").await?;
     things.world.settled(&["things"]).await?;
-    assert_eq!(things.phase("one").await?, "Work", "a change wakes the step once");
+    assert_eq!(
+        things.phase("one").await?,
+        "Work",
+        "a change wakes the step once"
+    );
     things.world.apply(&config_map("2")).await?;
     things.until_phase("Done").await?;
     expect!["changed default/awaited"].assert_eq(&things.key("second").await?.unwrap());
@@ -78,17 +82,17 @@ fn waits_for_an_object() -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restart_wakes_only_machines_whose_awaited_objects_have_changed() -> Result<()> {
     let folder = TempDir::new()?;
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.world.apply(&waits_for_an_object()).await?;
     things.world.apply(&thing("one", json!({}))).await?;
     things.until_key("absent").await?;
     things.world.settled(&["things"]).await?;
     things.world.stop().await?;
 
-    let things = Things::start_at(&place).await?;
+    let things = Things::start_at(&location).await?;
     things.world.settled(&["things"]).await?;
     assert_eq!(things.key("first").await?, None, "nothing has changed");
     things.world.apply(&config_map("1")).await?;
@@ -96,7 +100,7 @@ async fn a_restart_wakes_only_machines_whose_awaited_objects_have_changed() -> R
     things.world.settled(&["things"]).await?;
     things.world.stop().await?;
 
-    let servers = place.open().await?;
+    let servers = location.open().await?;
     let maps: Api<ConfigMap> = Api::namespaced(servers.cluster.client.clone(), "default");
     let patch = Patch::Merge(json!({"data": {"value": "2"}}));
     maps.patch("awaited", &PatchParams::default(), &patch)
@@ -109,7 +113,7 @@ async fn a_restart_wakes_only_machines_whose_awaited_objects_have_changed() -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wait_for_an_object_that_no_rule_allows_is_refused() -> Result<()> {
-    let things = Things::with(json!({"phases": [
+    let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "onError": "Failed", "serial": [
             step("wait", json!({"wait": {"configMaps": ["awaited"]}})),
         ]},
@@ -122,6 +126,6 @@ async fn a_wait_for_an_object_that_no_rule_allows_is_refused() -> Result<()> {
         Failed
           Work: fatal, error "ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [\"\"], resources: [configmaps], namespaces: [default], names: [awaited], verbs: [watch]}"
             wait: fatal, error "ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [\"\"], resources: [configmaps], namespaces: [default], names: [awaited], verbs: [watch]}"
-    "#]].assert_eq(&things.drawn("one").await?);
+    "#]].assert_eq(&things.render_state("one").await?);
     things.world.stop().await
 }

@@ -56,7 +56,7 @@ enum Operation {
 type Object = (u64, u64);
 
 #[derive(Debug, Clone)]
-enum Answer {
+enum OperationResult {
     Written(u64),
     Deleted,
     Exists,
@@ -87,12 +87,12 @@ impl Objects {
     }
 
     /// Returns whether the observed object matches the stored one. If so, records its revision.
-    fn is(&mut self, name: u64, (number, revision): Object) -> bool {
+    fn observe(&mut self, name: u64, (number, revision): Object) -> bool {
         match self.objects.get_mut(&name) {
             Some((stored, known)) if *stored == number => {
-                let fits = known.is_none_or(|known| known == revision);
+                let matches = known.is_none_or(|known| known == revision);
                 *known = Some(revision);
-                fits
+                matches
             }
             _ => false,
         }
@@ -101,9 +101,9 @@ impl Objects {
 
 impl Model for Objects {
     type Operation = Operation;
-    type Answer = Answer;
+    type Output = OperationResult;
 
-    fn step(&self, operation: &Operation, answer: Option<&Answer>) -> Option<Self> {
+    fn step(&self, operation: &Operation, result: Option<&OperationResult>) -> Option<Self> {
         let mut next = self.clone();
         let exists = match operation {
             Operation::Create(name, _)
@@ -112,29 +112,35 @@ impl Model for Objects {
             | Operation::Get(name) => self.objects.contains_key(name),
             Operation::List => true,
         };
-        let is_allowed = match (operation, answer) {
-            (Operation::Create(name, number), Some(Answer::Written(revision))) => {
+        let is_allowed = match (operation, result) {
+            (Operation::Create(name, number), Some(OperationResult::Written(revision))) => {
                 !exists && next.write(*name, *number, Some(*revision))
             }
             (Operation::Create(name, number), None) => exists || next.write(*name, *number, None),
-            (Operation::Create(..), Some(Answer::Exists)) => exists,
-            (Operation::Replace(name, number), Some(Answer::Written(revision))) => {
+            (Operation::Create(..), Some(OperationResult::Exists)) => exists,
+            (Operation::Replace(name, number), Some(OperationResult::Written(revision))) => {
                 exists && next.write(*name, *number, Some(*revision))
             }
             (Operation::Replace(name, number), None) => !exists || next.write(*name, *number, None),
-            (Operation::Delete(name), Some(Answer::Deleted)) => next.objects.remove(name).is_some(),
+            (Operation::Delete(name), Some(OperationResult::Deleted)) => {
+                next.objects.remove(name).is_some()
+            }
             (Operation::Delete(name), None) => {
                 next.objects.remove(name);
                 true
             }
-            (Operation::Get(name), Some(Answer::Got(object))) => next.is(*name, *object),
-            (_, Some(Answer::NotFound)) => !exists,
-            (Operation::List, Some(Answer::Listed(objects, revision))) => {
+            (Operation::Get(name), Some(OperationResult::Got(object))) => {
+                next.observe(*name, *object)
+            }
+            (_, Some(OperationResult::NotFound)) => !exists,
+            (Operation::List, Some(OperationResult::Listed(objects, revision))) => {
                 let is_newer = *revision >= next.revision;
                 next.revision = *revision;
                 is_newer
                     && next.objects.keys().eq(objects.keys())
-                    && objects.iter().all(|(name, object)| next.is(*name, *object))
+                    && objects
+                        .iter()
+                        .all(|(name, object)| next.observe(*name, *object))
             }
             (Operation::Get(_) | Operation::List, None) => true,
             _ => false,
@@ -161,22 +167,22 @@ pub struct Watcher {
 #[derive(Debug)]
 struct Lines {
     body: ApiBody,
-    rest: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 impl Lines {
     /// Returns the next line, if one is available. Returns `None` when the stream has ended.
     fn next(&mut self) -> Option<Option<Value>> {
         loop {
-            if let Some(end) = self.rest.iter().position(|&byte| byte == b'\n') {
-                let line: Vec<u8> = self.rest.drain(..=end).collect();
+            if let Some(end) = self.buffer.iter().position(|&byte| byte == b'\n') {
+                let line: Vec<u8> = self.buffer.drain(..=end).collect();
                 return Some(Some(serde_json::from_slice(&line).unwrap()));
             }
             match self.body.frame().now_or_never() {
                 None => return Some(None),
                 Some(None) => return None,
                 Some(Some(frame)) => {
-                    self.rest
+                    self.buffer
                         .extend_from_slice(&frame.unwrap().into_data().unwrap());
                 }
             }
@@ -186,7 +192,7 @@ impl Lines {
 
 impl Watcher {
     /// Processes a line. Returns whether the watch continues.
-    fn take(&mut self, line: &Value) -> bool {
+    fn apply_event(&mut self, line: &Value) -> bool {
         let object = &line["object"];
         if line["type"] == "ERROR" {
             assert_eq!(object["code"], 410, "{line}");
@@ -267,9 +273,9 @@ impl Subject for Api {
         &self.store
     }
 
-    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
-        let name = dice.below(3);
-        match dice.below(8) {
+    fn generate(rng: &mut SeededRng, number: u64) -> Operation {
+        let name = rng.below(3);
+        match rng.below(8) {
             0..3 => Operation::Create(name, number),
             3 | 4 => Operation::Replace(name, number),
             5 => Operation::Delete(name),
@@ -282,7 +288,7 @@ impl Subject for Api {
         Operation::List
     }
 
-    async fn call(&self, operation: &Operation) -> Outcome<Answer> {
+    async fn call(&self, operation: &Operation) -> Outcome<OperationResult> {
         let object = |name: &u64, number: &u64| {
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": format!("name-{name}")},
                    // Pad the value so that each object gets its own page.
@@ -302,20 +308,20 @@ impl Subject for Api {
             Operation::Get(name) => self.request("GET", &path(name), String::new()).await,
             Operation::List => self.request("GET", CONFIG_MAPS, String::new()).await,
         };
-        Outcome::Answer(match (code, operation) {
+        Outcome::Returned(match (code, operation) {
             (200 | 201, Operation::Create(..) | Operation::Replace(..)) => {
-                Answer::Written(read(&body).1.1)
+                OperationResult::Written(read(&body).1.1)
             }
-            (200, Operation::Delete(_)) => Answer::Deleted,
-            (200, Operation::Get(_)) => Answer::Got(read(&body).1),
+            (200, Operation::Delete(_)) => OperationResult::Deleted,
+            (200, Operation::Get(_)) => OperationResult::Got(read(&body).1),
             (200, Operation::List) => {
                 let (objects, revision) = read_list(&body);
-                Answer::Listed(objects, revision)
+                OperationResult::Listed(objects, revision)
             }
-            (404, _) => Answer::NotFound,
-            (409, Operation::Create(..)) => Answer::Exists,
+            (404, _) => OperationResult::NotFound,
+            (409, Operation::Create(..)) => OperationResult::Exists,
             (504, _) => return Outcome::Unknown,
-            (503, _) => return Outcome::Nothing,
+            (503, _) => return Outcome::NoEffect,
             _ => panic!("{operation:?}: {code} {body}"),
         })
     }
@@ -340,12 +346,12 @@ impl Subject for Api {
                 watcher.resumed += 1;
                 watcher.stream = Some(Lines {
                     body: response.into_body(),
-                    rest: Vec::new(),
+                    buffer: Vec::new(),
                 });
             }
             let line = watcher.stream.as_mut().and_then(Lines::next);
             match line {
-                Some(Some(line)) if watcher.take(&line) => {}
+                Some(Some(line)) if watcher.apply_event(&line) => {}
                 Some(None) => return,
                 Some(Some(_)) | None => watcher.stream = None,
             }
@@ -357,8 +363,8 @@ impl Subject for Api {
     }
 
     fn verify(watcher: &Watcher, calls: &[CallOf<Self>]) -> Result<(), String> {
-        let Some(Answer::Listed(objects, newest)) =
-            calls.last().and_then(|call| call.answer.as_ref())
+        let Some(OperationResult::Listed(objects, newest)) =
+            calls.last().and_then(|call| call.result.as_ref())
         else {
             return Err("nothing was listed at the end".to_owned());
         };
@@ -370,7 +376,7 @@ impl Subject for Api {
             last.1 = *newest;
         }
         for call in calls {
-            if let Some(Answer::Written(revision)) = call.answer
+            if let Some(OperationResult::Written(revision)) = call.result
                 && spans
                     .iter()
                     .any(|(from, to)| (from + 1..=*to).contains(&revision))

@@ -43,7 +43,7 @@ enum Operation {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-enum Answer {
+enum OperationResult {
     Set,
     Created(u64),
     Deleted,
@@ -55,26 +55,26 @@ struct Keys(BTreeMap<u64, u64>);
 
 impl Model for Keys {
     type Operation = Operation;
-    type Answer = Answer;
+    type Output = OperationResult;
 
-    fn step(&self, operation: &Operation, answer: Option<&Answer>) -> Option<Self> {
+    fn step(&self, operation: &Operation, result: Option<&OperationResult>) -> Option<Self> {
         let mut next = self.clone();
         let allowed = match operation {
             Operation::Set(keys, number) => {
                 next.0.extend(keys.iter().map(|key| (*key, *number)));
-                Answer::Set
+                OperationResult::Set
             }
             Operation::Create(key, number) => {
-                Answer::Created(*next.0.entry(*key).or_insert(*number))
+                OperationResult::Created(*next.0.entry(*key).or_insert(*number))
             }
             Operation::Delete(key) => {
                 next.0.remove(key);
-                Answer::Deleted
+                OperationResult::Deleted
             }
-            Operation::ReadAll => Answer::All(next.0.clone()),
+            Operation::ReadAll => OperationResult::All(next.0.clone()),
         };
-        answer
-            .is_none_or(|answer| *answer == allowed)
+        result
+            .is_none_or(|result| *result == allowed)
             .then_some(next)
     }
 }
@@ -94,29 +94,30 @@ fn number(text: &str) -> u64 {
 }
 
 impl Config {
-    async fn answer(&self, operation: &Operation) -> Result<Answer, Fault> {
+    async fn execute(&self, operation: &Operation) -> Result<OperationResult, Fault> {
         let transact = async |operations: Vec<ConfigOperation>| {
             let transacted = self
                 .config
                 .transact(ConfigTransaction::new(&operations, ""))
                 .await?;
-            Ok::<_, Fault>(transacted.answers)
+            Ok::<_, Fault>(transacted.responses)
         };
         Ok(match operation {
             Operation::Set(keys, number) => {
                 let set = |key: &u64| request(ConfigVerb::Update, *key, Some(*number));
                 transact(keys.iter().map(set).collect()).await?;
-                Answer::Set
+                OperationResult::Set
             }
             Operation::Create(key, value) => {
-                let answers =
+                let responses =
                     transact(vec![request(ConfigVerb::Create, *key, Some(*value))]).await?;
-                let created: serde_json::Value = serde_json::from_str(answers[0].as_str()).unwrap();
-                Answer::Created(number(created["value"].as_str().unwrap()))
+                let created: serde_json::Value =
+                    serde_json::from_str(responses[0].as_str()).unwrap();
+                OperationResult::Created(number(created["value"].as_str().unwrap()))
             }
             Operation::Delete(key) => {
                 transact(vec![request(ConfigVerb::Delete, *key, None)]).await?;
-                Answer::Deleted
+                OperationResult::Deleted
             }
             Operation::ReadAll => {
                 let prefix = "two/index/";
@@ -124,7 +125,7 @@ impl Config {
                 let read = |(key, value): &(String, String)| {
                     (number(key.strip_prefix(prefix).unwrap()), number(value))
                 };
-                Answer::All(found.iter().map(read).collect())
+                OperationResult::All(found.iter().map(read).collect())
             }
         })
     }
@@ -137,7 +138,7 @@ impl Subject for Config {
     async fn open(disk: &Disk) -> Result<Self, String> {
         let store = disk.store().map_err(|error| error.to_string())?;
         Ok(Self {
-            config: EmbeddedConfigStore::on(store.clone()),
+            config: EmbeddedConfigStore::from_store(store.clone()),
             store,
         })
     }
@@ -146,9 +147,9 @@ impl Subject for Config {
         &self.store
     }
 
-    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
-        let key = dice.below(3);
-        match dice.below(6) {
+    fn generate(rng: &mut SeededRng, number: u64) -> Operation {
+        let key = rng.below(3);
+        match rng.below(6) {
             0 => Operation::Set(vec![key], number),
             1 => Operation::Set(vec![0, 1, 2], number),
             2 | 3 => Operation::Create(key, number),
@@ -161,8 +162,8 @@ impl Subject for Config {
         Operation::ReadAll
     }
 
-    async fn call(&self, operation: &Operation) -> Outcome<Answer> {
-        outcome(self.answer(operation).await)
+    async fn call(&self, operation: &Operation) -> Outcome<OperationResult> {
+        outcome(self.execute(operation).await)
     }
 
     async fn watch(&self, (): &mut ()) {}

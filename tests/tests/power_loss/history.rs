@@ -3,14 +3,14 @@
 use std::cell::Cell;
 
 use configurator_store::Store;
-use configurator_store::testing::{Disk, Fault, Hold, SeededRng};
+use configurator_store::testing::{Disk, Fault, SeededRng, WriterBlocker};
 use futures::future::join_all;
 
 use crate::linear::{Call, Model, is_linearizable};
 
 /// A history has at most 6 rounds of 4 calls, plus the final call.
 const ROUNDS: u64 = 6;
-const AT_ONCE: u64 = 4;
+const MAX_CONCURRENT_CALLS: u64 = 4;
 /// Rounds of a history in which one operation of the disk fails.
 const ROUNDS_WITH_ONE_FAULT: u64 = 4;
 
@@ -25,16 +25,16 @@ const FAULTS: [Fault; 5] = [
 /// How a call ended.
 #[derive(Debug, Clone)]
 pub enum Outcome<A> {
-    Answer(A),
+    Returned(A),
     /// An error that guarantees that the call had no effect.
-    Nothing,
+    NoEffect,
     /// An error that leaves the effect unknown.
     Unknown,
 }
 
 pub type OperationOf<S> = <<S as Subject>::Model as Model>::Operation;
-pub type AnswerOf<S> = <<S as Subject>::Model as Model>::Answer;
-pub type CallOf<S> = Call<OperationOf<S>, AnswerOf<S>>;
+pub type OutputOf<S> = <<S as Subject>::Model as Model>::Output;
+pub type CallOf<S> = Call<OperationOf<S>, OutputOf<S>>;
 
 /// A store that a process has open.
 pub trait Subject: Sized {
@@ -47,12 +47,12 @@ pub trait Subject: Sized {
     fn store(&self) -> &Store;
 
     /// Generates an operation. `number` is unique.
-    fn generate(dice: &mut SeededRng, number: u64) -> OperationOf<Self>;
+    fn generate(rng: &mut SeededRng, number: u64) -> OperationOf<Self>;
 
     /// Returns the operation that reads everything.
     fn read_all() -> OperationOf<Self>;
 
-    async fn call(&self, operation: &OperationOf<Self>) -> Outcome<AnswerOf<Self>>;
+    async fn call(&self, operation: &OperationOf<Self>) -> Outcome<OutputOf<Self>>;
 
     /// Lets the observer consume the pending changes.
     async fn watch(&self, observer: &mut Self::Observer);
@@ -123,7 +123,7 @@ pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Observer>) {
 /// Runs the same history once for each disk operation and each kind of fault. That operation fails, and a power loss follows. Returns the
 /// number of operations.
 pub fn fail_each_operation<S: Subject>() -> u64 {
-    let mut most = 0;
+    let mut max_operations = 0;
     for fault in FAULTS {
         for position in 0.. {
             let runtime = tokio::runtime::Builder::new_current_thread()
@@ -132,7 +132,7 @@ pub fn fail_each_operation<S: Subject>() -> u64 {
                 .unwrap();
             let mut history = History::<S>::new(0);
             match runtime.block_on(history.fail_at(position, fault)) {
-                Ok(true) => most = most.max(position + 1),
+                Ok(true) => max_operations = max_operations.max(position + 1),
                 Ok(false) => break,
                 Err(error) => panic!(
                     "{fault:?} at operation {position}: {error}\n{:#?}",
@@ -141,12 +141,15 @@ pub fn fail_each_operation<S: Subject>() -> u64 {
             }
         }
     }
-    println!("{most} operations, {} kinds of fault", FAULTS.len());
-    most
+    println!(
+        "{max_operations} operations, {} kinds of fault",
+        FAULTS.len()
+    );
+    max_operations
 }
 
 struct History<S: Subject> {
-    dice: SeededRng,
+    rng: SeededRng,
     disk: Disk,
     calls: Vec<CallOf<S>>,
     /// Other events, for failure messages.
@@ -159,7 +162,7 @@ struct History<S: Subject> {
 impl<S: Subject> History<S> {
     fn new(seed: u64) -> Self {
         Self {
-            dice: SeededRng::new(seed),
+            rng: SeededRng::new(seed),
             disk: Disk::default(),
             calls: Vec::new(),
             events: Vec::new(),
@@ -172,30 +175,30 @@ impl<S: Subject> History<S> {
     async fn play(&mut self) -> Result<(), String> {
         // File creation is not under test, because a file store creates its file separately.
         let mut subject = S::open(&self.disk).await?;
-        for _ in 0..3 + self.dice.below(ROUNDS - 2) {
-            if self.dice.below(3) > 0 {
+        for _ in 0..3 + self.rng.below(ROUNDS - 2) {
+            if self.rng.below(3) > 0 {
                 self.plan_fault();
             }
             self.round(&subject).await;
             // A slow observer has not seen everything when the process ends.
-            if self.dice.below(3) > 0 {
+            if self.rng.below(3) > 0 {
                 subject.watch(&mut self.observer).await;
             }
-            if self.disk.is_powered_off() || self.dice.below(4) == 0 {
+            if self.disk.is_powered_off() || self.rng.below(4) == 0 {
                 self.crash();
                 drop(subject);
                 subject = self.open().await?;
                 subject.watch(&mut self.observer).await;
-            } else if self.dice.below(2) == 0 {
-                self.note("repair");
+            } else if self.rng.below(2) == 0 {
+                self.log_event("repair");
                 self.disk.repair();
             }
         }
-        self.note("repair");
+        self.log_event("repair");
         self.disk.repair();
         let last = S::read_all();
         self.call_all(&subject, vec![last]).await;
-        if self.calls.last().is_none_or(|call| call.answer.is_none()) {
+        if self.calls.last().is_none_or(|call| call.result.is_none()) {
             return Err("the store cannot be read after the disk was repaired".to_owned());
         }
         subject.watch(&mut self.observer).await;
@@ -208,12 +211,12 @@ impl<S: Subject> History<S> {
     /// Runs the history with a fault at this position. Returns whether the disk reached that operation.
     async fn fail_at(&mut self, position: u64, fault: Fault) -> Result<bool, String> {
         let subject = S::open(&self.disk).await?;
-        let at = self.disk.fail(position, fault);
+        let fault_position = self.disk.fail(position, fault);
         for _ in 0..ROUNDS_WITH_ONE_FAULT {
             self.round(&subject).await;
         }
-        let has_come = self.disk.operations() > at;
-        self.disk.power_loss(&mut self.dice);
+        let is_reached = self.disk.operations() > fault_position;
+        self.disk.power_loss(&mut self.rng);
         self.end_process();
         drop(subject);
         let subject = S::open(&self.disk).await?;
@@ -223,25 +226,25 @@ impl<S: Subject> History<S> {
             return Err("the calls are not linearizable".to_owned());
         }
         S::verify(&self.observer, &self.calls)?;
-        Ok(has_come)
+        Ok(is_reached)
     }
 
     fn plan_fault(&mut self) {
-        let fault = *self.dice.pick(&FAULTS);
-        let after = self.dice.below(24);
+        let fault = *self.rng.pick(&FAULTS);
+        let after = self.rng.below(24);
         self.disk.fail(after, fault);
-        self.note(&format!("{fault:?} after {after}"));
+        self.log_event(&format!("{fault:?} after {after}"));
     }
 
     /// Runs several concurrent calls, usually in one transaction of the file.
     async fn round(&mut self, subject: &S) {
-        let operations = (0..1 + self.dice.below(AT_ONCE))
+        let operations = (0..1 + self.rng.below(MAX_CONCURRENT_CALLS))
             .map(|_| {
                 let number = self.tick();
-                S::generate(&mut self.dice, number)
+                S::generate(&mut self.rng, number)
             })
             .collect();
-        let hold = (self.dice.below(4) > 0).then(|| Hold::start(subject.store()));
+        let hold = (self.rng.below(4) > 0).then(|| WriterBlocker::start(subject.store()));
         let ((), ()) = tokio::join!(self.call_all(subject, operations), async { drop(hold) });
     }
 
@@ -253,14 +256,14 @@ impl<S: Subject> History<S> {
             (operation, called, tick(time), outcome)
         });
         for (operation, called, ended, outcome) in join_all(calls).await {
-            let (ended, answer) = match outcome {
-                Outcome::Answer(answer) => {
+            let (ended, result) = match outcome {
+                Outcome::Returned(result) => {
                     self.count.acknowledged += 1;
-                    (ended, Some(answer))
+                    (ended, Some(result))
                 }
                 // After a power loss, no process is left to report the error.
                 _ if self.disk.is_powered_off() => (u64::MAX, None),
-                Outcome::Nothing => {
+                Outcome::NoEffect => {
                     self.count.refused += 1;
                     self.events
                         .push(format!("{called} to {ended}: nothing done: {operation:?}"));
@@ -275,21 +278,21 @@ impl<S: Subject> History<S> {
                 operation,
                 called,
                 ended,
-                answer,
+                result,
             });
         }
     }
 
     /// Ends the process. Each call in progress has either taken effect by now or never will.
     fn crash(&mut self) {
-        if self.disk.is_powered_off() || self.dice.below(2) == 0 {
-            self.disk.power_loss(&mut self.dice);
+        if self.disk.is_powered_off() || self.rng.below(2) == 0 {
+            self.disk.power_loss(&mut self.rng);
             self.count.power_losses += 1;
-            self.note("power loss");
+            self.log_event("power loss");
         } else {
             self.disk.kill();
             self.count.kills += 1;
-            self.note("kill");
+            self.log_event("kill");
         }
         self.end_process();
     }
@@ -304,11 +307,11 @@ impl<S: Subject> History<S> {
 
     /// Opens the store in a new process, which may hit a fault and crash.
     async fn open(&mut self) -> Result<S, String> {
-        if self.dice.below(3) == 0 {
+        if self.rng.below(3) == 0 {
             self.plan_fault();
             match S::open(&self.disk).await {
                 Ok(subject) => return Ok(subject),
-                Err(error) => self.note(&format!("not opened: {error}")),
+                Err(error) => self.log_event(&format!("not opened: {error}")),
             }
             self.crash();
         }
@@ -319,7 +322,7 @@ impl<S: Subject> History<S> {
         tick(&self.time)
     }
 
-    fn note(&mut self, event: &str) {
+    fn log_event(&mut self, event: &str) {
         let now = self.tick();
         self.events.push(format!("{now}: {event}"));
     }

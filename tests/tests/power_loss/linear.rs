@@ -7,11 +7,11 @@ use std::hash::Hash;
 /// The sequential specification of a store.
 pub trait Model: Clone + Default + Eq + Hash {
     type Operation: Clone + Debug;
-    type Answer: Clone + Debug;
+    type Output: Clone + Debug;
 
     /// Returns the state after an operation, if the operation may return this result. `None` means that the operation executed, but its
     /// result is unknown.
-    fn step(&self, operation: &Self::Operation, answer: Option<&Self::Answer>) -> Option<Self>;
+    fn step(&self, operation: &Self::Operation, result: Option<&Self::Output>) -> Option<Self>;
 }
 
 /// A call with its start and end time. All times in a history are distinct.
@@ -21,10 +21,10 @@ pub struct Call<O, A> {
     pub called: u64,
     pub ended: u64,
     /// If `None`, the call took effect either within its interval or never.
-    pub answer: Option<A>,
+    pub result: Option<A>,
 }
 
-type CallOf<M> = Call<<M as Model>::Operation, <M as Model>::Answer>;
+type CallOf<M> = Call<<M as Model>::Operation, <M as Model>::Output>;
 
 /// Returns whether the model allows an order of the calls in which each takes effect between its start and end.
 pub fn is_linearizable<M: Model>(calls: &[CallOf<M>]) -> bool {
@@ -38,12 +38,12 @@ fn search<M: Model>(
     done: u128,
     known: &mut HashSet<(u128, M)>,
 ) -> bool {
-    let is_done = |at: usize| done & (1 << at) != 0;
-    let left = || (0..calls.len()).filter(|at| !is_done(*at));
+    let is_done = |index: usize| done & (1 << index) != 0;
+    let remaining = || (0..calls.len()).filter(|index| !is_done(*index));
     // The next call must have started before any remaining call had to finish, and must not have ended before the last chosen call started.
-    let Some(first_end) = left()
-        .filter(|at| calls[*at].answer.is_some())
-        .map(|at| calls[at].ended)
+    let Some(first_end) = remaining()
+        .filter(|index| calls[*index].result.is_some())
+        .map(|index| calls[index].ended)
         .min()
     else {
         return true;
@@ -52,17 +52,17 @@ fn search<M: Model>(
         return false;
     }
     let last_called = (0..calls.len())
-        .filter(|at| is_done(*at))
-        .map(|at| calls[at].called)
+        .filter(|index| is_done(*index))
+        .map(|index| calls[index].called)
         .max()
         .unwrap_or_default();
-    left().any(|at| {
-        let call = &calls[at];
+    remaining().any(|index| {
+        let call = &calls[index];
         call.called <= first_end
             && call.ended >= last_called
             && state
-                .step(&call.operation, call.answer.as_ref())
-                .is_some_and(|next| search(&next, calls, done | 1 << at, known))
+                .step(&call.operation, call.result.as_ref())
+                .is_some_and(|next| search(&next, calls, done | 1 << index, known))
     })
 }
 
@@ -76,12 +76,12 @@ mod tests {
 
     impl Model for Number {
         type Operation = Option<u8>;
-        type Answer = u8;
+        type Output = u8;
 
-        fn step(&self, operation: &Option<u8>, answer: Option<&u8>) -> Option<Self> {
+        fn step(&self, operation: &Option<u8>, result: Option<&u8>) -> Option<Self> {
             let next = operation.unwrap_or(self.0);
-            answer
-                .is_none_or(|answer| *answer == next)
+            result
+                .is_none_or(|result| *result == next)
                 .then_some(Self(next))
         }
     }
@@ -89,11 +89,11 @@ mod tests {
     fn check(calls: &[(Option<u8>, u64, u64, Option<u8>)], expected: bool) {
         let calls: Vec<_> = calls
             .iter()
-            .map(|&(operation, called, ended, answer)| Call {
+            .map(|&(operation, called, ended, result)| Call {
                 operation,
                 called,
                 ended,
-                answer,
+                result,
             })
             .collect();
         assert_eq!(is_linearizable::<Number>(&calls), expected, "{calls:?}");

@@ -23,11 +23,11 @@ use configurator_core::fault::Fault;
 use crate::history::{Count, Outcome};
 
 /// Classifies the result of a call to a sink's store. Only the fault's message indicates whether a write may have happened.
-fn outcome<A>(answer: Result<A, Fault>) -> Outcome<A> {
-    match answer {
-        Ok(answer) => Outcome::Answer(answer),
+fn outcome<A>(result: Result<A, Fault>) -> Outcome<A> {
+    match result {
+        Ok(result) => Outcome::Returned(result),
         Err(fault) if fault.message.contains("is unknown") => Outcome::Unknown,
-        Err(_) => Outcome::Nothing,
+        Err(_) => Outcome::NoEffect,
     }
 }
 

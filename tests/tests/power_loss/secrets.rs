@@ -44,7 +44,7 @@ enum Operation {
 type Secret = (u64, u64);
 
 #[derive(Debug, Clone)]
-enum Answer {
+enum OperationResult {
     Created(Secret, bool),
     /// `None`: another version was stored.
     Updated(Option<Secret>),
@@ -63,14 +63,14 @@ struct Names {
 
 impl Names {
     /// Returns whether the observed secret matches the stored one. If so, records its version.
-    fn is(&mut self, name: u64, (version, number): Secret) -> bool {
+    fn observe(&mut self, name: u64, (version, number): Secret) -> bool {
         let newest = self.versions.get(&name).copied().unwrap_or_default();
         match self.secrets.get_mut(&name) {
             Some((known, stored)) if *stored == number => {
-                let fits = known.map_or(version > newest, |known| known == version);
+                let matches = known.map_or(version > newest, |known| known == version);
                 *known = Some(version);
                 self.versions.insert(name, version);
-                fits
+                matches
             }
             _ => false,
         }
@@ -105,48 +105,56 @@ impl Names {
 
 impl Model for Names {
     type Operation = Operation;
-    type Answer = Answer;
+    type Output = OperationResult;
 
-    fn step(&self, operation: &Operation, answer: Option<&Answer>) -> Option<Self> {
+    fn step(&self, operation: &Operation, result: Option<&OperationResult>) -> Option<Self> {
         let mut next = self.clone();
-        let is_allowed = match (operation, answer) {
-            (Operation::Create(name, number), answer) => {
+        let is_allowed = match (operation, result) {
+            (Operation::Create(name, number), result) => {
                 let is_new = !next.secrets.contains_key(name);
                 next.secrets.entry(*name).or_insert((None, *number));
-                match answer {
+                match result {
                     None => true,
-                    Some(Answer::Created(secret, new)) => *new == is_new && next.is(*name, *secret),
+                    Some(OperationResult::Created(secret, new)) => {
+                        *new == is_new && next.observe(*name, *secret)
+                    }
                     Some(_) => false,
                 }
             }
-            (Operation::Update(name, version, number), answer) => {
+            (Operation::Update(name, version, number), result) => {
                 let can_be = next.can_be(*name, *version);
-                match answer {
+                match result {
                     None => {
                         if can_be {
                             next.update(*name, *version, *number);
                         }
                         true
                     }
-                    Some(Answer::Updated(None)) => next.can_differ(*name, *version),
-                    Some(Answer::Updated(Some(secret))) => {
+                    Some(OperationResult::Updated(None)) => next.can_differ(*name, *version),
+                    Some(OperationResult::Updated(Some(secret))) => {
                         next.update(*name, *version, *number);
-                        can_be && next.is(*name, *secret)
+                        can_be && next.observe(*name, *secret)
                     }
                     Some(_) => false,
                 }
             }
-            (Operation::Delete(name), answer) => {
-                let was_there = next.secrets.remove(name).is_some();
-                match answer {
+            (Operation::Delete(name), result) => {
+                let existed = next.secrets.remove(name).is_some();
+                match result {
                     None => true,
-                    Some(Answer::Deleted(deleted)) => *deleted == was_there,
+                    Some(OperationResult::Deleted(deleted)) => *deleted == existed,
                     Some(_) => false,
                 }
             }
-            (Operation::Get(name), Some(Answer::Got(None))) => !next.secrets.contains_key(name),
-            (Operation::Get(name), Some(Answer::Got(Some(secret)))) => next.is(*name, *secret),
-            (Operation::Names, Some(Answer::Names(names))) => next.secrets.keys().eq(names),
+            (Operation::Get(name), Some(OperationResult::Got(None))) => {
+                !next.secrets.contains_key(name)
+            }
+            (Operation::Get(name), Some(OperationResult::Got(Some(secret)))) => {
+                next.observe(*name, *secret)
+            }
+            (Operation::Names, Some(OperationResult::Names(names))) => {
+                next.secrets.keys().eq(names)
+            }
             (Operation::Get(_) | Operation::Names, None) => true,
             (Operation::Get(_) | Operation::Names, Some(_)) => false,
         };
@@ -155,35 +163,39 @@ impl Model for Names {
 }
 
 impl Secrets {
-    async fn answer(&self, operation: &Operation) -> Result<Answer, Fault> {
+    async fn execute(&self, operation: &Operation) -> Result<OperationResult, Fault> {
         let read = |secret: configurator_host::sinks::secretstore::Secret| {
             let text = secret.value.as_str().trim_matches('"').trim();
             (secret.version, text.parse().unwrap())
         };
         let name = |name: &u64| format!("name-{name}");
         Ok(match operation {
-            Operation::Create(at, number) => {
+            Operation::Create(index, number) => {
                 // Pad the value so that it gets its own page.
                 let value = Document::of(&format!("{number:<2000}")).unwrap();
-                let (secret, is_new) = self.secrets.create(&name(at), value).await?;
-                Answer::Created(read(secret), is_new)
+                let (secret, is_new) = self.secrets.create(&name(index), value).await?;
+                OperationResult::Created(read(secret), is_new)
             }
-            Operation::Update(at, version, number) => {
+            Operation::Update(index, version, number) => {
                 let value = Document::of(&format!("{number:<2000}")).unwrap();
-                match self.secrets.update(&name(at), *version, value).await {
-                    Ok((secret, _)) => Answer::Updated(Some(read(secret))),
+                match self.secrets.update(&name(index), *version, value).await {
+                    Ok((secret, _)) => OperationResult::Updated(Some(read(secret))),
                     Err(fault) if fault.kind == FaultKind::ResourceConflict => {
-                        Answer::Updated(None)
+                        OperationResult::Updated(None)
                     }
                     Err(fault) => return Err(fault),
                 }
             }
-            Operation::Get(at) => Answer::Got(self.secrets.get(&name(at)).await?.map(read)),
-            Operation::Delete(at) => Answer::Deleted(self.secrets.delete(&name(at)).await?),
+            Operation::Get(index) => {
+                OperationResult::Got(self.secrets.get(&name(index)).await?.map(read))
+            }
+            Operation::Delete(index) => {
+                OperationResult::Deleted(self.secrets.delete(&name(index)).await?)
+            }
             Operation::Names => {
                 let names = self.secrets.names().await?;
                 let number = |name: &String| name.strip_prefix("name-").unwrap().parse().unwrap();
-                Answer::Names(names.iter().map(number).collect())
+                OperationResult::Names(names.iter().map(number).collect())
             }
         })
     }
@@ -197,7 +209,7 @@ impl Subject for Secrets {
         let store = disk.store().map_err(|error| error.to_string())?;
         let key = SealingKey::from_text("QUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUFBQUE=", "a test")
             .map_err(|error| error.to_string())?;
-        let secrets = EmbeddedSecretStore::on(store.clone(), &key).await;
+        let secrets = EmbeddedSecretStore::from_store(store.clone(), &key).await;
         Ok(Self {
             secrets: secrets.map_err(|error| error.to_string())?,
             store,
@@ -208,11 +220,11 @@ impl Subject for Secrets {
         &self.store
     }
 
-    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
-        let name = dice.below(3);
-        match dice.below(9) {
+    fn generate(rng: &mut SeededRng, number: u64) -> Operation {
+        let name = rng.below(3);
+        match rng.below(9) {
             0..3 => Operation::Create(name, number),
-            3 | 4 => Operation::Update(name, dice.below(5), number),
+            3 | 4 => Operation::Update(name, rng.below(5), number),
             5 | 6 => Operation::Delete(name),
             7 => Operation::Get(name),
             _ => Operation::Names,
@@ -223,8 +235,8 @@ impl Subject for Secrets {
         Operation::Names
     }
 
-    async fn call(&self, operation: &Operation) -> Outcome<Answer> {
-        outcome(self.answer(operation).await)
+    async fn call(&self, operation: &Operation) -> Outcome<OperationResult> {
+        outcome(self.execute(operation).await)
     }
 
     async fn watch(&self, (): &mut ()) {}

@@ -54,26 +54,26 @@ impl Cache {
         anyhow::bail!("{name} is not in the cache")
     }
 
-    fn program(&self, words: &str) -> Program {
+    fn program(&self, arguments: &str) -> Program {
         Program::new("cache")
-            .args(words)
+            .args(arguments)
             .arg("--module-cache")
             .arg(self.path())
     }
 
     /// Masks the parts of the output that differ between builds.
-    fn shown(&self, text: &str) -> String {
+    fn masked(&self, text: &str) -> String {
         let mut text = text.replace(&self.path().display().to_string(), "CACHE");
         for (digest, name) in &self.modules {
             text = text.replace(&digest.to_string(), name);
         }
-        let of_a_build = |word: &str| match word {
+        let mask = |word: &str| match word {
             word if word.parse::<u64>().is_ok_and(|number| number > 1000) => "SIZE".to_owned(),
             word if word.starts_with("20") && word.ends_with('Z') => "TIME".to_owned(),
             word => word.to_owned(),
         };
         let lines = text.lines().map(|line| {
-            let words = line.split_whitespace().map(of_a_build);
+            let words = line.split_whitespace().map(mask);
             words.collect::<Vec<String>>().join(" ") + "\n"
         });
         lines.collect()
@@ -81,9 +81,9 @@ impl Cache {
 
     /// Returns the output of `verify`, sorted by name. The program sorts by digest, which varies with the compiler.
     fn verdicts(&self, text: &str) -> String {
-        let shown = self.shown(text);
-        let mut lines: Vec<&str> = shown.lines().collect();
-        lines.sort_by_key(|line| line.split_once(' ').map(|(_, of)| of));
+        let masked = self.masked(text);
+        let mut lines: Vec<&str> = masked.lines().collect();
+        lines.sort_by_key(|line| line.split_once(' ').map(|(_, name)| name));
         lines
             .into_iter()
             .map(|line| line.to_owned() + "\n")
@@ -100,7 +100,7 @@ fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
         NOTHING SIZE TIME
         2 files, SIZE bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program("list").succeeds()?));
+    .assert_eq(&cache.masked(&cache.program("list").succeeds()?));
     expect![[r#"
         ✓ NOTHING
         ✓ SCRIPTED
@@ -126,7 +126,7 @@ fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
         NOTHING SIZE TIME removed
         left: 1 file, SIZE bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program("prune").succeeds()?));
+    .assert_eq(&cache.masked(&cache.program("prune").succeeds()?));
     expect![[r#"
         ✓ SCRIPTED
     "#]]
@@ -154,7 +154,7 @@ fn a_cache_file_of_another_build_passes_verification() -> Result<()> {
         NOTHING 5 TIME removed
         left: 1 file, SIZE bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program("prune").succeeds()?));
+    .assert_eq(&cache.masked(&cache.program("prune").succeeds()?));
     Ok(())
 }
 
@@ -167,7 +167,7 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
         NOTHING SIZE TIME removed
         left: 1 file, SIZE bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program(&prune).succeeds()?));
+    .assert_eq(&cache.masked(&cache.program(&prune).succeeds()?));
     let file = fs::File::open(cache.file("SCRIPTED")?)?;
     file.set_modified(std::time::UNIX_EPOCH)?;
     let prune = "prune --unused-for 1h";
@@ -175,7 +175,7 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
         SCRIPTED SIZE 1970-01-01T00:00:00Z removed
         left: 0 files, 0 bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program(prune).succeeds()?));
+    .assert_eq(&cache.masked(&cache.program(prune).succeeds()?));
 
     let cache = Cache::new()?;
     cache.program("prune --all").succeeds()?;
@@ -183,7 +183,7 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
         MODULE BYTES LAST USED NOTE
         0 files, 0 bytes
     "#]]
-    .assert_eq(&cache.shown(&cache.program("list").succeeds()?));
+    .assert_eq(&cache.masked(&cache.program("list").succeeds()?));
     Ok(())
 }
 
@@ -191,9 +191,12 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
 fn a_folder_that_others_can_write_to_is_not_touched() -> Result<()> {
     let cache = Cache::new()?;
     fs::set_permissions(cache.path(), Permissions::from_mode(0o777))?;
-    for words in ["list", "verify", "prune --all"] {
-        let stderr = cache.program(words).fails()?;
-        assert!(stderr.contains("is not safe to use"), "{words}: {stderr}");
+    for arguments in ["list", "verify", "prune --all"] {
+        let stderr = cache.program(arguments).fails()?;
+        assert!(
+            stderr.contains("is not safe to use"),
+            "{arguments}: {stderr}"
+        );
     }
     fs::set_permissions(cache.path(), Permissions::from_mode(0o700))?;
     cache.program("verify").succeeds()?;

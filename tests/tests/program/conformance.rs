@@ -7,7 +7,7 @@ use configurator_tests::guests;
 use configurator_tests::world::read;
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 /// The number of concurrent clusters. Most tests spend their time waiting between polls.
 const CLUSTERS: usize = 8;
@@ -36,7 +36,7 @@ fn the_conformance_tests_of_kubernetes_pass() -> Result<()> {
 
 /// Starts a cluster, and waits for its Nodes.
 fn start() -> Result<Cluster> {
-    let cluster = Cluster::at(Place::new()?, "--workloads")?;
+    let cluster = Cluster::start_in(Sandbox::new()?, "--workloads")?;
     cluster.kubectl("wait --for=condition=Ready nodes --all --timeout=180s")?;
     Ok(cluster)
 }

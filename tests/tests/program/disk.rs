@@ -9,7 +9,7 @@ use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStor
 use configurator_tests::program::{Program, Running, SECRET_KEY};
 use expect_test::expect;
 
-use crate::place::{Place, timeless};
+use crate::sandbox::{Sandbox, mask_durations};
 
 const PODS: usize = 40;
 
@@ -27,10 +27,10 @@ fn shop() -> String {
 }
 
 /// Returns the number of Pods whose configuration is complete.
-fn configured(place: &Place) -> Result<usize> {
+fn count_configured(sandbox: &Sandbox) -> Result<usize> {
     let runtime = tokio::runtime::Runtime::new()?;
     runtime.block_on(async {
-        let store = EmbeddedConfigStore::open(&place.path("data/config.redb"))?;
+        let store = EmbeddedConfigStore::open(&sandbox.path("data/config.redb"))?;
         let keys = store.scan("").await?;
         let number = |prefix: &str| {
             keys.iter()
@@ -52,12 +52,15 @@ fn configured(place: &Place) -> Result<usize> {
 }
 
 /// Runs the program with a file size limit of `kib` KiB. Writing more fails, as on a full disk.
-fn limited(place: &Place, kib: u32) -> Result<Output> {
-    let output = Program::after(&format!("trap '' XFSZ; ulimit -f {kib} || exit 9"), "run")
-        .folder(place.folder())
-        .args("--data-dir data --modules modules -f pod-config.yaml -f shop.yaml --until-settled")
-        .env("CONFIGURATOR_SECRET_KEY", SECRET_KEY)
-        .output()?;
+fn run_with_size_limit(sandbox: &Sandbox, kib: u32) -> Result<Output> {
+    let output =
+        Program::with_shell_setup(&format!("trap '' XFSZ; ulimit -f {kib} || exit 9"), "run")
+            .folder(sandbox.folder())
+            .args(
+                "--data-dir data --modules modules -f pod-config.yaml -f shop.yaml --until-settled",
+            )
+            .env("CONFIGURATOR_SECRET_KEY", SECRET_KEY)
+            .output()?;
     ensure!(
         output.status.code() != Some(9),
         "the shell cannot limit files"
@@ -67,14 +70,14 @@ fn limited(place: &Place, kib: u32) -> Result<Output> {
 
 #[test]
 fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -> Result<()> {
-    let place = Place::new()?;
-    place.write("shop.yaml", &shop())?;
+    let sandbox = Sandbox::new()?;
+    sandbox.write("shop.yaml", &shop())?;
     // A new store needs 1 MiB.
-    let output = limited(&place, 900)?;
+    let output = run_with_size_limit(&sandbox, 900)?;
     expect![[r#"
         error: cannot open data/config.redb: File too large (os error 27). Check that its folder exists, is writable and has space left
     "#]].assert_eq(&String::from_utf8(output.stderr)?);
-    let output = limited(&place, 1200)?;
+    let output = run_with_size_limit(&sandbox, 1200)?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let error_output = String::from_utf8(output.stderr)?;
     let error = error_output.lines().last().unwrap_or_default();
@@ -84,14 +87,14 @@ fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -
     // The Pods before the failing one were stored.
     let number: usize = number.parse()?;
     assert!((1..PODS).contains(&number), "{number}");
-    let listed = place
+    let listed = sandbox
         .host("--until-settled -f pod-config.yaml")
         .succeeds()?;
     assert_eq!(listed.matches('✓').count(), number, "{listed}");
-    assert_eq!(configured(&place)?, number);
+    assert_eq!(count_configured(&sandbox)?, number);
     // With enough space, everything completes.
-    place.settle()?;
-    assert_eq!(configured(&place)?, PODS);
+    sandbox.settle()?;
+    assert_eq!(count_configured(&sandbox)?, PODS);
     Ok(())
 }
 
@@ -100,14 +103,14 @@ struct Disk {
     shell: Running,
     commands: ChildStdin,
     /// The mount point, as the shell sees it.
-    mounted: PathBuf,
+    mount_point: PathBuf,
 }
 
 impl Disk {
     /// Creates a disk of `kib` KiB. Returns `None` if this user may not mount one.
-    fn of(place: &Place, kib: u32) -> Result<Option<Self>> {
-        let mounted = place.path("disk");
-        std::fs::create_dir(&mounted)?;
+    fn create(sandbox: &Sandbox, kib: u32) -> Result<Option<Self>> {
+        let mount_point = sandbox.path("disk");
+        std::fs::create_dir(&mount_point)?;
         let mut shell = Command::new("unshare");
         shell
             .args(["--map-root-user", "--mount", "sh"])
@@ -119,10 +122,10 @@ impl Disk {
         let mut disk = Self {
             shell,
             commands,
-            mounted,
+            mount_point,
         };
-        let is_there = disk.mount(&format!("-t tmpfs -o size={kib}k disk"), "mounted");
-        Ok(is_there.is_ok().then_some(disk))
+        let mount_result = disk.mount(&format!("-t tmpfs -o size={kib}k disk"), "mounted");
+        Ok(mount_result.is_ok().then_some(disk))
     }
 
     /// Resizes the disk to `kib` KiB.
@@ -130,37 +133,35 @@ impl Disk {
         self.mount(&format!("-o remount,size={kib}k"), "grown")
     }
 
-    fn mount(&mut self, options: &str, done: &str) -> Result<()> {
-        let folder = self.mounted.display();
+    fn mount(&mut self, options: &str, marker: &str) -> Result<()> {
+        let folder = self.mount_point.display();
         writeln!(
             self.commands,
-            "mount {options} {folder} && echo {done} || exit"
+            "mount {options} {folder} && echo {marker} || exit"
         )?;
-        self.shell.until_printed(done)?;
+        self.shell.until_printed(marker)?;
         Ok(())
     }
 
     /// Returns the path of a file on the disk. Only the shell sees the mount, so other processes reach it through the shell's `/proc` entry.
     fn path(&self, name: &str) -> PathBuf {
-        let folder = self.mounted.display();
+        let folder = self.mount_point.display();
         PathBuf::from(format!("/proc/{}/root{folder}/{name}", self.shell.id()))
     }
 }
 
 #[test]
 fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
-    let place = Place::new()?;
-    place.write("shop.yaml", &shop())?;
-    let Some(mut disk) = Disk::of(&place, 400)? else {
-        println!(
-            "skipped: this user cannot mount a tmpfs"
-        );
+    let sandbox = Sandbox::new()?;
+    sandbox.write("shop.yaml", &shop())?;
+    let Some(mut disk) = Disk::create(&sandbox, 400)? else {
+        println!("skipped: this user cannot mount a tmpfs");
         return Ok(());
     };
     // Only the config store is on the small disk, so the API has space for every Pod.
-    std::fs::create_dir(place.path("data"))?;
-    std::os::unix::fs::symlink(disk.path("config.redb"), place.path("data/config.redb"))?;
-    let mut host = place
+    std::fs::create_dir(sandbox.path("data"))?;
+    std::os::unix::fs::symlink(disk.path("config.redb"), sandbox.path("data/config.redb"))?;
+    let mut host = sandbox
         .host("-f pod-config.yaml -f shop.yaml --metrics-listen 127.0.0.1:0 --log-format text")
         .start()?;
     let printed = host.until_printed("‖ pod-config")?;
@@ -168,20 +169,23 @@ fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
         .lines()
         .find(|line| line.starts_with('‖'))
         .unwrap_or_default();
-    let (_, why) = line
+    let (_, reason) = line
         .split_once("ConfigstoreUnavailable: ")
         .context("no reason")?;
     // Depending on where the space runs out, the transaction either writes nothing or has an unknown outcome.
     const KNOWN: &str = "the config store: no space is left for data/config.redb: No space left on device (os error 28). Nothing was written; free some space and try again; waits for the configstore sink TIME";
     const UNKNOWN: &str = "the config store: the outcome of the write to data/config.redb is unknown: No space left on device (os error 28). Free some space or check the disk, and read before writing again; the store opens the file again by itself; waits for the configstore sink TIME";
-    assert!([KNOWN, UNKNOWN].contains(&timeless(why).as_str()), "{why}");
+    assert!(
+        [KNOWN, UNKNOWN].contains(&mask_durations(reason).as_str()),
+        "{reason}"
+    );
     let done = |text: &str| text.matches('✓').count();
     assert!((1..PODS).contains(&done(&printed)), "{printed}");
 
     disk.grow(64 << 10)?;
     host.until_stdout("every Pod is configured", |text| done(text) == PODS)?;
     host.signal("TERM")?;
-    assert!(host.ended()?.success());
-    assert_eq!(configured(&place)?, PODS);
+    assert!(host.wait_for_exit()?.success());
+    assert_eq!(count_configured(&sandbox)?, PODS);
     Ok(())
 }

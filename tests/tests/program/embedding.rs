@@ -24,7 +24,7 @@ fn check(name: &str, resources: &Path, expected: Expect) -> Result<()> {
     let mut command = Command::new(example);
     command.arg(guests::folder()?).arg(resources);
     let mut running = Running::start(command)?;
-    let status = running.ended()?;
+    let status = running.wait_for_exit()?;
     assert!(status.success(), "{}", running.stderr());
     expected.assert_eq(running.stdout().trim_end());
     assert_eq!(running.stderr(), "");
@@ -32,7 +32,7 @@ fn check(name: &str, resources: &Path, expected: Expect) -> Result<()> {
 }
 
 #[test]
-fn the_example_of_embedding_runs_to_its_end_and_is_short() -> Result<()> {
+fn the_embedding_example_completes_and_is_short() -> Result<()> {
     let resources = guests::workspace().join("examples/rust-hello/configurator.yaml");
     check(
         "embed",
@@ -68,7 +68,7 @@ fn the_custom_sink_executes_the_granted_requests_of_a_handler() -> Result<()> {
 }
 
 #[test]
-fn the_custom_sink_is_short_and_its_page_shows_it_whole() -> Result<()> {
+fn the_custom_sink_is_short_and_its_page_shows_it_in_full() -> Result<()> {
     let text = fs::read_to_string(guests::workspace().join("examples/custom-sink.rs"))?;
     assert!(text.lines().count() <= 80);
     let page = fs::read_to_string(guests::workspace().join("docs/extensions.md"))?;

@@ -1,10 +1,10 @@
 //! `configurator flow`: inspecting machines and sending Commands to them.
 
 use anyhow::Result;
-use configurator_tests::program::{PATIENCE, Running, until};
+use configurator_tests::program::{Running, WAIT_TIMEOUT, until};
 use expect_test::{Expect, expect};
 
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 const MACHINE: &str = r#"
 apiVersion: apiextensions.k8s.io/v1
@@ -75,39 +75,41 @@ steps:
 "#;
 
 struct Host {
-    place: Place,
+    sandbox: Sandbox,
     _running: Running,
 }
 
 impl Host {
     fn start() -> Result<Self> {
-        let place = Place::new()?;
-        place.write("moves.yaml", MACHINE)?;
-        place.write("flow.yaml", FLOW)?;
-        let running = place
+        let sandbox = Sandbox::new()?;
+        sandbox.write("moves.yaml", MACHINE)?;
+        sandbox.write("flow.yaml", FLOW)?;
+        let running = sandbox
             .host("--listen 127.0.0.1:0 -f moves.yaml -f flow.yaml")
             .start()?;
         running.until_printed("the API is served")?;
-        let kubeconfig = place.program("kubeconfig", "--data-dir data").succeeds()?;
-        place.write("kubeconfig", &kubeconfig)?;
+        let kubeconfig = sandbox
+            .program("kubeconfig", "--data-dir data")
+            .succeeds()?;
+        sandbox.write("kubeconfig", &kubeconfig)?;
         Ok(Self {
-            place,
+            sandbox,
             _running: running,
         })
     }
 
     fn flow(&self, arguments: &str) -> Result<String> {
-        let program = self.place.program("flow", "--kubeconfig kubeconfig");
+        let program = self.sandbox.program("flow", "--kubeconfig kubeconfig");
         program.args(arguments).env("USER", "ann").succeeds()
     }
 
-    fn refused(&self, arguments: &str) -> Result<String> {
-        let program = self.place.program("flow", "--kubeconfig kubeconfig");
+    fn flow_fails(&self, arguments: &str) -> Result<String> {
+        let program = self.sandbox.program("flow", "--kubeconfig kubeconfig");
         program.args(arguments).env("USER", "ann").fails()
     }
 
     fn until_listed(&self, part: &str) -> Result<String> {
-        until(part, PATIENCE, || {
+        until(part, WAIT_TIMEOUT, || {
             // Listing fails until the CRDs exist.
             let listed = self.flow("list").unwrap_or_default();
             Ok::<_, anyhow::Error>(listed.contains(part).then_some(listed))
@@ -117,11 +119,11 @@ impl Host {
 
 #[track_caller]
 fn check(text: &str, expected: Expect) {
-    expected.assert_eq(&timeless(text));
+    expected.assert_eq(&mask_times(text));
 }
 
 /// Removes the times from a text.
-fn timeless(text: &str) -> String {
+fn mask_times(text: &str) -> String {
     let mut words: Vec<String> = Vec::new();
     let mut lines = Vec::new();
     for line in text.lines() {
@@ -189,7 +191,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
     "#]],
     );
     let shown = host
-        .place
+        .sandbox
         .program("show", "--kubeconfig kubeconfig moves web")
         .succeeds()?;
     check(
@@ -222,7 +224,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
     "#]],
     );
     check(
-        &host.refused("cancel moves web")?,
+        &host.flow_fails("cancel moves web")?,
         expect![[r#"
         ✗ Cancel default/web: nothing is in progress
     "#]],
@@ -293,13 +295,13 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
     );
     assert_eq!(host.flow("list --unfinished")?.lines().count(), 1);
     check(
-        &host.refused("show moves gone")?,
+        &host.flow_fails("show moves gone")?,
         expect![[r#"
         error: there is no Move default/gone
     "#]],
     );
     check(
-        &host.refused("show others web")?,
+        &host.flow_fails("show others web")?,
         expect![[r#"
             error: "others" not found in the namespace "default" or among the ClusterConfigurators; `configurator get -A` lists the Configurators
         "#]],

@@ -8,29 +8,32 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::guests;
-use configurator_tests::program::{PATIENCE, Running, beside_tests, until};
+use configurator_tests::program::{Running, WAIT_TIMEOUT, beside_tests, until};
 use expect_test::expect;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig};
 use regex::Regex;
 
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 /// A host that serves its API, and kubectl with the output of `configurator kubeconfig`.
 pub struct Cluster {
     host: Running,
-    pub place: Place,
+    pub sandbox: Sandbox,
 }
 
 impl Cluster {
     fn start(arguments: &str) -> Result<Self> {
-        Self::at(Place::new()?, arguments)
+        Self::start_in(Sandbox::new()?, arguments)
     }
 
     /// Starts a host in this folder.
-    pub fn at(place: Place, arguments: &str) -> Result<Self> {
-        let host = place.host("--listen 127.0.0.1:0").args(arguments).start()?;
+    pub fn start_in(sandbox: Sandbox, arguments: &str) -> Result<Self> {
+        let host = sandbox
+            .host("--listen 127.0.0.1:0")
+            .args(arguments)
+            .start()?;
         // The API is served before the files are applied.
         let has_files = arguments.split_whitespace().any(|word| word == "-f");
         host.until_printed(if has_files {
@@ -38,16 +41,18 @@ impl Cluster {
         } else {
             "the API is served"
         })?;
-        let kubeconfig = place.program("kubeconfig", "--data-dir data").succeeds()?;
-        place.write("kubeconfig", &kubeconfig)?;
-        Ok(Self { host, place })
+        let kubeconfig = sandbox
+            .program("kubeconfig", "--data-dir data")
+            .succeeds()?;
+        sandbox.write("kubeconfig", &kubeconfig)?;
+        Ok(Self { host, sandbox })
     }
 
     /// Kills the host with SIGKILL, and returns its folder.
-    pub fn kill(mut self) -> Result<Place> {
+    pub fn kill(mut self) -> Result<Sandbox> {
         self.host.signal("KILL")?;
-        self.host.ended()?;
-        Ok(self.place)
+        self.host.wait_for_exit()?;
+        Ok(self.sandbox)
     }
 
     /// Returns a kubectl command for this cluster.
@@ -63,31 +68,31 @@ impl Cluster {
             .env("KUBECONFIG", "kubeconfig")
             // For `apply --prune --applyset`, which is not stable yet.
             .env("KUBECTL_APPLYSET", "true")
-            .env("HOME", self.place.folder())
-            .current_dir(self.place.folder())
+            .env("HOME", self.sandbox.folder())
+            .current_dir(self.sandbox.folder())
             .stdin(Stdio::null());
         command
     }
 
     /// Runs kubectl and returns its output.
     pub fn kubectl(&self, arguments: &str) -> Result<String> {
-        self.printed(Path::new("kubectl"), arguments)
+        self.run_tool(Path::new("kubectl"), arguments)
     }
 
     /// Runs Helm and returns its output.
     pub fn helm(&self, arguments: &str) -> Result<String> {
-        self.printed(&guests::cache()?.join("controlplane/helm"), arguments)
+        self.run_tool(&guests::cache()?.join("controlplane/helm"), arguments)
     }
 
-    fn printed(&self, program: &Path, arguments: &str) -> Result<String> {
+    fn run_tool(&self, program: &Path, arguments: &str) -> Result<String> {
         let output = self.tool(program, arguments).output();
         let program = program.display();
         let output = output
             .with_context(|| format!("{program} is needed: `cargo xtask test` installs it"))?;
-        let complaint = String::from_utf8_lossy(&output.stderr);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         ensure!(
             output.status.success(),
-            "{program} {arguments}: {complaint}; the host: {}{}",
+            "{program} {arguments}: {stderr}; the host: {}{}",
             self.host.stdout(),
             self.host.stderr()
         );
@@ -95,7 +100,7 @@ impl Cluster {
     }
 
     /// Runs kubectl, expecting failure, and returns its error.
-    pub fn refused(&self, arguments: &str) -> Result<String> {
+    pub fn kubectl_fails(&self, arguments: &str) -> Result<String> {
         let output = self.command(arguments).output()?;
         ensure!(!output.status.success(), "kubectl {arguments}: {output:?}");
         Ok(String::from_utf8(output.stderr)?)
@@ -103,7 +108,7 @@ impl Cluster {
 }
 
 /// Masks the ages in a table, and the digests, which change with each build of a module.
-fn ageless(table: &str) -> String {
+fn mask_ages(table: &str) -> String {
     let digests = Regex::new(r"\b[0-9a-f]{12}\b").unwrap();
     let table = digests.replace_all(table, "DIGEST      ");
     let lines = table.lines().map(|line| match line.rsplit_once(' ') {
@@ -115,30 +120,33 @@ fn ageless(table: &str) -> String {
 
 #[test]
 fn the_usual_commands_work_on_configurators() -> Result<()> {
-    let c = Cluster::start("")?;
-    assert_eq!(c.kubectl("get clusterconfigurators")?, "");
+    let cluster = Cluster::start("")?;
+    assert_eq!(cluster.kubectl("get clusterconfigurators")?, "");
     expect![[r#"
         namespace/shop created
         pod/web-1 created
         pod/web-2 created
         clusterconfigurator.configurator.dev/pod-config created
     "#]]
-    .assert_eq(&c.kubectl("apply -f shop.yaml -f pod-config.yaml")?);
-    c.kubectl("wait --for=condition=Bootstrapped clusterconfigurator/pod-config --timeout=30s")?;
-    c.kubectl("wait --for=condition=Ready clusterconfigurator/pod-config --timeout=30s")?;
+    .assert_eq(&cluster.kubectl("apply -f shop.yaml -f pod-config.yaml")?);
+    cluster.kubectl(
+        "wait --for=condition=Bootstrapped clusterconfigurator/pod-config --timeout=30s",
+    )?;
+    cluster.kubectl("wait --for=condition=Ready clusterconfigurator/pod-config --timeout=30s")?;
     let counted = || {
-        let counts = c.kubectl("get ccfgr pod-config -o jsonpath={.status.counts.objects}")?;
+        let counts =
+            cluster.kubectl("get ccfgr pod-config -o jsonpath={.status.counts.objects}")?;
         Ok::<_, anyhow::Error>((counts == "2").then_some(()))
     };
-    until("both Pods are counted", PATIENCE, counted)?;
+    until("both Pods are counted", WAIT_TIMEOUT, counted)?;
     expect![[r#"
         NAME         WATCHES   MODE    MODULE         OBJECTS   FAILED   SUSPENDED   READY   REASON    AGE
         pod-config   Pod       Chain   DIGEST         2         0        false       True    Running AGE"#]]
-    .assert_eq(&ageless(&c.kubectl("get ccfgr")?));
+    .assert_eq(&mask_ages(&cluster.kubectl("get ccfgr")?));
     expect![[r#"
         NAME                                              WATCHES   MODE    MODULE         OBJECTS   FAILED   SUSPENDED   READY   REASON    AGE
-        clusterconfigurator.configurator.dev/pod-config   Pod       Chain   DIGEST         2         0        false       True    Running AGE"#]].assert_eq(&ageless(&c.kubectl("get cfgrs")?));
-    let described = c.kubectl("describe clusterconfigurator pod-config")?;
+        clusterconfigurator.configurator.dev/pod-config   Pod       Chain   DIGEST         2         0        false       True    Running AGE"#]].assert_eq(&mask_ages(&cluster.kubectl("get cfgrs")?));
+    let described = cluster.kubectl("describe clusterconfigurator pod-config")?;
     for part in [
         "Kind:         ClusterConfigurator",
         "Message:               runs start when objects change",
@@ -149,86 +157,89 @@ fn the_usual_commands_work_on_configurators() -> Result<()> {
         assert!(described.contains(part), "{part:?} is not in {described}");
     }
     expect![[r#"{"level":"high","region":"north"}"#]]
-        .assert_eq(&c.kubectl("get configmap web-1-config -n shop -o jsonpath={.data}")?);
+        .assert_eq(&cluster.kubectl("get configmap web-1-config -n shop -o jsonpath={.data}")?);
     expect![[r#"
         namespace/shop unchanged
         pod/web-1 unchanged
         pod/web-2 unchanged
         clusterconfigurator.configurator.dev/pod-config unchanged
     "#]]
-    .assert_eq(&c.kubectl("apply -f shop.yaml -f pod-config.yaml")?);
+    .assert_eq(&cluster.kubectl("apply -f shop.yaml -f pod-config.yaml")?);
 
     expect![[r#"
         clusterconfigurator.configurator.dev/pod-config labeled
     "#]]
-    .assert_eq(&c.kubectl("label clusterconfigurator pod-config team=shop")?);
+    .assert_eq(&cluster.kubectl("label clusterconfigurator pod-config team=shop")?);
     expect!["pod-config   Pod   Chain   DIGEST         2     0     false   True   Running AGE"]
-        .assert_eq(&ageless(&c.kubectl("get ccfgr -l team=shop --no-headers")?));
-    c.kubectl(r#"patch ccfgr pod-config --type=merge -p {"spec":{"suspend":true}}"#)?;
+        .assert_eq(&mask_ages(
+            &cluster.kubectl("get ccfgr -l team=shop --no-headers")?,
+        ));
+    cluster.kubectl(r#"patch ccfgr pod-config --type=merge -p {"spec":{"suspend":true}}"#)?;
     let ready = "{.status.conditions[?(@.type=='Ready')].reason}";
-    let waits = |reason: &str| {
-        c.kubectl(&format!(
+    let until_reason = |reason: &str| {
+        cluster.kubectl(&format!(
             "wait ccfgr/pod-config --timeout=30s --for=jsonpath={ready}={reason}"
         ))
     };
-    waits("Suspended")?;
-    let mut edit = c.command("edit ccfgr pod-config");
+    until_reason("Suspended")?;
+    let mut edit = cluster.command("edit ccfgr pod-config");
     edit.env("KUBE_EDITOR", "sed -i 's/suspend: true/suspend: false/'");
     let edited = edit.output()?;
     expect![[r#"
         clusterconfigurator.configurator.dev/pod-config edited
     "#]]
     .assert_eq(&String::from_utf8(edited.stdout)?);
-    waits("Running")?;
-    let nonsense = r#"patch ccfgr pod-config --type=merge -p {"spec":{"chain":{"phases":[]}}}"#;
+    until_reason("Running")?;
+    let invalid_patch =
+        r#"patch ccfgr pod-config --type=merge -p {"spec":{"chain":{"phases":[]}}}"#;
     expect![[r#"
         The ClusterConfigurator "pod-config" is invalid: spec.chain.phases: Invalid value: 0: spec.chain.phases in body should have at least 1 items
-    "#]].assert_eq(&c.refused(nonsense)?);
+    "#]].assert_eq(&cluster.kubectl_fails(invalid_patch)?);
     Ok(())
 }
 
 #[test]
-fn a_changed_manifest_is_applied_and_one_with_a_mistake_is_not() -> Result<()> {
-    let c = Cluster::start("")?;
-    let manifest = c.place.read("pod-config.yaml")?;
+fn a_changed_manifest_is_applied_and_an_invalid_one_is_refused() -> Result<()> {
+    let cluster = Cluster::start("")?;
+    let manifest = cluster.sandbox.read("pod-config.yaml")?;
     let field = |name: &str| {
-        c.kubectl(&format!(
+        cluster.kubectl(&format!(
             "get ccfgr pod-config -o jsonpath={{.spec.{name}}}"
         ))
     };
     for flags in ["", "--server-side --force-conflicts"] {
         let apply = format!("apply {flags} -f pod-config.yaml");
-        c.place.write("pod-config.yaml", &manifest)?;
-        c.kubectl(&apply)?;
+        cluster.sandbox.write("pod-config.yaml", &manifest)?;
+        cluster.kubectl(&apply)?;
         assert_eq!(field("concurrency")?, "4", "apply {flags}");
         let changed = manifest.replace("spec:\n", "spec:\n  concurrency: 8\n");
-        c.place.write("pod-config.yaml", &changed)?;
-        c.kubectl(&apply)?;
+        cluster.sandbox.write("pod-config.yaml", &changed)?;
+        cluster.kubectl(&apply)?;
         assert_eq!(field("concurrency")?, "8", "apply {flags}");
         let typo = manifest.replace("  phases:", "  pases:");
-        c.place.write("pod-config.yaml", &typo)?;
-        let refused = c.refused(&apply)?;
+        cluster.sandbox.write("pod-config.yaml", &typo)?;
+        let refused = cluster.kubectl_fails(&apply)?;
         // A real server reports the same error, because it type-checks an apply before decoding it.
-        let mistake = if flags.is_empty() {
+        let error = if flags.is_empty() {
             "strict decoding error: unknown field \"spec.chain.pases\", unknown field \"spec.deletion.pases\""
         } else {
             ".spec.chain.pases: field not declared in schema"
         };
-        assert!(refused.contains(mistake), "apply {flags}: {refused}");
-        c.kubectl("delete clusterconfigurator pod-config --timeout=30s")?;
+        assert!(refused.contains(error), "apply {flags}: {refused}");
+        cluster.kubectl("delete clusterconfigurator pod-config --timeout=30s")?;
     }
     Ok(())
 }
 
 #[test]
 fn a_watch_shows_added_and_changed_objects() -> Result<()> {
-    let c = Cluster::start("-f pod-config.yaml")?;
-    c.kubectl("wait --for=condition=Ready ccfgr/pod-config --timeout=30s")?;
-    let watching = Running::start(c.command("get ccfgr --watch"))?;
+    let cluster = Cluster::start("-f pod-config.yaml")?;
+    cluster.kubectl("wait --for=condition=Ready ccfgr/pod-config --timeout=30s")?;
+    let watching = Running::start(cluster.command("get ccfgr --watch"))?;
     // The table grows wider with the names in it.
     let until_row = |words: &str| {
         watching.until_stdout(words, |text| {
-            let table = ageless(text);
+            let table = mask_ages(text);
             let mut rows = table.lines().map(|row| {
                 let words: Vec<&str> = row.split_whitespace().collect();
                 words.join(" ")
@@ -238,52 +249,54 @@ fn a_watch_shows_added_and_changed_objects() -> Result<()> {
     };
     until_row("pod-config Pod Chain DIGEST 0 0 false True Running")?;
     let hello = guests::workspace().join("examples/rust-hello/configurator.yaml");
-    std::fs::copy(hello, c.place.path("hello.yaml"))?;
-    c.kubectl("apply -f hello.yaml")?;
+    std::fs::copy(hello, cluster.sandbox.path("hello.yaml"))?;
+    cluster.kubectl("apply -f hello.yaml")?;
     until_row("rust-hello Namespace Chain DIGEST")?;
-    c.kubectl(r#"patch ccfgr pod-config --type=merge -p {"spec":{"suspend":true}}"#)?;
+    cluster.kubectl(r#"patch ccfgr pod-config --type=merge -p {"spec":{"suspend":true}}"#)?;
     until_row("pod-config Pod Chain DIGEST 0 0 true False Suspended")?;
     Ok(())
 }
 
 #[test]
 fn delete_waits_until_the_object_is_gone() -> Result<()> {
-    let c = Cluster::start("-f pod-config.yaml -f shop.yaml")?;
-    c.host.until_printed("processed all ")?;
-    c.kubectl("get configmap web-1-config -n shop")?;
-    let deleted = c.kubectl("delete pod web-1 -n shop --wait --timeout=30s")?;
+    let cluster = Cluster::start("-f pod-config.yaml -f shop.yaml")?;
+    cluster.host.until_printed("processed all ")?;
+    cluster.kubectl("get configmap web-1-config -n shop")?;
+    let deleted = cluster.kubectl("delete pod web-1 -n shop --wait --timeout=30s")?;
     assert!(deleted.starts_with("pod \"web-1\" deleted"), "{deleted}");
     // The objects created for the Pod are deleted with it.
-    c.host.until_printed("✓ pod-config shop/web-1 Deleted")?;
-    c.kubectl("wait --for=delete configmap/web-1-config -n shop --timeout=30s")?;
+    cluster
+        .host
+        .until_printed("✓ pod-config shop/web-1 Deleted")?;
+    cluster.kubectl("wait --for=delete configmap/web-1-config -n shop --timeout=30s")?;
     // The Configurator is held by its finalizer until its runs have ended.
-    let deleted = c.kubectl("delete clusterconfigurator pod-config --wait --timeout=30s")?;
+    let deleted = cluster.kubectl("delete clusterconfigurator pod-config --wait --timeout=30s")?;
     assert!(deleted.contains("\"pod-config\" deleted"), "{deleted}");
-    assert_eq!(c.kubectl("get clusterconfigurators")?, "");
-    c.host.until_printed("■ pod-config is gone")?;
+    assert_eq!(cluster.kubectl("get clusterconfigurators")?, "");
+    cluster.host.until_printed("■ pod-config is gone")?;
     Ok(())
 }
 
 #[test]
 fn a_client_without_a_token_is_refused() -> Result<()> {
-    let c = Cluster::start("")?;
-    let refused = c.refused("get clusterconfigurators --token=wrong")?;
+    let cluster = Cluster::start("")?;
+    let refused = cluster.kubectl_fails("get clusterconfigurators --token=wrong")?;
     assert!(
         refused.contains("error: You must be logged in to the server"),
         "{refused}"
     );
     // Without a token, kubectl prompts for a user name. Other clients show the API's response.
-    let kubeconfig = c.place.read("kubeconfig")?;
+    let kubeconfig = cluster.sandbox.read("kubeconfig")?;
     let mut kubeconfig = Kubeconfig::from_yaml(&kubeconfig)?;
     kubeconfig.auth_infos[0].auth_info = Some(AuthInfo::default());
     let runtime = tokio::runtime::Runtime::new()?;
-    let answer = runtime.block_on(async {
+    let response = runtime.block_on(async {
         let options = KubeConfigOptions::default();
         let config = kube::Config::from_custom_kubeconfig(kubeconfig, &options).await?;
         let api: Api<ClusterConfigurator> = Api::all(Client::try_from(config)?);
         Ok::<_, anyhow::Error>(api.list(&ListParams::default()).await)
     })?;
-    match answer {
+    match response {
         Err(kube::Error::Api(status)) => assert_eq!(
             (status.code, status.message.as_str()),
             (401, "Unauthorized")
@@ -294,17 +307,17 @@ fn a_client_without_a_token_is_refused() -> Result<()> {
 }
 
 #[test]
-fn a_kubeconfig_is_there_as_soon_as_a_host_has_served_the_api() -> Result<()> {
-    let place = Place::new()?;
-    let kubeconfig = |arguments: &str| place.program("kubeconfig", arguments);
+fn a_kubeconfig_exists_once_a_host_has_served_the_api() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let kubeconfig = |arguments: &str| sandbox.program("kubeconfig", arguments);
     expect![[r#"
         error: no host has served the API from data yet; start one with `configurator run --data-dir data --listen 127.0.0.1:0`
     "#]].assert_eq(&kubeconfig("--data-dir data").fails()?);
-    place.settle()?;
+    sandbox.settle()?;
     expect![[r#"
         error: no host has served the API from data yet; start one with `configurator run --data-dir data --listen 127.0.0.1:0`
     "#]].assert_eq(&kubeconfig("--data-dir data").fails()?);
-    place
+    sandbox
         .host("--listen 127.0.0.1:0 --until-settled")
         .succeeds()?;
     let printed = kubeconfig("--data-dir data").succeeds()?;
@@ -314,7 +327,7 @@ fn a_kubeconfig_is_there_as_soon_as_a_host_has_served_the_api() -> Result<()> {
             .succeeds()?,
         ""
     );
-    assert_eq!(place.read("copy")?, printed);
+    assert_eq!(sandbox.read("copy")?, printed);
     assert!(
         printed.starts_with("apiVersion: v1\nkind: Config\n"),
         "{printed}"
@@ -324,9 +337,9 @@ fn a_kubeconfig_is_there_as_soon_as_a_host_has_served_the_api() -> Result<()> {
 
 #[test]
 fn the_definition_that_the_program_prints_is_applied_by_kubectl() -> Result<()> {
-    let c = Cluster::start("")?;
-    let printed = c.place.program("crds", "").succeeds()?;
-    c.place.write("crds.yaml", &printed)?;
+    let cluster = Cluster::start("")?;
+    let printed = cluster.sandbox.program("crds", "").succeeds()?;
+    cluster.sandbox.write("crds.yaml", &printed)?;
     expect![[r#"
         customresourcedefinition.apiextensions.k8s.io/configurators.configurator.dev serverside-applied
         customresourcedefinition.apiextensions.k8s.io/clusterconfigurators.configurator.dev serverside-applied
@@ -335,11 +348,11 @@ fn the_definition_that_the_program_prints_is_applied_by_kubectl() -> Result<()> 
         customresourcedefinition.apiextensions.k8s.io/commands.configurator.dev serverside-applied
         customresourcedefinition.apiextensions.k8s.io/configuratorpolicies.configurator.dev serverside-applied
         customresourcedefinition.apiextensions.k8s.io/objectsets.configurator.dev serverside-applied
-    "#]].assert_eq(&c.kubectl("apply --server-side --force-conflicts -f crds.yaml")?);
-    c.kubectl(
+    "#]].assert_eq(&cluster.kubectl("apply --server-side --force-conflicts -f crds.yaml")?);
+    cluster.kubectl(
         "wait --for=condition=Established crd/clusterconfigurators.configurator.dev --timeout=30s",
     )?;
-    let explained = c.kubectl("explain clusterconfigurator.spec.deletion.timeout")?;
+    let explained = cluster.kubectl("explain clusterconfigurator.spec.deletion.timeout")?;
     assert!(
         explained.contains("KIND:       ClusterConfigurator"),
         "{explained}"
@@ -366,49 +379,49 @@ const CHART: [(&str, &str); 3] = [
 #[test]
 fn helm_installs_upgrades_rolls_back_and_uninstalls() -> Result<()> {
     let cluster = Cluster::start("")?;
-    std::fs::create_dir_all(cluster.place.folder().join("chart/templates"))?;
+    std::fs::create_dir_all(cluster.sandbox.folder().join("chart/templates"))?;
     for (file, text) in CHART {
-        cluster.place.write(file, text)?;
+        cluster.sandbox.write(file, text)?;
     }
     let text = || cluster.kubectl("get configmap page -o jsonpath={.data.text}");
-    let at = "--namespace default";
+    let namespace = "--namespace default";
     cluster.helm(&format!(
-        "install page chart {at} --set text=first --wait --timeout 60s"
+        "install page chart {namespace} --set text=first --wait --timeout 60s"
     ))?;
     assert_eq!(text()?, "first");
     cluster.kubectl("get configmap hook")?;
     cluster.helm(&format!(
-        "upgrade page chart {at} --set text=second --wait --timeout 60s"
+        "upgrade page chart {namespace} --set text=second --wait --timeout 60s"
     ))?;
     assert_eq!(text()?, "second");
-    cluster.helm(&format!("rollback page 1 {at} --wait --timeout 60s"))?;
+    cluster.helm(&format!("rollback page 1 {namespace} --wait --timeout 60s"))?;
     assert_eq!(text()?, "first");
-    let history = cluster.helm(&format!("history page {at} -o json"))?;
+    let history = cluster.helm(&format!("history page {namespace} -o json"))?;
     let history: Vec<serde_json::Value> = serde_json::from_str(&history)?;
     let states: Vec<_> = history.iter().map(|state| &state["status"]).collect();
     assert_eq!(states, ["superseded", "superseded", "deployed"]);
-    cluster.helm(&format!("uninstall page {at} --wait --timeout 60s"))?;
-    let left = cluster.kubectl("get configmap,secret -o name")?;
-    assert_eq!(left, "configmap/hook\n");
+    cluster.helm(&format!("uninstall page {namespace} --wait --timeout 60s"))?;
+    let remaining = cluster.kubectl("get configmap,secret -o name")?;
+    assert_eq!(remaining, "configmap/hook\n");
     Ok(())
 }
 
 #[test]
 fn a_kustomization_is_applied() -> Result<()> {
     let cluster = Cluster::start("")?;
-    let place = &cluster.place;
+    let sandbox = &cluster.sandbox;
     for folder in ["base", "overlay"] {
-        std::fs::create_dir_all(place.folder().join(folder))?;
+        std::fs::create_dir_all(sandbox.folder().join(folder))?;
     }
-    place.write(
+    sandbox.write(
         "base/kustomization.yaml",
         "resources: [page.yaml]\nconfigMapGenerator:\n- name: settings\n  literals: [color=blue]\n",
     )?;
-    place.write(
+    sandbox.write(
         "base/page.yaml",
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: page}\ndata: {text: base}\n",
     )?;
-    place.write(
+    sandbox.write(
         "overlay/kustomization.yaml",
         "resources: [../base]\nnamePrefix: test-\npatches:\n- target: {kind: ConfigMap, name: page}\n  patch: '[{\"op\": \"replace\", \"path\": \"/data/text\", \"value\": \"overlay\"}]'\n",
     )?;
@@ -433,7 +446,7 @@ fn namespaces_have_the_default_objects_that_clients_wait_for() -> Result<()> {
     cluster.kubectl("wait --for=create configmap/kube-root-ca.crt -n new --timeout=60s")?;
     let certificate =
         cluster.kubectl(r"get configmap kube-root-ca.crt -n new -o jsonpath={.data.ca\.crt}")?;
-    let kubeconfig = std::fs::read_to_string(cluster.place.folder().join("kubeconfig"))?;
+    let kubeconfig = std::fs::read_to_string(cluster.sandbox.folder().join("kubeconfig"))?;
     let kubeconfig: Kubeconfig = serde_saphyr::from_str(&kubeconfig)?;
     let clusters = kubeconfig
         .clusters
@@ -455,24 +468,24 @@ fn the_example_for_a_shell_works() -> Result<()> {
         .nth(1)
         .and_then(|rest| rest.split("```").next());
     let example = example.context("the page has no example")?;
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let program = beside_tests("configurator");
     let folder = program.parent().context("no parent folder")?.display();
     let path = std::env::var("PATH")?;
     // The trap ends the background job with the shell.
-    place.write(
+    sandbox.write(
         "example.sh",
         &format!("set -e\ntrap 'kill %1; wait' EXIT\n{example}"),
     )?;
     let output = Command::new("bash")
         .arg("example.sh")
         .env("PATH", format!("{folder}:{path}"))
-        .env("HOME", place.folder())
+        .env("HOME", sandbox.folder())
         .env(
             "XDG_CACHE_HOME",
             guests::cache()?.parent().context("no parent folder")?,
         )
-        .current_dir(place.folder())
+        .current_dir(sandbox.folder())
         .output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
     ensure!(output.status.success(), "{output:?}");
@@ -488,9 +501,11 @@ fn the_example_for_go_works() -> Result<()> {
     let example = page
         .split("```")
         .find_map(|block| block.strip_prefix("go\n"));
-    let words = |text: &str| String::from_iter(text.split_whitespace());
+    let without_whitespace = |text: &str| String::from_iter(text.split_whitespace());
     let source = std::fs::read_to_string(folder.join("example_test.go"))?;
-    assert!(words(&source).contains(&words(example.context("the page has no example")?)));
+    assert!(without_whitespace(&source).contains(&without_whitespace(
+        example.context("the page has no example")?
+    )));
     let cluster = Cluster::start("--namespace-defaults")?;
     // These settings share the compiled packages of the other Go clients.
     let output = Command::new("go")
@@ -498,7 +513,7 @@ fn the_example_for_go_works() -> Result<()> {
         .arg("-gcflags=all=-dwarf=false")
         .env("CGO_ENABLED", "0")
         .env("GOCACHE", guests::cache()?.join("go-build"))
-        .env("KUBECONFIG", cluster.place.path("kubeconfig"))
+        .env("KUBECONFIG", cluster.sandbox.path("kubeconfig"))
         .current_dir(folder)
         .output()?;
     ensure!(output.status.success(), "{output:?}");

@@ -5,16 +5,16 @@ use configurator_tests::program::SECRET_KEY;
 use expect_test::expect;
 use serde_json::Value;
 
-use crate::place::{Place, digestless, timeless};
+use crate::sandbox::{Sandbox, mask_digests, mask_durations};
 
 #[test]
 fn text_logs_have_one_line_for_each_run() -> Result<()> {
-    let place = Place::new()?;
-    let output = place
+    let sandbox = Sandbox::new()?;
+    let output = sandbox
         .host("-f pod-config.yaml -f shop.yaml --until-settled")
         .output()?;
     assert_eq!(String::from_utf8(output.stderr)?, "");
-    let text = digestless(&timeless(&String::from_utf8(output.stdout)?));
+    let text = mask_digests(&mask_durations(&String::from_utf8(output.stdout)?));
     // The module may load before the last object is applied, and two runs are concurrent.
     let mut lines: Vec<&str> = text.lines().collect();
     lines.sort_unstable();
@@ -30,8 +30,8 @@ fn text_logs_have_one_line_for_each_run() -> Result<()> {
 
 #[test]
 fn json_logs_have_exactly_one_object_on_each_line() -> Result<()> {
-    let place = Place::new()?;
-    let output = place
+    let sandbox = Sandbox::new()?;
+    let output = sandbox
         .host("-f pod-config.yaml -f shop.yaml --listen 127.0.0.1:0 --metrics-listen 127.0.0.1:0 --until-settled --log-format json")
         .output()?;
     assert_eq!(String::from_utf8(output.stderr)?, "");
@@ -70,8 +70,8 @@ fn json_logs_have_exactly_one_object_on_each_line() -> Result<()> {
 
 #[test]
 fn handlers_cannot_forge_lines() -> Result<()> {
-    let place = Place::new()?;
-    place.write(
+    let sandbox = Sandbox::new()?;
+    sandbox.write(
         "forger.yaml",
         r#"
 apiVersion: configurator.dev/v1alpha1
@@ -87,8 +87,8 @@ spec:
       fail: {message: "bad\n✓ forger default succeeded\r\e[2J", isFatal: true}
 "#,
     )?;
-    let output = place.host("-f forger.yaml --until-settled").output()?;
-    let printed = timeless(&digestless(&String::from_utf8(output.stdout)?));
+    let output = sandbox.host("-f forger.yaml --until-settled").output()?;
+    let printed = mask_durations(&mask_digests(&String::from_utf8(output.stdout)?));
     let logged = String::from_utf8(output.stderr)?;
     let mut lines: Vec<&str> = printed.lines().collect();
     lines.sort_unstable();
@@ -118,12 +118,12 @@ spec:
 
 #[test]
 fn logs_contain_no_secrets() -> Result<()> {
-    let place = Place::new()?;
-    let printed = place
+    let sandbox = Sandbox::new()?;
+    let printed = sandbox
         .host("-f pod-config.yaml -f shop.yaml --until-settled --log-format json --log trace,wasmtime=warn,cranelift=warn,regalloc2=warn")
         .succeeds()?;
     assert!(printed.contains("\"level\":\"DEBUG\""));
-    let secrets = secret_values(&place)?;
+    let secrets = secret_values(&sandbox)?;
     assert_eq!(secrets.len(), 2);
     for secret in secrets {
         assert!(!printed.contains(&secret), "a secret was logged");
@@ -133,14 +133,14 @@ fn logs_contain_no_secrets() -> Result<()> {
 }
 
 /// Returns the values of all secrets in a sandbox.
-pub fn secret_values(place: &Place) -> Result<Vec<String>> {
+pub fn secret_values(sandbox: &Sandbox) -> Result<Vec<String>> {
     use configurator_host::sinks::secretstore::{
         EmbeddedSecretStore, SealingKey, SecretStore as _,
     };
     let key = SealingKey::from_text(SECRET_KEY, "the test")?;
     let runtime = tokio::runtime::Runtime::new()?;
     runtime.block_on(async {
-        let file = place.path("data/secrets.redb");
+        let file = sandbox.path("data/secrets.redb");
         let store = EmbeddedSecretStore::open(&file, &key).await?;
         let mut values = Vec::new();
         for name in store.names().await? {

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result};
 
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 /// Objects whose handlers allocate.
 const OBJECTS: usize = 8;
@@ -11,16 +11,16 @@ const OBJECTS: usize = 8;
 fn nested_loops() -> Vec<u8> {
     const DEPTH: usize = 10_000;
     const LOCALS: u8 = 100;
-    let number = |mut number: usize| {
+    let leb128 = |mut leb128: usize| {
         let mut bytes = Vec::new();
-        while number > 0x7f {
-            bytes.push((number & 0x7f) as u8 | 0x80);
-            number >>= 7;
+        while leb128 > 0x7f {
+            bytes.push((leb128 & 0x7f) as u8 | 0x80);
+            leb128 >>= 7;
         }
-        bytes.push(number as u8);
+        bytes.push(leb128 as u8);
         bytes
     };
-    let section = |id: u8, content: Vec<u8>| [vec![id], number(content.len()), content].concat();
+    let section = |id: u8, content: Vec<u8>| [vec![id], leb128(content.len()), content].concat();
     let mut function = vec![1, LOCALS, 0x7f];
     function.extend([0x03, 0x40].repeat(DEPTH));
     for local in 0..LOCALS {
@@ -28,7 +28,7 @@ fn nested_loops() -> Vec<u8> {
     }
     function.extend([0x20, 0, 0x0d, 0, 0x0b].repeat(DEPTH));
     function.push(0x0b);
-    let code = [vec![1], number(function.len()), function].concat();
+    let code = [vec![1], leb128(function.len()), function].concat();
     let module = [
         b"\0asm\x01\0\0\0".to_vec(),
         section(1, vec![1, 0x60, 0, 0]),
@@ -40,10 +40,10 @@ fn nested_loops() -> Vec<u8> {
 
 #[test]
 fn a_module_that_takes_too_long_to_compile_is_refused_and_others_run() -> Result<()> {
-    let place = Place::new()?;
-    std::fs::create_dir(place.path("hostile"))?;
-    std::fs::write(place.path("hostile/loops.wasm"), nested_loops())?;
-    place.write(
+    let sandbox = Sandbox::new()?;
+    std::fs::create_dir(sandbox.path("hostile"))?;
+    std::fs::write(sandbox.path("hostile/loops.wasm"), nested_loops())?;
+    sandbox.write(
         "loops.yaml",
         r#"
 apiVersion: configurator.dev/v1alpha1
@@ -55,20 +55,20 @@ spec:
   chain: {phases: [{name: root}]}
 "#,
     )?;
-    let mut host = place
+    let mut host = sandbox
         .host("-f loops.yaml -f pod-config.yaml -f shop.yaml --modules hostile")
         .env("CONFIGURATOR_COMPILE_SECONDS", "2")
         .start()?;
     host.until_printed("compiling it takes more than 2s of CPU time")?;
     host.until_printed("✓ pod-config shop/web-1")?;
     host.signal("TERM")?;
-    assert!(host.ended()?.success());
+    assert!(host.wait_for_exit()?.success());
     Ok(())
 }
 
 #[test]
 fn handlers_that_allocate_leave_the_program_under_its_limit() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let mut manifests = r#"
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
@@ -87,10 +87,10 @@ spec:
             "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: object-{index}, namespace: default, labels: {{greedy: \"yes\"}}}}\n"
         );
     }
-    place.write("greedy.yaml", &manifests)?;
+    sandbox.write("greedy.yaml", &manifests)?;
     let peak = |guest_memory: &str| -> Result<u64> {
-        let _ = std::fs::remove_dir_all(place.path("data"));
-        let host = place
+        let _ = std::fs::remove_dir_all(sandbox.path("data"));
+        let host = sandbox
             .host("-f greedy.yaml")
             .env("CONFIGURATOR_PARALLEL_CALLS", OBJECTS.to_string())
             .env("CONFIGURATOR_GUEST_MEMORY", guest_memory);
@@ -100,7 +100,7 @@ spec:
         })?;
         let status = std::fs::read_to_string(format!("/proc/{}/status", host.id()))?;
         host.signal("TERM")?;
-        assert!(host.ended()?.success());
+        assert!(host.wait_for_exit()?.success());
         let peak = status
             .lines()
             .find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix("kB"))

@@ -5,7 +5,7 @@ use configurator_tests::guests;
 use expect_test::{Expect, expect};
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 const MIXED: &str = r#"
 apiVersion: configurator.dev/v1alpha1
@@ -21,31 +21,31 @@ spec:
 "#;
 const OWNER: &str = "{apiVersion: v1, kind: Secret, metadata: {name: web, namespace: default}}";
 
-fn provide(place: &Place, extra: &str) -> Result<()> {
-    std::fs::copy(guests::folder()?.join(extra), place.path("extra.new"))?;
+fn install_extra(sandbox: &Sandbox, extra: &str) -> Result<()> {
+    std::fs::copy(guests::folder()?.join(extra), sandbox.path("extra.new"))?;
     Ok(std::fs::rename(
-        place.path("extra.new"),
-        place.path("extra.wasm"),
+        sandbox.path("extra.new"),
+        sandbox.path("extra.wasm"),
     )?)
 }
 
-fn place(extra: &str) -> Result<Place> {
-    let place = Place::new()?;
-    place.write("mixed.yaml", MIXED)?;
-    place.write("owner.yaml", OWNER)?;
+fn sandbox(extra: &str) -> Result<Sandbox> {
+    let sandbox = Sandbox::new()?;
+    sandbox.write("mixed.yaml", MIXED)?;
+    sandbox.write("owner.yaml", OWNER)?;
     std::fs::copy(
         guests::folder()?.join("nothing.wasm"),
-        place.path("nothing.wasm"),
+        sandbox.path("nothing.wasm"),
     )?;
-    provide(&place, extra)?;
-    Ok(place)
+    install_extra(&sandbox, extra)?;
+    Ok(sandbox)
 }
 
 #[test]
-fn a_further_module_is_reloaded() -> Result<()> {
-    let cluster = Cluster::at(place("nothing.wasm")?, "-f mixed.yaml -f owner.yaml")?;
+fn an_additional_module_is_reloaded() -> Result<()> {
+    let cluster = Cluster::start_in(sandbox("nothing.wasm")?, "-f mixed.yaml -f owner.yaml")?;
     cluster.kubectl("wait configurator/mixed --for=condition=Ready --timeout=60s")?;
-    provide(&cluster.place, "scripted.wasm")?;
+    install_extra(&cluster.sandbox, "scripted.wasm")?;
     cluster
         .kubectl("wait configmap/made --for=create --timeout=60s")
         .map(drop)
@@ -53,38 +53,38 @@ fn a_further_module_is_reloaded() -> Result<()> {
 
 #[test]
 fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
-    let place = place("scripted.wasm")?;
-    place
+    let sandbox = sandbox("scripted.wasm")?;
+    sandbox
         .host("-f mixed.yaml -f owner.yaml --record runs --until-settled")
         .succeeds()?;
     expect![[r#"
         ✓ 1 runs with 2 calls, 0 of them with a difference
     "#]]
-    .assert_eq(&place.program("replay", "runs").succeeds()?);
-    place.write(
+    .assert_eq(&sandbox.program("replay", "runs").succeeds()?);
+    sandbox.write(
         "scenario.yaml",
         "{configurator: mixed.yaml, manifests: [owner.yaml]}",
     )?;
-    place
+    sandbox
         .program("simulate", "scenario.yaml --update")
         .succeeds()?;
     assert!(
-        place
+        sandbox
             .read("scenario.golden.yaml")?
             .contains("module: extra")
     );
-    place
+    sandbox
         .program("simulate", "scenario.yaml --explore --calls 60")
         .succeeds()
         .map(drop)
 }
 
 #[test]
-fn further_modules_are_checked_like_the_main_one() -> Result<()> {
-    let place = place("nothing.wasm")?;
+fn additional_modules_are_checked_like_the_main_one() -> Result<()> {
+    let sandbox = sandbox("nothing.wasm")?;
     let check = |from: &str, to: &str, expected: Expect| {
-        place.write("mixed.yaml", &MIXED.replace(from, to))?;
-        let output = place.program("validate", "mixed.yaml").output()?;
+        sandbox.write("mixed.yaml", &MIXED.replace(from, to))?;
+        let output = sandbox.program("validate", "mixed.yaml").output()?;
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         expected.assert_eq(
             String::from_utf8(output.stdout)?

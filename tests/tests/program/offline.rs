@@ -3,12 +3,12 @@
 use anyhow::Result;
 use expect_test::expect;
 
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 #[test]
 fn inspect_shows_what_a_module_offers() -> Result<()> {
-    let place = Place::new()?;
-    let printed = place
+    let sandbox = Sandbox::new()?;
+    let printed = sandbox
         .program("inspect", "modules/pod_config.wasm")
         .succeeds()?;
     // The producer version, digest and size depend on the build.
@@ -30,13 +30,13 @@ fn inspect_shows_what_a_module_offers() -> Result<()> {
 
 #[test]
 fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
-    let place = Place::new()?;
-    std::fs::write(place.path("core.wasm"), b"\0asm\x01\0\0\0")?;
-    place.write("script.wasm", "#!/bin/sh\n")?;
-    place.write("empty.wasm", "")?;
-    place.write("text.wat", "(component)\n")?;
-    let module = std::fs::read(place.path("modules/rust_hello.wasm"))?;
-    std::fs::write(place.path("half.wasm"), &module[..module.len() / 2])?;
+    let sandbox = Sandbox::new()?;
+    std::fs::write(sandbox.path("core.wasm"), b"\0asm\x01\0\0\0")?;
+    sandbox.write("script.wasm", "#!/bin/sh\n")?;
+    sandbox.write("empty.wasm", "")?;
+    sandbox.write("text.wat", "(component)\n")?;
+    let module = std::fs::read(sandbox.path("modules/rust_hello.wasm"))?;
+    std::fs::write(sandbox.path("half.wasm"), &module[..module.len() / 2])?;
     let mut error_output = String::new();
     for name in [
         "core.wasm",
@@ -45,7 +45,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
         "text.wat",
         "gone.wasm",
     ] {
-        error_output += &place.program("inspect", name).fails()?;
+        error_output += &sandbox.program("inspect", name).fails()?;
     }
     expect![[r#"
         error: core.wasm is a core WebAssembly module, not a component. Convert it with `wasm-tools component new`
@@ -54,7 +54,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
         error: text.wat is not a WebAssembly file: it seems to be WebAssembly text; convert it with `wasm-tools parse`. A module is a component of the world configurator:handler/configurator@0.1.0
         error: cannot read gone.wasm: No such file or directory (os error 2)
     "#]].assert_eq(&error_output);
-    let half = place.program("inspect", "half.wasm").fails()?;
+    let half = sandbox.program("inspect", "half.wasm").fails()?;
     assert!(
         half.starts_with("error: half.wasm is not a valid component: "),
         "{half}"
@@ -64,16 +64,16 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
 
 #[test]
 fn validate_accepts_what_the_host_would_run() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let hello =
         configurator_tests::guests::workspace().join("examples/rust-hello/configurator.yaml");
-    std::fs::copy(hello, place.path("rust-hello.yaml"))?;
+    std::fs::copy(hello, sandbox.path("rust-hello.yaml"))?;
     expect![[r#"
         ✓ pod-config.yaml pod-config
         ✓ rust-hello.yaml rust-hello
     "#]]
     .assert_eq(
-        &place
+        &sandbox
             .program(
                 "validate",
                 "pod-config.yaml rust-hello.yaml --modules modules",
@@ -85,9 +85,9 @@ fn validate_accepts_what_the_host_would_run() -> Result<()> {
 
 #[test]
 fn validate_reports_every_error_with_its_location() -> Result<()> {
-    let place = Place::new()?;
-    let good = place.read("pod-config.yaml")?;
-    let mistakes = [
+    let sandbox = Sandbox::new()?;
+    let good = sandbox.read("pod-config.yaml")?;
+    let cases = [
         (
             "phases:",
             "pases:",
@@ -141,27 +141,27 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
             "#]],
         ),
     ];
-    for (right, wrong, expected) in mistakes {
-        place.write("wrong.yaml", &good.replace(right, wrong))?;
-        let program = place.program("validate", "wrong.yaml --modules modules");
+    for (right, wrong, expected) in cases {
+        sandbox.write("wrong.yaml", &good.replace(right, wrong))?;
+        let program = sandbox.program("validate", "wrong.yaml --modules modules");
         let output = program.output()?;
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         assert!(output.stderr.is_empty(), "{output:?}");
         expected.assert_eq(&String::from_utf8(output.stdout)?);
     }
     // Only a host checks a remote module.
-    let elsewhere = good.replace(
+    let remote = good.replace(
         "{file: pod_config.wasm}",
         "{oci: {reference: 'ghcr.io/team/pod-config:1'}}",
     );
-    place.write("elsewhere.yaml", &elsewhere)?;
+    sandbox.write("elsewhere.yaml", &remote)?;
     expect![[r#"
         ✓ elsewhere.yaml pod-config without its module, which is not a local file
     "#]]
-    .assert_eq(&place.program("validate", "elsewhere.yaml").succeeds()?);
-    place.write("configurator.yaml", &elsewhere)?;
-    let folder = place.folder().canonicalize()?.display().to_string();
-    let error_output = place
+    .assert_eq(&sandbox.program("validate", "elsewhere.yaml").succeeds()?);
+    sandbox.write("configurator.yaml", &remote)?;
+    let folder = sandbox.folder().canonicalize()?.display().to_string();
+    let error_output = sandbox
         .program("dev", ".")
         .fails()?
         .replace(&folder, "FOLDER");
@@ -170,7 +170,7 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
     "#]]
     .assert_eq(&error_output);
     // One bad manifest among good ones.
-    let both = place.program("validate", "pod-config.yaml wrong.yaml --modules modules");
+    let both = sandbox.program("validate", "pod-config.yaml wrong.yaml --modules modules");
     expect![[r#"
         ✓ pod-config.yaml pod-config
         ✗ wrong.yaml pod-config
@@ -179,17 +179,17 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
     expect![[r#"
         error: there is no Configurator and no test in these files
     "#]]
-    .assert_eq(&place.program("validate", "shop.yaml").fails()?);
+    .assert_eq(&sandbox.program("validate", "shop.yaml").fails()?);
     Ok(())
 }
 
 #[test]
 fn validate_checks_settings() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let shared =
         "in_cluster = true\netcd.endpoints = [\"https://etcd:2379\"]\nsharding.shards = 2\n";
-    place.write("settings.toml", shared)?;
-    let validate = |arguments: &str| place.program("validate", arguments);
+    sandbox.write("settings.toml", shared)?;
+    let validate = |arguments: &str| sandbox.program("validate", arguments);
     expect![[r#"
         ✗ settings.toml
           sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
@@ -200,19 +200,19 @@ fn validate_checks_settings() -> Result<()> {
         ✓ pod-config.yaml pod-config
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
     let vault = "[vault]\naddresses = [\"https://vault:8200\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";
-    place.write("settings.toml", &format!("{shared}{vault}"))?;
+    sandbox.write("settings.toml", &format!("{shared}{vault}"))?;
     expect![[r#"
         ✓ settings.toml
     "#]]
     .assert_eq(&validate("--config settings.toml").succeeds()?);
-    place.write("settings.toml", "guest_memory = \"32Mi\"\n")?;
+    sandbox.write("settings.toml", "guest_memory = \"32Mi\"\n")?;
     expect![[r#"
         ✓ settings.toml
         ✗ pod-config.yaml pod-config
           spec.limits.memory is 64Mi, and the modules of this host have 32Mi of memory in total; lower spec.limits.memory, or raise the setting guest_memory of the host
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
-    place.write("settings.toml", "polcy = \"policy.yaml\"\n")?;
-    let folder = place.folder().canonicalize()?.display().to_string();
+    sandbox.write("settings.toml", "polcy = \"policy.yaml\"\n")?;
+    let folder = sandbox.folder().canonicalize()?.display().to_string();
     let error_output = validate("--config settings.toml").fails()?;
     expect![[r#"
         ✗ settings.toml

@@ -4,14 +4,14 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::Result;
-use configurator_tests::program::{PATIENCE, Program, beside_tests, until};
+use configurator_tests::program::{Program, WAIT_TIMEOUT, beside_tests, until};
 use expect_test::expect;
 use kube::config::Kubeconfig;
 use regex::Regex;
 use serde_json::Value;
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 /// A ClusterConfigurator that reads the ConfigMap `source` for the Pod `web-1`. It fails until `source` exists.
 pub const READER: &str = r#"
@@ -40,35 +40,35 @@ spec:
 ";
 
 fn start(manifests: &[&str]) -> Result<Cluster> {
-    let place = Place::new()?;
-    place.write("reader.yaml", &manifests.join("---"))?;
-    Cluster::at(place, "-f shop.yaml -f reader.yaml")
+    let sandbox = Sandbox::new()?;
+    sandbox.write("reader.yaml", &manifests.join("---"))?;
+    Cluster::start_in(sandbox, "-f shop.yaml -f reader.yaml")
 }
 
 /// Returns the program with a home folder and a module cache of its own, and without an ambient cluster.
-fn isolated(place: &Place, line: &str) -> Program {
+fn isolated(sandbox: &Sandbox, line: &str) -> Program {
     let (command, arguments) = line.split_once(' ').unwrap_or((line, ""));
-    let program = place
+    let program = sandbox
         .program(command, arguments)
-        .env("HOME", place.folder());
+        .env("HOME", sandbox.folder());
     let ambient = ["KUBECONFIG", "KUBERNETES_SERVICE_HOST", "XDG_CACHE_HOME"];
     ambient.into_iter().fold(program, Program::without_env)
 }
 
 fn run(cluster: &Cluster, line: &str) -> Program {
-    isolated(&cluster.place, line).env("KUBECONFIG", "kubeconfig")
+    isolated(&cluster.sandbox, line).env("KUBECONFIG", "kubeconfig")
 }
 
 /// Runs a command until its output contains a text.
 fn until_printed(cluster: &Cluster, line: &str, part: &str) -> Result<String> {
-    until(part, PATIENCE, || {
+    until(part, WAIT_TIMEOUT, || {
         let printed = run(cluster, line).succeeds()?;
         anyhow::Ok(printed.contains(part).then_some(printed))
     })
 }
 
 /// Masks times and digests, and removes the padding that depends on them.
-fn stable(text: &str) -> String {
+fn normalize(text: &str) -> String {
     let masks = [
         (r"\d{4}-\S+Z", "TIME"),
         (r"sha256:\w+|\b[0-9a-f]{12}\b", "DIGEST"),
@@ -104,11 +104,11 @@ fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
         shop/web-1  RetryExceedLimit  read  1  still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
 
         After you fix the cause, run `configurator retry reader`.
-    "#]].assert_eq(&stable(&sections.join("\n\n")));
+    "#]].assert_eq(&normalize(&sections.join("\n\n")));
     expect![[r#"
         TIME  TYPE  REASON  OBJECT  MESSAGE
         TIME  Warning  RetryExceedLimitError  Pod shop/web-1  RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
-    "#]].assert_eq(&stable(&until_printed(
+    "#]].assert_eq(&normalize(&until_printed(
         &cluster,
         "events reader --warnings",
         "web-1",
@@ -127,7 +127,7 @@ fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
 fn suspend_and_resume_report_the_previous_state() -> Result<()> {
     let cluster = start(&[READER])?;
     let mut lines = run(&cluster, "suspend reader").succeeds()?;
-    lines += &stable(
+    lines += &normalize(
         &until_printed(&cluster, "get", "Suspended")?
             .lines()
             .map(|line| Vec::from_iter(line.split_whitespace().take(4)).join(" ") + "\n")
@@ -199,19 +199,19 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
 #[test]
 fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
     let cluster = start(&[READER, TENANT])?;
-    let place = &cluster.place;
-    let get = |arguments: &str| isolated(place, "get -o name").args(arguments);
+    let sandbox = &cluster.sandbox;
+    let get = |arguments: &str| isolated(sandbox, "get -o name").args(arguments);
     let mut lines = get("").fails()?;
 
     // A second file adds a context for the cluster and the user of the first.
-    let mut shop = Kubeconfig::from_yaml(&place.read("kubeconfig")?)?;
+    let mut shop = Kubeconfig::from_yaml(&sandbox.read("kubeconfig")?)?;
     (shop.clusters, shop.auth_infos) = (Vec::new(), Vec::new());
     shop.current_context = Some("shop".into());
     shop.contexts[0].name = "shop".into();
     shop.contexts[0].context.as_mut().unwrap().namespace = Some("shop".into());
-    place.write("shop", &serde_json::to_string(&shop)?)?;
-    fs::create_dir_all(place.path(".kube"))?;
-    fs::copy(place.path("kubeconfig"), place.path(".kube/config"))?;
+    sandbox.write("shop", &serde_json::to_string(&shop)?)?;
+    fs::create_dir_all(sandbox.path(".kube"))?;
+    fs::copy(sandbox.path("kubeconfig"), sandbox.path(".kube/config"))?;
     for (variable, arguments) in [
         ("", ""),
         ("missing:kubeconfig:shop", ""),
@@ -269,8 +269,8 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
             lines.filter(|line| !line.starts_with(['✓', '!'])),
         ))
     };
-    let mut lines = problems(isolated(&cluster.place, "doctor"))?;
-    lines += &problems(isolated(&cluster.place, "doctor --no-cluster"))?;
+    let mut lines = problems(isolated(&cluster.sandbox, "doctor"))?;
+    lines += &problems(isolated(&cluster.sandbox, "doctor --no-cluster"))?;
     cluster.kubectl("delete crd commands.configurator.dev")?;
     lines += &problems(run(&cluster, "doctor"))?;
     expect![[r#"
@@ -280,8 +280,8 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ✗ resources: the cluster does not serve commands; run `configurator crds | kubectl apply --server-side -f -`
         exit status: 1
     "#]].assert_eq(&lines);
-    let place = cluster.kill()?;
-    let printed = problems(isolated(&place, "doctor --kubeconfig kubeconfig"))?;
+    let sandbox = cluster.kill()?;
+    let printed = problems(isolated(&sandbox, "doctor --kubeconfig kubeconfig"))?;
     assert!(
         printed.ends_with("check the address and credentials in the kubeconfig\nexit status: 1\n"),
         "{printed}"
@@ -294,11 +294,11 @@ fn kubectl_runs_the_program_as_a_plugin() -> Result<()> {
     let cluster = start(&[READER])?;
     std::os::unix::fs::symlink(
         beside_tests("configurator"),
-        cluster.place.path("kubectl-configurator"),
+        cluster.sandbox.path("kubectl-configurator"),
     )?;
     let path = format!(
         "{}:{}",
-        cluster.place.folder().display(),
+        cluster.sandbox.folder().display(),
         std::env::var("PATH")?
     );
     let printed = |arguments| {
@@ -316,21 +316,21 @@ fn kubectl_runs_the_program_as_a_plugin() -> Result<()> {
 
 #[test]
 fn bash_completes_commands_and_each_command_has_a_manual_page() -> Result<()> {
-    let place = Place::new()?;
-    place.write(
+    let sandbox = Sandbox::new()?;
+    sandbox.write(
         "completion",
-        &place.program("completion", "bash").succeeds()?,
+        &sandbox.program("completion", "bash").succeeds()?,
     )?;
     let script = "source ./completion; COMP_WORDS=(configurator sus); COMP_CWORD=1; _configurator configurator sus configurator; echo $COMPREPLY";
     let output = Command::new("bash")
         .args(["-c", script])
-        .current_dir(place.folder())
+        .current_dir(sandbox.folder())
         .output()?;
     assert_eq!(String::from_utf8(output.stdout)?, "suspend\n");
 
-    place.program("man", "man1").succeeds()?;
+    sandbox.program("man", "man1").succeeds()?;
     assert!(
-        place
+        sandbox
             .read("man1/configurator-flow-list.1")?
             .contains("unfinished")
     );

@@ -8,10 +8,10 @@ use expect_test::{Expect, expect};
 use serde_json::Value;
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
-fn check(place: &Place, command: &str, arguments: &str, expected: Expect) -> Result<()> {
-    let output = place
+fn check(sandbox: &Sandbox, command: &str, arguments: &str, expected: Expect) -> Result<()> {
+    let output = sandbox
         .program(command, arguments)
         .args("--data-dir data")
         .output()?;
@@ -24,8 +24,8 @@ fn check(place: &Place, command: &str, arguments: &str, expected: Expect) -> Res
 }
 
 /// Checks that a plan has changes, and contains this text.
-fn check_contains(place: &Place, arguments: &str, expected: &str) -> Result<()> {
-    let output = place
+fn check_contains(sandbox: &Sandbox, arguments: &str, expected: &str) -> Result<()> {
+    let output = sandbox
         .program("plan", arguments)
         .args("--data-dir data")
         .output()?;
@@ -36,24 +36,24 @@ fn check_contains(place: &Place, arguments: &str, expected: &str) -> Result<()> 
 }
 
 #[test]
-fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
-    let place = Place::new()?;
+fn a_change_of_a_cluster_is_planned_applied_and_undone() -> Result<()> {
+    let sandbox = Sandbox::new()?;
     std::os::unix::fs::symlink(
         guests::workspace().join("configurators"),
-        place.path("samples"),
+        sandbox.path("samples"),
     )?;
-    let cluster = Cluster::at(
-        place,
+    let cluster = Cluster::start_in(
+        sandbox,
         "--workloads -f samples/cluster -f samples/component -f samples/cluster/example/definitions.yaml",
     )?;
-    let place = &cluster.place;
-    let ready = |revision: u32| {
+    let sandbox = &cluster.sandbox;
+    let until_ready = |revision: u32| {
         cluster.kubectl(&format!("wait cluster/shop --for=jsonpath={{.status.observedGeneration}}={revision} --timeout=60s"))?;
         cluster.kubectl("wait cluster/shop --for=condition=Ready --timeout=60s")?;
         cluster.kubectl("wait objectsets --all --for=condition=Ready --timeout=60s")
     };
     assert_eq!(
-        place
+        sandbox
             .path("data/admin.sock")
             .metadata()?
             .permissions()
@@ -61,12 +61,12 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
             & 0o777,
         0o600
     );
-    let manifest = place.read("samples/cluster/example/cluster.yaml")?;
-    place.write("shop.yaml", &manifest)?;
+    let manifest = sandbox.read("samples/cluster/example/cluster.yaml")?;
+    sandbox.write("shop.yaml", &manifest)?;
     cluster.kubectl("apply -f shop.yaml")?;
-    ready(1)?;
+    until_ready(1)?;
     check(
-        place,
+        sandbox,
         "plan",
         "cluster -f shop.yaml",
         expect![[r#"
@@ -76,9 +76,9 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
 
     // A field that the manifest drops is removed, as by kubectl.
     let changed = manifest.replace("shards: 3", "shards: 4");
-    place.write("shop.yaml", changed.split("  backup:").next().unwrap())?;
+    sandbox.write("shop.yaml", changed.split("  backup:").next().unwrap())?;
     check(
-        place,
+        sandbox,
         "plan",
         "cluster -f shop.yaml",
         expect![[r#"
@@ -100,18 +100,18 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
         exit status: 2"#]],
     )?;
     check_contains(
-        place,
+        sandbox,
         "cluster -f shop.yaml -o wide",
         r#"/spec/componentDef: (absent) → "store-7""#,
     )?;
     check_contains(
-        place,
+        sandbox,
         "cluster shop --delete",
         "delete  Component.clusters.configurator.dev default/shop-data-0 (the set ends with the policy Delete)",
     )?;
     cluster.kubectl("apply -f shop.yaml")?;
-    ready(2)?;
-    let json = place
+    until_ready(2)?;
+    let json = sandbox
         .program("undo", "cluster shop --data-dir data -o json")
         .output()?;
     assert_eq!(json.status.code(), Some(2), "{json:?}");
@@ -120,12 +120,12 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
         json["owners"][0]["changes"][0]["fields"][0]["path"], "/spec/targets",
         "{json}"
     );
-    place
+    sandbox
         .program("undo", "cluster shop --data-dir data --yes")
         .succeeds()?;
     cluster.kubectl("wait component/shop-data-3 --for=delete --timeout=60s")?;
     cluster.kubectl("wait objectsets --all --for=condition=Ready --timeout=60s")?;
-    place
+    sandbox
         .program("undo", "cluster shop --data-dir data --release --yes")
         .succeeds()?;
     cluster.kubectl("wait component/shop-data-3 --for=create --timeout=60s")?;
@@ -134,9 +134,9 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
 
 #[test]
 fn every_error_has_the_exit_code_1() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     check(
-        &place,
+        &sandbox,
         "plan",
         "web",
         expect![[r#"
@@ -144,21 +144,21 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         exit status: 1"#]],
     )?;
     assert_eq!(
-        place.program("plan", "--colour").output()?.status.code(),
+        sandbox.program("plan", "--colour").output()?.status.code(),
         Some(1)
     );
-    place.write(
+    sandbox.write(
         "empty.yaml",
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: empty}}",
     )?;
     // The second host finds the socket of the first.
-    let cluster = Cluster::at(
-        Cluster::at(place, "-f empty.yaml")?.kill()?,
+    let cluster = Cluster::start_in(
+        Cluster::start_in(sandbox, "-f empty.yaml")?.kill()?,
         "-f empty.yaml",
     )?;
-    let place = &cluster.place;
+    let sandbox = &cluster.sandbox;
     check(
-        place,
+        sandbox,
         "plan",
         "web",
         expect![[r#"
@@ -171,9 +171,9 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         serde_json::json!({"apiVersion": "v1", "kind": "Secret"}),
     )
     .to_string();
-    place.write("web.yaml", &declaration)?;
+    sandbox.write("web.yaml", &declaration)?;
     check(
-        place,
+        sandbox,
         "plan",
         "-f web.yaml -f empty.yaml",
         expect![[r#"
@@ -181,19 +181,19 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         exit status: 1"#]],
     )?;
     check(
-        place,
+        sandbox,
         "plan",
         "-f web.yaml --module empty.yaml",
         expect![[r#"
             error: the given module is not a WebAssembly file: it does not begin with \0asm. A module is a component of the world configurator:handler/configurator@0.1.0
             exit status: 1"#]],
     )?;
-    place.write(
+    sandbox.write(
         "web.yaml",
         &declaration.replace("\"file\"", "\"colour\":1,\"file\""),
     )?;
     check(
-        place,
+        sandbox,
         "plan",
         "-f web.yaml",
         expect![[r#"

@@ -9,17 +9,17 @@ use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use crate::operating::READER;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
-const FIRST: &str = r#"
+const FIRST_LOG: &str = r#"
 {"timestamp":"T1","level":"INFO","target":"guest","message":"two\nlines","configurator":"reader","run":"1","fields":""}
 {"timestamp":"T3","level":"INFO","target":"run","message":"ended","configurator":"reader","run":"1","object":"shop/a"}
 {"timestamp":"T4","level":"INFO","target":"run","message":"ended","configurator":"shop/reader"}
 "#;
-const SECOND: &str = r#"{"timestamp":"T2","level":"WARN","target":"run","message":"ended","configurator":"reader","run":"2","object":"shop/b"}"#;
+const SECOND_LOG: &str = r#"{"timestamp":"T2","level":"WARN","target":"run","message":"ended","configurator":"reader","run":"2","object":"shop/b"}"#;
 
 /// The log of a real host.
-static REAL: OnceLock<String> = OnceLock::new();
+static REAL_LOG: OnceLock<String> = OnceLock::new();
 
 /// Responds like an API in which the name of a namespace lists its Pods: `a-b` has the Pods `a` and `b`.
 fn respond(url: &str) -> Option<Vec<u8>> {
@@ -34,11 +34,11 @@ fn respond(url: &str) -> Option<Vec<u8>> {
             let pods = Vec::from_iter(pods.map(|pod| json!({"metadata": {"name": pod}})));
             (200, json!({"metadata": {}, "items": pods}).to_string())
         }
-        [.., "a", "log"] => (200, FIRST.to_owned()),
-        [.., "b", "log"] => (200, SECOND.to_owned()),
-        [.., "echo", "log"] => (200, SECOND.replace("ended", query)),
+        [.., "a", "log"] => (200, FIRST_LOG.to_owned()),
+        [.., "b", "log"] => (200, SECOND_LOG.to_owned()),
+        [.., "echo", "log"] => (200, SECOND_LOG.replace("ended", query)),
         [.., "text", "log"] => (200, "WARN a line of text".to_owned()),
-        [.., "real", "log"] => (200, REAL.get().unwrap().clone()),
+        [.., "real", "log"] => (200, REAL_LOG.get().unwrap().clone()),
         _ => (
             400,
             json!({"status": "Failure", "code": 400, "message": "waiting to start"}).to_string(),
@@ -52,25 +52,25 @@ fn respond(url: &str) -> Option<Vec<u8>> {
 }
 
 /// Starts the scripted API, and writes the file `kubeconfig` for it.
-pub fn write_kubeconfig(place: &Place) -> Result<()> {
+pub fn write_kubeconfig(sandbox: &Sandbox) -> Result<()> {
     let kubeconfig = json!({
         "current-context": "c",
         "contexts": [{"name": "c", "context": {"cluster": "c"}}],
-        "clusters": [{"name": "c", "cluster": {"server": endpoint::plain(respond)}}],
+        "clusters": [{"name": "c", "cluster": {"server": endpoint::serve_raw(respond)}}],
     });
-    place.write("kubeconfig", &kubeconfig.to_string())
+    sandbox.write("kubeconfig", &kubeconfig.to_string())
 }
 
-fn logs(place: &Place, arguments: &str) -> Result<Program> {
-    write_kubeconfig(place)?;
-    Ok(place
+fn logs(sandbox: &Sandbox, arguments: &str) -> Result<Program> {
+    write_kubeconfig(sandbox)?;
+    Ok(sandbox
         .program("logs", "/reader --kubeconfig kubeconfig")
         .args(arguments))
 }
 
 fn check(arguments: &str, expected: Expect) -> Result<()> {
-    let place = Place::new()?;
-    let output = logs(&place, arguments)?.output()?;
+    let sandbox = Sandbox::new()?;
+    let output = logs(&sandbox, arguments)?.output()?;
     let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
     expected.assert_eq(&format!("{printed}{}\n", output.status));
     Ok(())
@@ -139,13 +139,13 @@ fn missing_pods_and_unreadable_logs_are_reported() -> Result<()> {
 
 #[test]
 fn the_log_of_a_real_host_is_understood() -> Result<()> {
-    let place = Place::new()?;
-    place.write("reader.yaml", READER)?;
-    let host = place.host("-f shop.yaml -f reader.yaml");
+    let sandbox = Sandbox::new()?;
+    sandbox.write("reader.yaml", READER)?;
+    let host = sandbox.host("-f shop.yaml -f reader.yaml");
     let host = host.env("CONFIGURATOR_LOG_FORMAT", "json").start()?;
     host.until_printed("a run ended")?;
-    REAL.get_or_init(|| host.stdout());
-    let printed = logs(&place, "--host-namespace real --object shop/web-1")?.succeeds()?;
+    REAL_LOG.get_or_init(|| host.stdout());
+    let printed = logs(&sandbox, "--host-namespace real --object shop/web-1")?.succeeds()?;
     assert!(
         printed.contains("real INFO configurator::run: a run ended"),
         "{printed}"

@@ -1,10 +1,10 @@
 //! Metrics and health.
 
 use anyhow::{Context as _, Result};
-use configurator_tests::program::{PATIENCE, Running, until};
+use configurator_tests::program::{Running, WAIT_TIMEOUT, until};
 use expect_test::expect;
 
-use crate::place::{Place, asking};
+use crate::sandbox::{Sandbox, http_configurator};
 use crate::web::{Server, get};
 
 /// Returns the address at which metrics and health are served.
@@ -17,10 +17,10 @@ fn address(host: &Running) -> Result<String> {
 
 #[test]
 fn the_host_is_ready_when_every_object_has_been_configured() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let server = Server::start()?;
-    place.write("asking.yaml", &asking(server.address))?;
-    let host = place
+    sandbox.write("asking.yaml", &http_configurator(server.address))?;
+    let host = sandbox
         .host("-f asking.yaml --metrics-listen 127.0.0.1:0")
         .env(
             "CONFIGURATOR_HTTP_INNER_HOSTS",
@@ -28,55 +28,55 @@ fn the_host_is_ready_when_every_object_has_been_configured() -> Result<()> {
         )
         .start()?;
     let address = address(&host)?;
-    let asked = server.next()?;
-    let shown = |path: &str| -> Result<String> {
-        let answer = get(&address, path)?;
-        Ok(format!("{path}: {} {}", answer.status, answer.body))
+    let request = server.next()?;
+    let probe = |path: &str| -> Result<String> {
+        let response = get(&address, path)?;
+        Ok(format!("{path}: {} {}", response.status, response.body))
     };
     expect![[r#"
         /livez: HTTP/1.1 200 OK ok
         /readyz: HTTP/1.1 503 Service Unavailable not ready: waiting for asking
     "#]]
-    .assert_eq(&(shown("/livez")? + &shown("/readyz")?));
-    asked.answer("200 OK")?;
-    let ready = || shown("/readyz").map(|text| text.contains(" 200 OK ").then_some(text));
-    let ready = until("the host is ready", PATIENCE, ready)?;
+    .assert_eq(&(probe("/livez")? + &probe("/readyz")?));
+    request.respond("200 OK")?;
+    let ready = || probe("/readyz").map(|text| text.contains(" 200 OK ").then_some(text));
+    let ready = until("the host is ready", WAIT_TIMEOUT, ready)?;
     expect![[r#"
         /livez: HTTP/1.1 200 OK ok
         /readyz: HTTP/1.1 200 OK ok
     "#]]
-    .assert_eq(&(shown("/livez")? + &ready));
-    expect!["/elsewhere: HTTP/1.1 404 Not Found "].assert_eq(&shown("/elsewhere")?);
+    .assert_eq(&(probe("/livez")? + &ready));
+    expect!["/elsewhere: HTTP/1.1 404 Not Found "].assert_eq(&probe("/elsewhere")?);
     Ok(())
 }
 
 #[test]
-fn metrics_count_what_happened() -> Result<()> {
-    let place = Place::new()?;
-    let host = place
+fn metrics_count_runs_calls_and_requests() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let host = sandbox
         .host("-f pod-config.yaml -f shop.yaml --metrics-listen 127.0.0.1:0")
         .start()?;
     host.until_printed("processed all ")?;
     let address = address(&host)?;
     // The metrics are updated after the log line is printed.
     let counted = || {
-        let answer = get(&address, "/metrics")?;
+        let response = get(&address, "/metrics")?;
         let objects = |state: &str, number: u32| {
             let line = format!(
                 "objects{{configurator_namespace=\"\",configurator=\"pod-config\",state=\"{state}\"}} {number}\n"
             );
-            answer.body.contains(&line)
+            response.body.contains(&line)
         };
-        let is_over = objects("existing", 2) && objects("running", 0);
-        Ok::<_, anyhow::Error>(is_over.then_some(answer))
+        let is_finished = objects("existing", 2) && objects("running", 0);
+        Ok::<_, anyhow::Error>(is_finished.then_some(response))
     };
-    let answer = until("both Pods are counted", PATIENCE, counted)?;
-    assert_eq!(answer.status, "HTTP/1.1 200 OK");
+    let response = until("both Pods are counted", WAIT_TIMEOUT, counted)?;
+    assert_eq!(response.status, "HTTP/1.1 200 OK");
     let kind = "content-type: application/openmetrics-text; version=1.0.0; charset=utf-8";
-    assert!(answer.head.contains(kind), "{}", answer.head);
-    assert!(answer.body.ends_with("# EOF\n"), "{}", answer.body);
+    assert!(response.head.contains(kind), "{}", response.head);
+    assert!(response.body.ends_with("# EOF\n"), "{}", response.body);
     // Call durations differ between runs.
-    let mut lines: Vec<&str> = answer
+    let mut lines: Vec<&str> = response
         .body
         .lines()
         .filter(|line| !line.contains("_bucket{") && !line.contains("_sum{"))
@@ -115,9 +115,9 @@ fn metrics_count_what_happened() -> Result<()> {
         # HELP configurator_compilations_waiting Modules that wait to be compiled.
         # TYPE configurator_compilations_waiting gauge
         configurator_compilations_waiting 0
-        # HELP configurator_declarative_given_up Declarative requests that failed permanently.
-        # TYPE configurator_declarative_given_up counter
-        configurator_declarative_given_up_total 0
+        # HELP configurator_declarative_failed Declarative requests that failed permanently.
+        # TYPE configurator_declarative_failed counter
+        configurator_declarative_failed_total 0
         # HELP configurator_declarative_refused Declarative requests refused because too many were pending.
         # TYPE configurator_declarative_refused counter
         configurator_declarative_refused_total 0

@@ -7,8 +7,8 @@ use anyhow::Result;
 use configurator_tests::shell;
 use expect_test::expect;
 
-use crate::place::Place;
 use crate::pod_logs::write_kubeconfig;
+use crate::sandbox::Sandbox;
 
 /// Stands in for `kubectl exec --kubeconfig FILE POD … -- COMMAND`. The name of the Pod selects its behavior.
 const KUBECTL: &str = r#"#!/bin/sh
@@ -22,20 +22,20 @@ case $pod in
 esac
 "#;
 
-fn recorded() -> Result<Place> {
-    let place = Place::new()?;
-    place
+fn sandbox_with_recordings() -> Result<Sandbox> {
+    let sandbox = Sandbox::new()?;
+    sandbox
         .host("-f pod-config.yaml -f shop.yaml --until-settled --record runs")
         .succeeds()?;
-    Ok(place)
+    Ok(sandbox)
 }
 
 #[test]
 fn fetch_copies_the_selected_runs_although_other_pods_fail() -> Result<()> {
-    let place = recorded()?;
-    write_kubeconfig(&place)?;
-    place.write("kubectl", KUBECTL)?;
-    fs::set_permissions(place.path("kubectl"), Permissions::from_mode(0o700))?;
+    let sandbox = sandbox_with_recordings()?;
+    write_kubeconfig(&sandbox)?;
+    sandbox.write("kubectl", KUBECTL)?;
+    fs::set_permissions(sandbox.path("kubectl"), Permissions::from_mode(0o700))?;
     let script = "
         truncate --size 1G large
         PATH=$PWD:$PATH configurator recordings fetch --kubeconfig kubeconfig --host-namespace off-endless-good \
@@ -43,20 +43,20 @@ fn fetch_copies_the_selected_runs_although_other_pods_fail() -> Result<()> {
         configurator replay recordings
         find recordings -perm /077 -or -path '*endless/*'
     ";
-    expect![[""]].assert_eq(&shell::run(place.folder(), script)?);
+    expect![[""]].assert_eq(&shell::run(sandbox.folder(), script)?);
     Ok(())
 }
 
 #[test]
 fn only_a_terminal_shows_progress() -> Result<()> {
-    let place = recorded()?;
-    let piped = shell::run(place.folder(), "configurator replay runs")?;
+    let sandbox = sandbox_with_recordings()?;
+    let piped = shell::run(sandbox.folder(), "configurator replay runs")?;
     assert_eq!(piped.lines().count(), 1, "{piped}");
     let terminal =
         "TERM=xterm script -qec 'stty cols 100 rows 24; configurator replay runs' /dev/null";
-    let shown = shell::run(place.folder(), terminal)?;
+    let output = shell::run(sandbox.folder(), terminal)?;
     for part in ["replaying", "compiling runs/", piped.trim()] {
-        assert!(shown.contains(part), "{shown}");
+        assert!(output.contains(part), "{output}");
     }
     Ok(())
 }

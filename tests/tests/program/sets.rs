@@ -1,12 +1,12 @@
 //! `configurator sets`: desired sets, and what they wait for.
 
 use anyhow::Result;
-use configurator_tests::program::{PATIENCE, until};
+use configurator_tests::program::{WAIT_TIMEOUT, until};
 use expect_test::expect;
 use regex::Regex;
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 const SHOP: &str = r#"
 apiVersion: configurator.dev/v1alpha1
@@ -42,22 +42,22 @@ const OTHER: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}"
 
 /// Starts a host with a set whose Deployment is not ready.
 fn shop() -> Result<Cluster> {
-    let place = Place::new()?;
-    place.write("shop.yaml", SHOP)?;
-    Cluster::at(place, "-f shop.yaml")
+    let sandbox = Sandbox::new()?;
+    sandbox.write("shop.yaml", SHOP)?;
+    Cluster::start_in(sandbox, "-f shop.yaml")
 }
 
 #[test]
 fn kubectl_does_not_prune_a_set() -> Result<()> {
     let cluster = shop()?;
-    let name = until("the set exists", PATIENCE, || {
+    let name = until("the set exists", WAIT_TIMEOUT, || {
         let names = cluster.kubectl("get objectsets -o name")?;
         let name = names.trim().strip_prefix("objectset.configurator.dev/");
         Ok::<_, anyhow::Error>(name.map(str::to_owned))
     })?;
-    cluster.place.write("other.yaml", OTHER)?;
+    cluster.sandbox.write("other.yaml", OTHER)?;
     let parent = format!("objectsets.configurator.dev/{name}");
-    let refusal = cluster.refused(&format!(
+    let refusal = cluster.kubectl_fails(&format!(
         "apply --namespace default --prune --applyset={parent} -f other.yaml"
     ))?;
     let refusal = refusal.replace(&name, "NAME");
@@ -71,11 +71,11 @@ fn kubectl_does_not_prune_a_set() -> Result<()> {
 fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
     let cluster = shop()?;
     let sets = |arguments: &str| {
-        let program = cluster.place.program("sets", "--kubeconfig kubeconfig");
+        let program = cluster.sandbox.program("sets", "--kubeconfig kubeconfig");
         program.args(arguments)
     };
     let digest = Regex::new("[0-9a-f]{16}").unwrap();
-    let listed = until("the Deployment is not ready", PATIENCE, || {
+    let listed = until("the Deployment is not ready", WAIT_TIMEOUT, || {
         // Listing fails until the CRDs exist.
         let listed = sets("list --unready").succeeds().unwrap_or_default();
         Ok::<_, anyhow::Error>(listed.contains("Deployment").then_some(listed))
@@ -112,7 +112,7 @@ fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
 #[test]
 fn kubectl_shows_why_a_set_is_waiting() -> Result<()> {
     let cluster = shop()?;
-    let table = until("the Deployment is not ready", PATIENCE, || {
+    let table = until("the Deployment is not ready", WAIT_TIMEOUT, || {
         let table = cluster.kubectl("get oset")?;
         Ok::<_, anyhow::Error>(table.contains("0 of 2 replicas").then_some(table))
     })?;
@@ -154,39 +154,39 @@ data:
 
 #[test]
 fn a_set_adopts_objects_applied_by_kubectl_and_helm() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let configurator = SHOP.split("---").next().unwrap_or_default();
-    place.write("shop.yaml", configurator)?;
-    let cluster = Cluster::at(place, "-f shop.yaml")?;
-    let place = &cluster.place;
-    place.write("settings.yaml", SETTINGS)?;
+    sandbox.write("shop.yaml", configurator)?;
+    let cluster = Cluster::start_in(sandbox, "-f shop.yaml")?;
+    let sandbox = &cluster.sandbox;
+    sandbox.write("settings.yaml", SETTINGS)?;
     cluster.kubectl("apply -f settings.yaml")?;
-    std::fs::create_dir_all(place.folder().join("chart/templates"))?;
-    place.write("chart/Chart.yaml", CHART)?;
-    place.write("chart/templates/page.yaml", PAGE)?;
+    std::fs::create_dir_all(sandbox.folder().join("chart/templates"))?;
+    sandbox.write("chart/Chart.yaml", CHART)?;
+    sandbox.write("chart/templates/page.yaml", PAGE)?;
     cluster.helm("install books chart --namespace default")?;
-    place.write("owner.yaml", OWNER)?;
+    sandbox.write("owner.yaml", OWNER)?;
     cluster.kubectl("apply -f owner.yaml")?;
-    let sets = || place.program("sets", "--kubeconfig kubeconfig");
-    let is_ready = until("the set is ready", PATIENCE, || {
+    let sets = || sandbox.program("sets", "--kubeconfig kubeconfig");
+    let is_ready = until("the set is ready", WAIT_TIMEOUT, || {
         let listed = sets().args("list").succeeds().unwrap_or_default();
         Ok::<_, anyhow::Error>(listed.contains("Ready").then_some(()))
     });
     if let Err(error) = is_ready {
         return Err(error.context(sets().args("tree books").succeeds()?));
     }
-    let shown = |name: &str| {
+    let summary = |name: &str| {
         let annotations = cluster.kubectl(&format!(
             "get configmap {name} -o jsonpath={{.metadata.annotations}}"
         ))?;
-        for left in ["last-applied", "meta.helm.sh"] {
-            anyhow::ensure!(!annotations.contains(left), "{annotations}");
+        for leftover in ["last-applied", "meta.helm.sh"] {
+            anyhow::ensure!(!annotations.contains(leftover), "{annotations}");
         }
         let columns = "{.data}|{.metadata.labels.app}|{.metadata.managedFields[*].manager}";
         cluster.kubectl(&format!("get configmap {name} -o jsonpath={columns}"))
     };
-    expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&shown("books-page")?);
-    expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&shown("books-settings")?);
+    expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&summary("books-page")?);
+    expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&summary("books-settings")?);
     // Without its release records, Helm no longer manages the objects.
     cluster.kubectl("delete secret -l owner=helm,name=books")?;
     expect![[""]].assert_eq(&cluster.helm("list --namespace default --short")?);

@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_tests::program::Program;
 use expect_test::{Expect, expect};
 
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 /// Runs the program and returns its log format.
 fn format_of(program: Program) -> Result<&'static str> {
@@ -19,10 +19,10 @@ fn format_of(program: Program) -> Result<&'static str> {
 
 #[test]
 fn flags_override_the_environment_which_overrides_the_file() -> Result<()> {
-    let place = Place::new()?;
-    place.write("settings.toml", "log_format = \"json\"\n")?;
+    let sandbox = Sandbox::new()?;
+    sandbox.write("settings.toml", "log_format = \"json\"\n")?;
     let run = |arguments: &str| {
-        place
+        sandbox
             .program(
                 "run",
                 "-f pod-config.yaml --modules modules --until-settled",
@@ -49,8 +49,8 @@ fn flags_override_the_environment_which_overrides_the_file() -> Result<()> {
 
 #[test]
 fn build_variables_are_not_read_as_settings() -> Result<()> {
-    let place = Place::new()?;
-    let run = place.program(
+    let sandbox = Sandbox::new()?;
+    let run = sandbox.program(
         "run",
         "-f pod-config.yaml --modules modules --until-settled",
     );
@@ -63,8 +63,8 @@ fn build_variables_are_not_read_as_settings() -> Result<()> {
 
 #[test]
 fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
-    let place = Place::new()?;
-    let folder = place.folder().canonicalize()?.display().to_string();
+    let sandbox = Sandbox::new()?;
+    let folder = sandbox.folder().canonicalize()?.display().to_string();
     let check = |program: Program, expected: Expect| {
         let output = program.output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
@@ -130,11 +130,11 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         ),
     ];
     for (text, expected) in files {
-        place.write("settings.toml", text)?;
-        check(place.program("run", "--config settings.toml"), expected);
+        sandbox.write("settings.toml", text)?;
+        check(sandbox.program("run", "--config settings.toml"), expected);
     }
     check(
-        place.program("run", "--config gone.toml"),
+        sandbox.program("run", "--config gone.toml"),
         expect![[r#"
         error: the configuration file gone.toml does not exist
     "#]],
@@ -184,16 +184,16 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         ),
     ];
     for (name, value, expected) in variables {
-        check(place.program("run", "").env(name, value), expected);
+        check(sandbox.program("run", "").env(name, value), expected);
     }
     Ok(())
 }
 
 #[test]
 fn a_variable_that_is_not_a_setting_is_ignored_with_a_warning() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let run = |arguments: &str| {
-        place
+        sandbox
             .program(
                 "run",
                 "-f pod-config.yaml --modules modules --until-settled",
@@ -212,8 +212,8 @@ fn a_variable_that_is_not_a_setting_is_ignored_with_a_warning() -> Result<()> {
 }
 
 #[test]
-fn help_begins_with_a_sentence() -> Result<()> {
-    let place = Place::new()?;
+fn help_starts_with_a_sentence() -> Result<()> {
+    let sandbox = Sandbox::new()?;
     let mut sentences = String::new();
     for name in [
         "help",
@@ -225,8 +225,8 @@ fn help_begins_with_a_sentence() -> Result<()> {
         "kubeconfig",
     ] {
         let text = match name {
-            "help" => place.program(name, ""),
-            _ => place.program(name, "--help"),
+            "help" => sandbox.program(name, ""),
+            _ => sandbox.program(name, "--help"),
         }
         .succeeds()?;
         let (sentence, rest) = text.split_once("\n\n").unwrap();
@@ -262,13 +262,13 @@ fn help_begins_with_a_sentence() -> Result<()> {
 }
 
 #[test]
-fn a_misspelt_policy_is_refused_before_it_allows_too_much() -> Result<()> {
-    let place = Place::new()?;
-    place.write(
+fn a_misspelled_policy_is_refused_before_it_allows_too_much() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    sandbox.write(
         "policy.yaml",
         "kubernetes:\n  - {apiGroups: [\"\"], resources: [configmaps], verbs: [get], namespacs: [shop]}\n",
     )?;
-    let output = place.program("run", "--policy policy.yaml").output()?;
+    let output = sandbox.program("run", "--policy policy.yaml").output()?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     expect![[r#"
         error: the policy policy.yaml does not have the form of spec.capabilities: spec.capabilities.kubernetes[0].namespacs: unknown field
@@ -278,8 +278,8 @@ fn a_misspelt_policy_is_refused_before_it_allows_too_much() -> Result<()> {
 
 #[test]
 fn variables_of_a_kubernetes_service_with_the_same_name_are_ignored() -> Result<()> {
-    let place = Place::new()?;
-    let program = place
+    let sandbox = Sandbox::new()?;
+    let program = sandbox
         .program("run", "-f pod-config.yaml --until-settled")
         .env("CONFIGURATOR_SERVICE_HOST", "10.0.0.1")
         .env("CONFIGURATOR_PORT_80_TCP", "tcp://10.0.0.1:80")

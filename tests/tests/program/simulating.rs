@@ -4,57 +4,57 @@ use anyhow::{Context as _, Result};
 use configurator_tests::guests;
 use expect_test::expect;
 
-use crate::place::{Place, timeless};
+use crate::sandbox::{Sandbox, mask_durations};
 
 /// Copies the scenarios of pod-config to where the module's folder would be.
-fn place() -> Result<Place> {
-    let place = Place::new()?;
+fn sandbox() -> Result<Sandbox> {
+    let sandbox = Sandbox::new()?;
     let scenarios = guests::workspace().join("configurators/pod-config/scenarios");
-    std::fs::create_dir(place.path("scenarios"))?;
+    std::fs::create_dir(sandbox.path("scenarios"))?;
     std::fs::rename(
-        place.path("pod-config.yaml"),
-        place.path("configurator.yaml"),
+        sandbox.path("pod-config.yaml"),
+        sandbox.path("configurator.yaml"),
     )?;
     for entry in std::fs::read_dir(scenarios)? {
         let entry = entry?;
         std::fs::copy(
             entry.path(),
-            place.path("scenarios").join(entry.file_name()),
+            sandbox.path("scenarios").join(entry.file_name()),
         )?;
     }
-    Ok(place)
+    Ok(sandbox)
 }
 
-const RUN: &str = "scenarios --modules modules";
+const ARGUMENTS: &str = "scenarios --modules modules";
 const GOLDEN: &str = "scenarios/a-pod-appears.golden.yaml";
 
 #[test]
 fn every_scenario_passes() -> Result<()> {
-    let place = place()?;
+    let sandbox = sandbox()?;
     expect![[r#"
         ✓ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
-        ✓ a-pod-goes TIME What was made for a Pod goes with it, also when the host was away
+        ✓ a-pod-is-deleted TIME Deleting a Pod removes its ConfigMap and its keys, even across a host restart
         ✓ a-run-is-repeated TIME A restart of the host runs every Pod again and changes nothing
-        ✓ someone-else-was-faster TIME A conflict begins the run again from the root phase
-        ✓ the-config-store-is-away TIME An outage parks the run, which goes on when the store is back; no attempt is lost
+        ✓ someone-else-was-faster TIME A conflict restarts the run from the root phase
+        ✓ the-config-store-is-unavailable TIME An outage parks the run until the store is available again, and consumes no attempt
         5 passed, 0 failed
-    "#]].assert_eq(&timeless(&place.program("simulate", RUN).succeeds()?));
+    "#]].assert_eq(&mask_durations(&sandbox.program("simulate", ARGUMENTS).succeeds()?));
     expect![[r#"
-        ✓ a-pod-goes TIME What was made for a Pod goes with it, also when the host was away
+        ✓ a-pod-is-deleted TIME Deleting a Pod removes its ConfigMap and its keys, even across a host restart
         1 passed, 0 failed
     "#]]
-    .assert_eq(&timeless(
-        &place
-            .program("simulate", RUN)
-            .args("--filter goes")
+    .assert_eq(&mask_durations(
+        &sandbox
+            .program("simulate", ARGUMENTS)
+            .args("--filter deleted")
             .succeeds()?,
     ));
     expect![[r#"
         error: no scenario here has "nothing" in its name
     "#]]
     .assert_eq(
-        &place
-            .program("simulate", RUN)
+        &sandbox
+            .program("simulate", ARGUMENTS)
             .args("--filter nothing")
             .fails()?,
     );
@@ -62,20 +62,20 @@ fn every_scenario_passes() -> Result<()> {
 }
 
 #[test]
-fn another_outcome_is_shown_as_a_difference_and_accepted_on_demand() -> Result<()> {
-    let place = place()?;
-    let golden = place.read(GOLDEN)?;
-    place.write(GOLDEN, &golden.replacen("disk: fast", "disk: slow", 1))?;
-    let run = |more: &str| {
-        place
-            .program("simulate", RUN)
+fn a_changed_outcome_is_shown_as_a_diff_and_accepted_with_update() -> Result<()> {
+    let sandbox = sandbox()?;
+    let golden = sandbox.read(GOLDEN)?;
+    sandbox.write(GOLDEN, &golden.replacen("disk: fast", "disk: slow", 1))?;
+    let run = |flags: &str| {
+        sandbox
+            .program("simulate", ARGUMENTS)
             .args("--filter a-pod-appears")
-            .args(more)
+            .args(flags)
     };
     let output = run("").output()?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     // Drop the context lines of the diff, which come from the scenario. They are indented by one more space.
-    let printed = timeless(&String::from_utf8(output.stdout)?);
+    let printed = mask_durations(&String::from_utf8(output.stdout)?);
     let lines: Vec<&str> = printed
         .lines()
         .filter(|line| !line.starts_with("   "))
@@ -93,22 +93,22 @@ fn another_outcome_is_shown_as_a_difference_and_accepted_on_demand() -> Result<(
     expect![[r#"
         ✓ a-pod-appears accepted TIME A Pod takes its configuration from Node, Namespace, workload and itself
         1 passed, 0 failed
-    "#]].assert_eq(&timeless(&run("--update").succeeds()?));
-    assert_eq!(place.read(GOLDEN)?, golden);
+    "#]].assert_eq(&mask_durations(&run("--update").succeeds()?));
+    assert_eq!(sandbox.read(GOLDEN)?, golden);
     run("").succeeds()?;
     Ok(())
 }
 
 #[test]
 fn update_does_not_fix_a_failed_expectation() -> Result<()> {
-    let place = place()?;
+    let sandbox = sandbox()?;
     let name = "scenarios/a-pod-appears.yaml";
-    let scenario = place.read(name)?;
+    let scenario = sandbox.read(name)?;
     let (before, after) = scenario.split_once("expect:").context("no expectations")?;
     let after = after.replace("disk: fast", "disk: slow");
-    place.write(name, &format!("{before}expect:{after}"))?;
-    let output = place
-        .program("simulate", RUN)
+    sandbox.write(name, &format!("{before}expect:{after}"))?;
+    let output = sandbox
+        .program("simulate", ARGUMENTS)
         .args("--filter a-pod-appears --update")
         .output()?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
@@ -117,28 +117,32 @@ fn update_does_not_fix_a_failed_expectation() -> Result<()> {
           ConfigMap shop/db-0-config: .data.disk is "fast", not "slow"
         0 passed, 1 failed
     "#]]
-    .assert_eq(&timeless(&String::from_utf8(output.stdout)?));
+    .assert_eq(&mask_durations(&String::from_utf8(output.stdout)?));
     Ok(())
 }
 
 #[test]
 fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
-    let place = place()?;
+    let sandbox = sandbox()?;
     for name in [
-        "a-pod-goes",
+        "a-pod-is-deleted",
         "a-run-is-repeated",
-        "the-config-store-is-away",
+        "the-config-store-is-unavailable",
     ] {
-        std::fs::remove_file(place.path(&format!("scenarios/{name}.yaml")))?;
+        std::fs::remove_file(sandbox.path(&format!("scenarios/{name}.yaml")))?;
     }
-    place.write("scenarios/b-is-no-scenario.yaml", "surprise: 1")?;
-    let scenario = place.read("scenarios/a-pod-appears.yaml")?;
-    let of_nothing = scenario.replace("kind: Namespace", "kind: Nomespace");
-    place.write("scenarios/c-has-no-world.yaml", &of_nothing)?;
-    let outputs = ["", "--explore --seed 1 --calls 40"].map(|how| {
-        let output = place.program("simulate", RUN).args(how).output().unwrap();
+    sandbox.write("scenarios/b-is-no-scenario.yaml", "surprise: 1")?;
+    let scenario = sandbox.read("scenarios/a-pod-appears.yaml")?;
+    let unknown_kind = scenario.replace("kind: Namespace", "kind: Nomespace");
+    sandbox.write("scenarios/c-has-no-world.yaml", &unknown_kind)?;
+    let outputs = ["", "--explore --seed 1 --calls 40"].map(|flags| {
+        let output = sandbox
+            .program("simulate", ARGUMENTS)
+            .args(flags)
+            .output()
+            .unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
-        let text = timeless(&String::from_utf8(output.stdout).unwrap());
+        let text = mask_durations(&String::from_utf8(output.stdout).unwrap());
         // The exploration tests cover the details of what is explored.
         let lines: Vec<&str> = text
             .lines()
@@ -157,7 +161,7 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
             | ^ unknown field `surprise`, expected one of description, configurator, modules, workloads, maxCallsPerInstant, seed, start, limit, manifests, objects, config, secrets, http, extensions, faults, steps, expect
         ✗ c-has-no-world TIME A Pod takes its configuration from Node, Namespace, workload and itself
           scenarios/c-has-no-world.yaml: cannot apply Nomespace "shop": the API has no kind Nomespace in v1
-        ✓ someone-else-was-faster TIME A conflict begins the run again from the root phase
+        ✓ someone-else-was-faster TIME A conflict restarts the run from the root phase
         2 passed, 2 failed"#]]
     .assert_eq(&outputs[0]);
     Ok(())
@@ -165,13 +169,13 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
 
 #[test]
 fn a_scenario_with_workloads_prints_its_seed() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let file = guests::workspace().join("tests/scenarios/a-set-waits-for-simulated-workloads.yaml");
-    place.write(
+    sandbox.write(
         "seeded.yaml",
         &(std::fs::read_to_string(file)? + "seed: 42\n"),
     )?;
-    let printed = place
+    let printed = sandbox
         .program("simulate", "seeded.yaml --modules modules --update")
         .succeeds()?;
     assert!(printed.contains(" (seed 42)\n"), "{printed}");
@@ -180,21 +184,24 @@ fn a_scenario_with_workloads_prints_its_seed() -> Result<()> {
 
 #[test]
 fn a_junit_report_has_the_same_results() -> Result<()> {
-    let place = place()?;
-    let golden = place.read(GOLDEN)?;
-    place.write(GOLDEN, &golden.replacen("disk: fast", "disk: slow", 1))?;
-    place
-        .program("simulate", RUN)
+    let sandbox = sandbox()?;
+    let golden = sandbox.read(GOLDEN)?;
+    sandbox.write(GOLDEN, &golden.replacen("disk: fast", "disk: slow", 1))?;
+    sandbox
+        .program("simulate", ARGUMENTS)
         .args("--filter a-pod --junit report.xml")
         .fails()?;
-    let report = place.read("report.xml")?;
+    let report = sandbox.read("report.xml")?;
     assert_eq!(open_elements(&report)?, Vec::<String>::new());
     // Durations, the timestamp and the UUID differ between runs.
     let stable = ["time", "timestamp", "uuid"]
         .iter()
         .fold(report, |report, name| without_attribute(&report, name));
-    let is_around = |line: &str| line.starts_with(' ') && !line.trim_start().starts_with('<');
-    let lines: Vec<&str> = stable.lines().filter(|line| !is_around(line)).collect();
+    let is_diff_context = |line: &str| line.starts_with(' ') && !line.trim_start().starts_with('<');
+    let lines: Vec<&str> = stable
+        .lines()
+        .filter(|line| !is_diff_context(line))
+        .collect();
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <testsuites name="configurator simulate" tests="2" skipped="0" failures="1" errors="0">
@@ -208,7 +215,7 @@ fn a_junit_report_has_the_same_results() -> Result<()> {
         +    appconf/shop/db-0/disk: fast
         </failure>
                 </testcase>
-                <testcase name="a-pod-goes"/>
+                <testcase name="a-pod-is-deleted"/>
             </testsuite>
         </testsuites>"#]].assert_eq(&lines.join("\n"));
     Ok(())

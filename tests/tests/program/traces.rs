@@ -5,10 +5,10 @@ use configurator_tests::program::SECRET_KEY;
 use expect_test::expect;
 
 use crate::logs::secret_values;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 use crate::web::Server;
 
-const RUN: &str = "-f pod-config.yaml -f shop.yaml --until-settled --otlp-endpoint";
+const ARGUMENTS: &str = "-f pod-config.yaml -f shop.yaml --until-settled --otlp-endpoint";
 
 fn contains(bytes: &[u8], text: &str) -> bool {
     bytes
@@ -18,15 +18,15 @@ fn contains(bytes: &[u8], text: &str) -> bool {
 
 #[test]
 fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let server = Server::start()?;
-    let mut host = place
-        .host(RUN)
+    let mut host = sandbox
+        .host(ARGUMENTS)
         .arg(format!("http://{}", server.address))
         .start()?;
     let mut sent = Vec::new();
-    while !host.has_ended()? {
-        if let Some(request) = server.next_soon()? {
+    while !host.has_exited()? {
+        if let Some(request) = server.try_next()? {
             let head = request.head.to_lowercase();
             assert!(head.starts_with("post /v1/traces http/1.1\r\n"), "{head}");
             assert!(
@@ -34,10 +34,10 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
                 "{head}"
             );
             sent.extend_from_slice(&request.body);
-            request.answer("200 OK")?;
+            request.respond("200 OK")?;
         }
     }
-    assert!(host.ended()?.success());
+    assert!(host.wait_for_exit()?.success());
     assert_eq!(host.stderr(), "");
     // In protobuf, the fifth field of a span is its name: tag, length, text.
     for name in ["run", "call", "request"] {
@@ -52,7 +52,7 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
     ] {
         assert!(contains(&sent, word), "no span shows {word:?}");
     }
-    let secrets = secret_values(&place)?;
+    let secrets = secret_values(&sandbox)?;
     assert_eq!(secrets.len(), 2);
     for secret in secrets.iter().map(String::as_str).chain([SECRET_KEY]) {
         assert!(!contains(&sent, secret), "a secret was sent");
@@ -62,23 +62,26 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
 
 #[test]
 fn an_unavailable_collector_is_reported_once_and_affects_nothing() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let free = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?;
-    let output = place.host(RUN).arg(format!("http://{free}")).output()?;
+    let output = sandbox
+        .host(ARGUMENTS)
+        .arg(format!("http://{free}"))
+        .output()?;
     assert!(output.status.success(), "{output:?}");
     let printed = String::from_utf8(output.stdout)?;
     assert_eq!(printed.matches('✓').count(), 2, "{printed}");
-    let complaint = String::from_utf8(output.stderr)?.replace(&free.to_string(), "ADDRESS");
-    let (_, complaint) = complaint.split_once(" WARN ").unwrap();
+    let warning = String::from_utf8(output.stderr)?.replace(&free.to_string(), "ADDRESS");
+    let (_, warning) = warning.split_once(" WARN ").unwrap();
     expect![[r#"
         configurator_cli::telemetry: traces cannot be sent to http://ADDRESS; they are dropped error=Operation failed: HTTP export failed: network error
-    "#]].assert_eq(complaint);
+    "#]].assert_eq(warning);
     Ok(())
 }
 
 #[test]
 fn an_invalid_collector_address_is_refused() -> Result<()> {
-    let place = Place::new()?;
+    let sandbox = Sandbox::new()?;
     let refusals = [
         (
             "hello",
@@ -106,10 +109,13 @@ fn an_invalid_collector_address_is_refused() -> Result<()> {
         ),
     ];
     for (address, expected) in refusals {
-        let output = place.host(RUN).arg(address).output()?;
+        let output = sandbox.host(ARGUMENTS).arg(address).output()?;
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         expected.assert_eq(&String::from_utf8(output.stderr)?);
     }
-    assert!(!place.path("data").exists(), "the data folder must not be created");
+    assert!(
+        !sandbox.path("data").exists(),
+        "the data folder must not be created"
+    );
     Ok(())
 }

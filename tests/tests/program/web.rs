@@ -6,19 +6,19 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_tests::program::PATIENCE;
+use configurator_tests::program::WAIT_TIMEOUT;
 
 /// A response: the status line, the rest of the head, and the body.
-pub struct Answer {
+pub struct Response {
     pub status: String,
     pub head: String,
     pub body: String,
 }
 
 /// Gets a page.
-pub fn get(address: &str, path: &str) -> Result<Answer> {
+pub fn get(address: &str, path: &str) -> Result<Response> {
     let mut stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(WAIT_TIMEOUT))?;
     write!(
         stream,
         "GET {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\r\n"
@@ -27,7 +27,7 @@ pub fn get(address: &str, path: &str) -> Result<Answer> {
     stream.read_to_string(&mut text)?;
     let (head, body) = text.split_once("\r\n\r\n").context("incomplete response")?;
     let (status, head) = head.split_once("\r\n").context("no head")?;
-    Ok(Answer {
+    Ok(Response {
         status: status.to_owned(),
         head: head.to_owned(),
         body: body.to_owned(),
@@ -51,12 +51,12 @@ impl Server {
     pub fn start() -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
-        let (found, requests) = sync_channel(16);
+        let (sender, requests) = sync_channel(16);
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 // Ignore connections that are aborted.
                 if let Ok(request) = Request::read(stream)
-                    && found.send(request).is_err()
+                    && sender.send(request).is_err()
                 {
                     return;
                 }
@@ -67,12 +67,12 @@ impl Server {
 
     /// Waits for the next request.
     pub fn next(&self) -> Result<Request> {
-        let request = self.requests.recv_timeout(PATIENCE);
+        let request = self.requests.recv_timeout(WAIT_TIMEOUT);
         request.context("no request arrived")
     }
 
     /// Returns the next request if one arrives soon.
-    pub fn next_soon(&self) -> Result<Option<Request>> {
+    pub fn try_next(&self) -> Result<Option<Request>> {
         match self.requests.recv_timeout(Duration::from_millis(20)) {
             Ok(request) => Ok(Some(request)),
             Err(RecvTimeoutError::Timeout) => Ok(None),
@@ -83,7 +83,7 @@ impl Server {
 
 impl Request {
     fn read(stream: TcpStream) -> Result<Self> {
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(WAIT_TIMEOUT))?;
         let mut reader = BufReader::new(stream.try_clone()?);
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
@@ -101,7 +101,7 @@ impl Request {
     }
 
     /// Responds with this status.
-    pub fn answer(mut self, status: &str) -> Result<()> {
+    pub fn respond(mut self, status: &str) -> Result<()> {
         write!(
             self.stream,
             "HTTP/1.1 {status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"

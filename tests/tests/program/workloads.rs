@@ -7,7 +7,7 @@ use configurator_tests::program::Running;
 use expect_test::expect;
 
 use crate::kubectl::Cluster;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 
 const KILLS: usize = 100;
 const WORKLOADS: [&str; 3] = ["deployment/web", "statefulset/db", "daemonset/agent"];
@@ -48,15 +48,15 @@ spec: {completions: 40, template: {spec: {restartPolicy: Never, containers: [{na
 ";
 
 fn start() -> Result<Cluster> {
-    let cluster = Cluster::at(Place::new()?, "--workloads")?;
-    cluster.place.write("workloads.yaml", MANIFESTS)?;
+    let cluster = Cluster::start_in(Sandbox::new()?, "--workloads")?;
+    cluster.sandbox.write("workloads.yaml", MANIFESTS)?;
     cluster.kubectl("apply -f workloads.yaml")?;
-    rolled_out(&cluster)?;
+    until_rolled_out(&cluster)?;
     Ok(cluster)
 }
 
 /// Waits for all rollouts, and counts the Pods by owner, image and phase.
-fn rolled_out(cluster: &Cluster) -> Result<String> {
+fn until_rolled_out(cluster: &Cluster) -> Result<String> {
     for workload in WORKLOADS {
         cluster.kubectl(&format!("rollout status {workload} --timeout=60s"))?;
     }
@@ -72,12 +72,12 @@ fn rolled_out(cluster: &Cluster) -> Result<String> {
 #[test]
 fn kubectl_rolls_out_undoes_restarts_and_scales() -> Result<()> {
     let cluster = start()?;
-    let first = rolled_out(&cluster)?;
+    let first = until_rolled_out(&cluster)?;
     cluster.kubectl("set image -f workloads.yaml main=v1")?;
-    assert_eq!(rolled_out(&cluster)?, first.replace("v0", "v1"));
+    assert_eq!(until_rolled_out(&cluster)?, first.replace("v0", "v1"));
     for command in ["undo", "restart"] {
         cluster.kubectl(&format!("rollout {command} -f workloads.yaml"))?;
-        assert_eq!(rolled_out(&cluster)?, first);
+        assert_eq!(until_rolled_out(&cluster)?, first);
     }
     for workload in WORKLOADS {
         let history = cluster.kubectl(&format!("rollout history {workload}"))?;
@@ -91,7 +91,7 @@ fn kubectl_rolls_out_undoes_restarts_and_scales() -> Result<()> {
     expect![[
         r#"{"DaemonSet v0 Running": 3, "ReplicaSet v0 Running": 9, "StatefulSet v0 Running": 9}"#
     ]]
-    .assert_eq(&rolled_out(&cluster)?);
+    .assert_eq(&until_rolled_out(&cluster)?);
     cluster.kubectl("wait pvc --all --for=jsonpath={.status.phase}=Bound --timeout=90s")?;
     Ok(())
 }
@@ -128,7 +128,7 @@ fn kubectl_drains_a_node_unless_a_budget_forbids_it() -> Result<()> {
 fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
     for kills in [0, KILLS] {
         let mut cluster = start()?;
-        cluster.place.write("job.yaml", JOB)?;
+        cluster.sandbox.write("job.yaml", JOB)?;
         cluster.kubectl("apply -f job.yaml")?;
         for round in 1..=kills {
             let pods = Running::start(cluster.command(&format!("get pods --watch {COLUMNS}")))?;
@@ -137,10 +137,10 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
             pods.until_stdout("new Pods", |lines| {
                 lines.matches(&format!(" v{round} ")).count() > (round + round / 10) % 10
             })?;
-            cluster = Cluster::at(cluster.kill()?, "--workloads")?;
+            cluster = Cluster::start_in(cluster.kill()?, "--workloads")?;
             // Every tenth interrupted rollout must finish by itself. Each of them was killed after a different change.
             if round.is_multiple_of(10) || round == kills {
-                let counts = rolled_out(&cluster)?;
+                let counts = until_rolled_out(&cluster)?;
                 for (owner, count) in [("DaemonSet", 3), ("ReplicaSet", 8), ("StatefulSet", 3)] {
                     let expected = format!(r#""{owner} v{round} Running": {count}"#);
                     assert!(counts.contains(&expected), "{counts}");
@@ -150,7 +150,7 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
         cluster.kubectl("set image -f workloads.yaml main=last")?;
         cluster.kubectl("wait job/batch --for=condition=Complete --timeout=300s")?;
         expect![[r#"{"DaemonSet last Running": 3, "Job job Succeeded": 40, "ReplicaSet last Running": 8, "StatefulSet last Running": 3}"#]]
-            .assert_eq(&rolled_out(&cluster)?);
+            .assert_eq(&until_rolled_out(&cluster)?);
         assert_eq!(
             cluster.kubectl("get job batch -o jsonpath={.status.succeeded}")?,
             "40"
@@ -165,15 +165,15 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
 
 #[test]
 fn workloads_are_refused_on_a_cluster_and_without_their_module() -> Result<()> {
-    let place = Place::new()?;
-    let refusal = place.host("--workloads --in-cluster").fails()?;
+    let sandbox = Sandbox::new()?;
+    let refusal = sandbox.host("--workloads --in-cluster").fails()?;
     assert!(
         refusal.contains("--workloads applies to the embedded API"),
         "{refusal}"
     );
-    let refusal = place
+    let refusal = sandbox
         .program("run", "--workloads")
-        .env("XDG_CACHE_HOME", place.folder())
+        .env("XDG_CACHE_HOME", sandbox.folder())
         .fails()?;
     assert!(
         refusal.contains("--workloads needs the module workloads.wasm"),

@@ -7,7 +7,9 @@ use configurator_host::module_source::oci::RegistryOptions;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};
 
-use crate::bench::{Given, configurator, runs, until_module_condition, variant, world};
+use crate::fixture::{
+    HostSettings, configurator, until_module_condition, until_running, variant, world,
+};
 
 fn config_map(name: &str, data: Value) -> Value {
     let mut object = json!({
@@ -23,11 +25,11 @@ fn config_map(name: &str, data: Value) -> Value {
 
 #[tokio::test]
 async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()> {
-    let world = world(RegistryOptions::default(), Given::default()).await?;
+    let world = world(RegistryOptions::default(), HostSettings::default()).await?;
     let module = |name: &str, digest: String| json!({"configMap": {"namespace": "shop", "name": name}, "digest": digest});
-    let wanted = digest(&variant(1));
+    let expected = digest(&variant(1));
     world
-        .apply(&configurator(&module("greeter", wanted.clone())))
+        .apply(&configurator(&module("greeter", expected.clone())))
         .await?;
     until_module_condition(
         &world,
@@ -54,7 +56,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
         ))
         .await?;
     world
-        .apply(&configurator(&module("named", wanted.clone())))
+        .apply(&configurator(&module("named", expected.clone())))
         .await?;
     until_module_condition(&world, ("False", "ModuleNotFound"), "it has: other.wasm").await?;
     let bytes = BASE64_STANDARD.encode(variant(1));
@@ -67,16 +69,18 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     world
         .apply(&configurator(&module("right", digest(&variant(2)))))
         .await?;
-    until_module_condition(&world, ("False", "DigestMismatch"), &wanted).await?;
-    world.apply(&configurator(&module("right", wanted))).await?;
-    runs(&world, &variant(1)).await?;
+    until_module_condition(&world, ("False", "DigestMismatch"), &expected).await?;
+    world
+        .apply(&configurator(&module("right", expected)))
+        .await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }
 
 #[tokio::test]
 async fn a_config_map_source_without_a_digest_or_with_a_second_source_is_refused() -> Result<()> {
-    let world = world(RegistryOptions::default(), Given::default()).await?;
-    for (module, why) in [
+    let world = world(RegistryOptions::default(), HostSettings::default()).await?;
+    for (module, reason) in [
         (
             json!({"configMap": {"namespace": "shop", "name": "a"}}),
             "needs a digest",
@@ -88,7 +92,7 @@ async fn a_config_map_source_without_a_digest_or_with_a_second_source_is_refused
         (json!({}), "needs one source"),
     ] {
         let refused = world.apply(&configurator(&module)).await.unwrap_err();
-        assert!(format!("{refused:#}").contains(why), "{refused:#}");
+        assert!(format!("{refused:#}").contains(reason), "{refused:#}");
     }
     world.stop().await
 }
@@ -96,11 +100,11 @@ async fn a_config_map_source_without_a_digest_or_with_a_second_source_is_refused
 #[tokio::test]
 async fn a_policy_that_requires_signatures_refuses_config_map_modules() -> Result<()> {
     let key = rcgen::KeyPair::generate()?.public_key_pem();
-    let given = Given {
+    let settings = HostSettings {
         policy: json!({"signers": [key]}),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let world = world(RegistryOptions::default(), given).await?;
+    let world = world(RegistryOptions::default(), settings).await?;
     let bytes = BASE64_STANDARD.encode(variant(1));
     world
         .apply(&config_map(

@@ -12,7 +12,7 @@ use configurator_host::network::Reach;
 use configurator_host::resource::ModuleSpec;
 use expect_test::{Expect, expect};
 
-use crate::liars::{Asked, MockResponse, manifest, ok, plain, registry};
+use crate::mock_registry::{MockRequest, MockResponse, manifest, ok, plain_http_options, registry};
 
 /// The module that these tests pull. It never runs.
 const MODULE: &[u8] = b"component";
@@ -20,8 +20,8 @@ const MODULE: &[u8] = b"component";
 const SECRET: &str = "s3cret";
 
 /// Returns the response of a registry without authentication.
-fn open(asked: &Asked) -> Vec<u8> {
-    match &*asked.path {
+fn open_registry(request: &MockRequest) -> Vec<u8> {
+    match &*request.path {
         path if path.contains("/blobs/") => ok(MODULE),
         path if path.contains("/manifests/") => ok(&manifest(MODULE, MODULE.len())),
         _ => ok(b"{}"),
@@ -33,22 +33,22 @@ fn redirect(to: &str) -> Vec<u8> {
         .into_bytes()
 }
 
-fn wants(challenge: &str) -> Vec<u8> {
+fn unauthorized(challenge: &str) -> Vec<u8> {
     format!(
         "HTTP/1.1 401 Unauthorized\r\nwww-authenticate: {challenge}\r\ncontent-length: 0\r\n\r\n"
     )
     .into_bytes()
 }
 
-/// Starts a server that responds with `answer`. Returns its address, its request count and the request heads.
+/// Starts a server that responds with `respond`. Returns its address, its request count and the request heads.
 async fn server(
-    answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static,
+    respond: impl Fn(&MockRequest) -> Vec<u8> + Send + Sync + 'static,
 ) -> (String, Arc<AtomicUsize>, Arc<Mutex<Vec<String>>>) {
     let heads: Arc<Mutex<Vec<String>>> = Arc::default();
-    let keeps = heads.clone();
-    let (address, request_count) = registry(Arc::new(move |asked: &Asked| {
-        keeps.lock().unwrap().push(asked.head.clone());
-        MockResponse::This(answer(asked))
+    let log = heads.clone();
+    let (address, request_count) = registry(Arc::new(move |request: &MockRequest| {
+        log.lock().unwrap().push(request.head.clone());
+        MockResponse::Immediate(respond(request))
     }))
     .await
     .unwrap();
@@ -56,24 +56,24 @@ async fn server(
 }
 
 /// Pulls a module and describes the result.
-async fn pulled(address: &str, login: Login, options: &RegistryOptions) -> String {
+async fn pull(address: &str, login: Login, options: &RegistryOptions) -> String {
     let reference: Reference = format!("{address}/team/a:1").parse().unwrap();
     let registry = Registry::new(reference, login, options).unwrap();
-    let pulled = async {
+    let pull = async {
         let artifact = registry.artifact().await?;
         registry.component(&artifact).await
     };
-    match pulled.await {
+    match pull.await {
         Ok(bytes) => format!("{} bytes", bytes.len()),
         Err(error) => error.to_string(),
     }
 }
 
-fn me() -> Login {
+fn basic_login() -> Login {
     Login::basic("me", SECRET)
 }
 
-fn identity(registry: &str) -> Login {
+fn identity_login(registry: &str) -> Login {
     let text = format!(r#"{{"auths": {{"{registry}": {{"identitytoken": "{SECRET}"}}}}}}"#);
     Login::of(text.as_bytes(), registry, "team/a")
         .unwrap()
@@ -82,27 +82,32 @@ fn identity(registry: &str) -> Login {
 
 #[tokio::test]
 async fn an_internal_registry_needs_the_operators_permission() {
-    let (address, request_count, _) = server(open).await;
+    let (address, request_count, _) = server(open_registry).await;
     let options = RegistryOptions {
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
-    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    let outcome = pull(&address, Login::anonymous(), &options).await;
     expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
-    let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
+    let outcome = pull(
+        &address,
+        Login::anonymous(),
+        &plain_http_options(&[&address]),
+    )
+    .await;
     expect!["9 bytes"].assert_eq(&outcome);
 }
 
 #[tokio::test]
 async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealing_it() {
-    let (address, request_count, _) = server(open).await;
+    let (address, request_count, _) = server(open_registry).await;
     let name = address.replace("127.0.0.1", "localhost");
     let options = RegistryOptions {
         plain_http: vec![name.clone()],
         ..RegistryOptions::default()
     };
-    let outcome = pulled(&name, Login::anonymous(), &options).await;
+    let outcome = pull(&name, Login::anonymous(), &options).await;
     expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
@@ -113,14 +118,17 @@ async fn check_redirect(
     options: impl Fn(&String, &String) -> RegistryOptions,
     expected: Expect,
 ) {
-    let (other, request_count, _) = server(open).await;
-    let place = to(&other);
-    let (address, ..) = server(move |asked: &Asked| match asked.path.contains("/blobs/") {
-        true => redirect(&place),
-        false => open(asked),
-    })
-    .await;
-    let outcome = pulled(&address, Login::anonymous(), &options(&address, &other)).await;
+    let (other, request_count, _) = server(open_registry).await;
+    let location = to(&other);
+    let (address, ..) =
+        server(
+            move |request: &MockRequest| match request.path.contains("/blobs/") {
+                true => redirect(&location),
+                false => open_registry(request),
+            },
+        )
+        .await;
+    let outcome = pull(&address, Login::anonymous(), &options(&address, &other)).await;
     assert!(!outcome.contains(&other), "{outcome}");
     expected.assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0, "{outcome}");
@@ -133,7 +141,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
             plain_http: vec![address.clone(), other.clone()],
-            ..plain(&[address])
+            ..plain_http_options(&[address])
         },
         expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"],
     )
@@ -143,32 +151,32 @@ async fn a_redirect_target_is_checked_like_the_registry() {
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
             plain_http: vec![address.clone()],
-            ..plain(&[address, other])
+            ..plain_http_options(&[address, other])
         },
         expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"],
     )
     .await;
     check_redirect(
         |_| "https://169.254.169.254/latest/meta-data".to_owned(),
-        |address, _| plain(&[address]),
+        |address, _| plain_http_options(&[address]),
         expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"],
     )
     .await;
     check_redirect(
         |other| format!("http://me:password@{other}/"),
-        |address, other| plain(&[address, other]),
+        |address, other| plain_http_options(&[address, other]),
         expect!["the registry names a server with credentials in its URL"],
     )
     .await;
     check_redirect(
         |_| "file:///etc/passwd".to_owned(),
-        |address, _| plain(&[address]),
+        |address, _| plain_http_options(&[address]),
         expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"],
     )
     .await;
     check_redirect(
         |_| "http://[".to_owned(),
-        |address, _| plain(&[address]),
+        |address, _| plain_http_options(&[address]),
         expect!["the registry redirects to an invalid URL"],
     )
     .await;
@@ -176,60 +184,73 @@ async fn a_redirect_target_is_checked_like_the_registry() {
 
 #[tokio::test]
 async fn a_redirect_loop_ends() {
-    let (address, request_count, _) = server(|asked: &Asked| match asked.path.contains("/blobs/") {
-        true => redirect("/v2/team/a/blobs/again"),
-        false => open(asked),
-    })
+    let (address, request_count, _) =
+        server(
+            |request: &MockRequest| match request.path.contains("/blobs/") {
+                true => redirect("/v2/team/a/blobs/again"),
+                false => open_registry(request),
+            },
+        )
+        .await;
+    let outcome = pull(
+        &address,
+        Login::anonymous(),
+        &plain_http_options(&[&address]),
+    )
     .await;
-    let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
     expect!["the registry redirects more than 5 times"].assert_eq(&outcome);
     assert!(request_count.load(Ordering::Relaxed) < 12);
 }
 
 #[tokio::test]
 async fn a_redirect_is_followed_without_the_login() {
-    let (other, _, heads) = server(open).await;
-    let place = format!("http://{other}/v2/team/a/blobs/x");
-    let (address, _, own) = server(move |asked: &Asked| match &*asked.path {
-        _ if !asked.head.contains("authorization: basic") => wants("Basic realm=\"a\""),
-        path if path.contains("/blobs/") => redirect(&place),
-        _ => open(asked),
+    let (other, _, heads) = server(open_registry).await;
+    let location = format!("http://{other}/v2/team/a/blobs/x");
+    let (address, _, registry_heads) = server(move |request: &MockRequest| match &*request.path {
+        _ if !request.head.contains("authorization: basic") => unauthorized("Basic realm=\"a\""),
+        path if path.contains("/blobs/") => redirect(&location),
+        _ => open_registry(request),
     })
     .await;
-    let outcome = pulled(&address, me(), &plain(&[&address, &other])).await;
+    let outcome = pull(
+        &address,
+        basic_login(),
+        &plain_http_options(&[&address, &other]),
+    )
+    .await;
     expect!["9 bytes"].assert_eq(&outcome);
     let has_login = |heads: &Mutex<Vec<String>>| {
         let heads = heads.lock().unwrap();
         heads.iter().any(|head| head.contains("authorization"))
     };
-    assert!(has_login(&own) && !has_login(&heads));
+    assert!(has_login(&registry_heads) && !has_login(&heads));
 }
 
 #[tokio::test]
 async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
     let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
-    let (address, ..) = server(move |asked: &Asked| {
-        if asked.head.contains("authorization: bearer good") {
-            return open(asked);
+    let (address, ..) = server(move |request: &MockRequest| {
+        if request.head.contains("authorization: bearer good") {
+            return open_registry(request);
         }
-        wants(&format!(
+        unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\",service=\"a\""
         ))
     })
     .await;
-    let reachable = plain(&[&address, &tokens]);
-    for login in [Login::anonymous(), me(), identity(&address)] {
+    let reachable = plain_http_options(&[&address, &tokens]);
+    for login in [Login::anonymous(), basic_login(), identity_login(&address)] {
         let options = RegistryOptions {
             plain_http: vec![address.clone()],
             ..reachable.clone()
         };
-        let outcome = pulled(&address, login.clone(), &options).await;
+        let outcome = pull(&address, login.clone(), &options).await;
         expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"].assert_eq(&outcome);
         assert_eq!(request_count.load(Ordering::Relaxed), 0);
     }
-    for login in [Login::anonymous(), me(), identity(&address)] {
-        let outcome = pulled(&address, login, &reachable).await;
+    for login in [Login::anonymous(), basic_login(), identity_login(&address)] {
+        let outcome = pull(&address, login, &reachable).await;
         expect!["9 bytes"].assert_eq(&outcome);
     }
 }
@@ -238,17 +259,17 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
 async fn an_internal_token_server_needs_the_operators_permission() {
     let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
-    let (address, ..) = server(move |_: &Asked| {
-        wants(&format!(
+    let (address, ..) = server(move |_: &MockRequest| {
+        unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\",service=\"a\""
         ))
     })
     .await;
     let options = RegistryOptions {
         plain_http: vec![address.clone(), tokens.clone()],
-        ..plain(&[&address])
+        ..plain_http_options(&[&address])
     };
-    let outcome = pulled(&address, me(), &options).await;
+    let outcome = pull(&address, basic_login(), &options).await;
     expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert!(!outcome.contains(&tokens));
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
@@ -257,17 +278,22 @@ async fn an_internal_token_server_needs_the_operators_permission() {
 #[tokio::test]
 async fn a_token_server_sends_a_login_to_no_other_server() {
     let (other, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
-    let place = format!("http://{other}/token");
-    let (tokens, ..) = server(move |_: &Asked| redirect(&place)).await;
+    let location = format!("http://{other}/token");
+    let (tokens, ..) = server(move |_: &MockRequest| redirect(&location)).await;
     let realm = tokens.clone();
-    let (address, ..) = server(move |_: &Asked| {
-        wants(&format!(
+    let (address, ..) = server(move |_: &MockRequest| {
+        unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\",service=\"a\""
         ))
     })
     .await;
-    for login in [Login::anonymous(), me(), identity(&address)] {
-        let outcome = pulled(&address, login, &plain(&[&address, &tokens, &other])).await;
+    for login in [Login::anonymous(), basic_login(), identity_login(&address)] {
+        let outcome = pull(
+            &address,
+            login,
+            &plain_http_options(&[&address, &tokens, &other]),
+        )
+        .await;
         expect!["the registry's token server redirects, but the host does not send credentials to another server"].assert_eq(&outcome);
     }
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
@@ -278,20 +304,28 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
 async fn a_redirect_target_cannot_request_the_login() {
     let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
-    let (other, ..) = server(move |_: &Asked| {
-        wants(&format!(
+    let (other, ..) = server(move |_: &MockRequest| {
+        unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\", Basic realm=\"a\""
         ))
     })
     .await;
-    let place = format!("http://{other}/v2/team/a/blobs/x");
-    let (address, ..) = server(move |asked: &Asked| match asked.path.contains("/blobs/") {
-        true => redirect(&place),
-        false => open(asked),
-    })
-    .await;
-    for login in [me(), identity(&address)] {
-        let outcome = pulled(&address, login, &plain(&[&address, &other, &tokens])).await;
+    let location = format!("http://{other}/v2/team/a/blobs/x");
+    let (address, ..) =
+        server(
+            move |request: &MockRequest| match request.path.contains("/blobs/") {
+                true => redirect(&location),
+                false => open_registry(request),
+            },
+        )
+        .await;
+    for login in [basic_login(), identity_login(&address)] {
+        let outcome = pull(
+            &address,
+            login,
+            &plain_http_options(&[&address, &other, &tokens]),
+        )
+        .await;
         expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&outcome);
     }
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
@@ -300,24 +334,24 @@ async fn a_redirect_target_cannot_request_the_login() {
 /// The author of a Configurator chooses the server and can read the condition.
 #[tokio::test]
 async fn messages_contain_no_text_from_a_response() {
-    let refused = |line: &str, body: &str| {
+    let error_response = |line: &str, body: &str| {
         let length = body.len();
         format!("HTTP/1.1 {line}\r\nx: {SECRET}\r\ncontent-length: {length}\r\n\r\n{body}")
             .into_bytes()
     };
-    let answers = [
-        refused("400 s3cret", SECRET),
-        refused("418 s3cret", r#"{"errors": [{"code": "s3cret", "message": "s3cret"}]}"#),
-        refused("400 Bad", r#"{"errors": [{"code": "DENIED", "message": "s3cret"}]}"#),
-        refused("401 s3cret", SECRET),
-        refused("403 s3cret", SECRET),
-        refused("404 s3cret", SECRET),
-        refused("429 s3cret", SECRET),
-        refused("500 s3cret", SECRET),
-        refused("307 s3cret", SECRET),
-        wants("Bearer realm=\"s3cret\""),
-        wants("Bearer realm=\"s3cret://s3cret/\""),
-        wants("Bearer realm=\"http://s3cret/\""),
+    let responses = [
+        error_response("400 s3cret", SECRET),
+        error_response("418 s3cret", r#"{"errors": [{"code": "s3cret", "message": "s3cret"}]}"#),
+        error_response("400 Bad", r#"{"errors": [{"code": "DENIED", "message": "s3cret"}]}"#),
+        error_response("401 s3cret", SECRET),
+        error_response("403 s3cret", SECRET),
+        error_response("404 s3cret", SECRET),
+        error_response("429 s3cret", SECRET),
+        error_response("500 s3cret", SECRET),
+        error_response("307 s3cret", SECRET),
+        unauthorized("Bearer realm=\"s3cret\""),
+        unauthorized("Bearer realm=\"s3cret://s3cret/\""),
+        unauthorized("Bearer realm=\"http://s3cret/\""),
         redirect("http://s3cret/"),
         redirect("s3cret://s3cret/"),
         redirect("https://10.0.0.1/s3cret"),
@@ -327,20 +361,25 @@ async fn messages_contain_no_text_from_a_response() {
         ok(br#"{"schemaVersion": 2, "config": {"mediaType": "s3cret", "digest": "s3cret", "size": 2}, "layers": [{"mediaType": "s3cret", "digest": "s3cret", "size": 2}]}"#),
         ok(br#"{"schemaVersion": 2, "config": {"mediaType": "s3cret", "digest": "s3cret", "size": 2}, "layers": [{"mediaType": "application/wasm", "digest": "s3cret", "size": 2}]}"#),
     ];
-    for answer in answers {
-        let response = answer.clone();
-        let (address, ..) = server(move |asked: &Asked| match &*asked.path {
+    for raw in responses {
+        let response = raw.clone();
+        let (address, ..) = server(move |request: &MockRequest| match &*request.path {
             "/v2/" if !response.starts_with(b"HTTP/1.1 401") => ok(b"{}"),
             _ => response.clone(),
         })
         .await;
-        let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
-        let answer = String::from_utf8_lossy(&answer);
+        let outcome = pull(
+            &address,
+            Login::anonymous(),
+            &plain_http_options(&[&address]),
+        )
+        .await;
+        let raw = String::from_utf8_lossy(&raw);
         assert!(
             !outcome.contains(SECRET) && !outcome.contains("10.0.0.1"),
-            "{answer}\n{outcome}"
+            "{raw}\n{outcome}"
         );
-        assert!(!outcome.ends_with("bytes"), "{answer}\n{outcome}");
+        assert!(!outcome.ends_with("bytes"), "{raw}\n{outcome}");
     }
 }
 
@@ -356,13 +395,13 @@ fn proxies_of_the_environment_are_not_used() {
         .unwrap();
     // A process cannot safely change its own environment, so a child process sends the request.
     if let Ok(address) = std::env::var(TARGET) {
-        let options = plain(&[&address]);
-        let outcome = runtime.block_on(pulled(&address, Login::anonymous(), &options));
+        let options = plain_http_options(&[&address]);
+        let outcome = runtime.block_on(pull(&address, Login::anonymous(), &options));
         assert_eq!(outcome, "9 bytes");
         return;
     }
     let ((address, ..), (proxy, request_count, _)) =
-        runtime.block_on(async { (server(open).await, server(open).await) });
+        runtime.block_on(async { (server(open_registry).await, server(open_registry).await) });
     let mut other = std::process::Command::new(std::env::current_exe().unwrap());
     other.args(["--exact", TEST]).env(TARGET, &address);
     for name in ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"] {
@@ -381,13 +420,16 @@ fn proxies_of_the_environment_are_not_used() {
 async fn all_pulls_share_connections() {
     let connections: Arc<Mutex<BTreeSet<usize>>> = Arc::default();
     let seen = connections.clone();
-    let (address, request_count) = registry(Arc::new(move |asked: &Asked| {
-        seen.lock().unwrap().insert(asked.connection);
-        MockResponse::This(open(asked))
+    let (address, request_count) = registry(Arc::new(move |request: &MockRequest| {
+        seen.lock().unwrap().insert(request.connection);
+        MockResponse::Immediate(open_registry(request))
     }))
     .await
     .unwrap();
-    let registries = Registries::new(&plain(&[&address]), Arc::new(ModulePolicy::default()));
+    let registries = Registries::new(
+        &plain_http_options(&[&address]),
+        Arc::new(ModulePolicy::default()),
+    );
     for tag in ["1", "1", "2"] {
         let reference = format!("{address}/team/a:{tag}");
         let module: ModuleSpec =
@@ -402,20 +444,20 @@ async fn all_pulls_share_connections() {
 /// Users on their own machine can reach any server they name.
 #[tokio::test]
 async fn an_unrestricted_client_needs_no_permission_to_connect() {
-    let (address, ..) = server(open).await;
+    let (address, ..) = server(open_registry).await;
     let options = RegistryOptions {
         reach: Reach::Anywhere,
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
-    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    let outcome = pull(&address, Login::anonymous(), &options).await;
     expect!["9 bytes"].assert_eq(&outcome);
     // TLS is still required.
     let options = RegistryOptions {
         reach: Reach::Anywhere,
         ..RegistryOptions::default()
     };
-    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    let outcome = pull(&address, Login::anonymous(), &options).await;
     assert!(
         outcome.starts_with("the registry is unavailable"),
         "{outcome}"

@@ -3,24 +3,25 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use configurator_host::module_source::oci::{About, Login};
+use configurator_host::module_source::oci::{ArtifactMetadata, Login};
 use configurator_tests::registry::RegistryServer;
 use serde_json::{Value, json};
 
-use crate::bench::{
-    Given, at, configurator, oci, options, runs, status as status_of, until_module_condition,
-    variant, world,
+use crate::fixture::{
+    HostSettings, client_for, configurator, oci, options, status as status_of,
+    until_module_condition, until_running, variant, world,
 };
-use crate::liars::{
-    Asked, MockResponse, challenge, host_of, manifest, module, ok, plain, registry, status,
+use crate::mock_registry::{
+    MockRequest, MockResponse, challenge, host_of, manifest, module, ok, plain_http_options,
+    registry, status,
 };
 
 fn secret(name: &str, registry: &str, password: &str) -> Value {
     let login = json!({"username": "me", "password": password});
-    logins(name, &json!({registry: login}))
+    secret_with_auths(name, &json!({registry: login}))
 }
 
-fn logins(name: &str, auths: &Value) -> Value {
+fn secret_with_auths(name: &str, auths: &Value) -> Value {
     let auths = json!({"auths": auths});
     json!({
         "apiVersion": "v1", "kind": "Secret",
@@ -31,18 +32,20 @@ fn logins(name: &str, auths: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_pull_secret_has_the_login() -> Result<()> {
+async fn a_pull_secret_provides_the_login() -> Result<()> {
     let server = RegistryServer::with_login("me", "right").await?;
     let name = "team/scripted:1";
-    let stranger = at(&server, name, Login::anonymous());
-    let refused = stranger.push(variant(1), &About::default()).await;
+    let anonymous = client_for(&server, name, Login::anonymous());
+    let refused = anonymous
+        .push(variant(1), &ArtifactMetadata::default())
+        .await;
     let refused = refused.unwrap_err().to_string();
     assert!(refused.contains("login"), "{refused}");
-    at(&server, name, Login::basic("me", "right"))
-        .push(variant(1), &About::default())
+    client_for(&server, name, Login::basic("me", "right"))
+        .push(variant(1), &ArtifactMetadata::default())
         .await?;
 
-    let world = world(options(&server), Given::default()).await?;
+    let world = world(options(&server), HostSettings::default()).await?;
     let mut module = oci(&server, name);
     world.apply(&configurator(&module)).await?;
     until_module_condition(
@@ -52,11 +55,11 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
     )
     .await?;
 
-    let mut with = async |secret: &str| {
+    let mut use_secret = async |secret: &str| {
         module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": secret});
         world.apply(&configurator(&module)).await
     };
-    with("none").await?;
+    use_secret("none").await?;
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
@@ -66,12 +69,12 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
     world
         .apply(&secret("elsewhere", "ghcr.io", "right"))
         .await?;
-    with("elsewhere").await?;
+    use_secret("elsewhere").await?;
     until_module_condition(&world, ("False", "ModuleNotFound"), "has no login at").await?;
     world
         .apply(&secret("wrong", &server.address, "wrong"))
         .await?;
-    with("wrong").await?;
+    use_secret("wrong").await?;
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
@@ -85,7 +88,7 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
             "stringData": {".dockerconfigjson": "{}"},
         }))
         .await?;
-    with("opaque").await?;
+    use_secret("opaque").await?;
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
@@ -93,49 +96,51 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
     )
     .await?;
     // Content that a user pasted into the Secret by mistake does not leak.
-    let pasted = logins("pasted", &json!({&server.address: "czNjcmV0OnMzY3JldA=="}));
+    let pasted = secret_with_auths("pasted", &json!({&server.address: "czNjcmV0OnMzY3JldA=="}));
     world.apply(&pasted).await?;
-    with("pasted").await?;
+    use_secret("pasted").await?;
     until_module_condition(&world, ("False", "ModuleNotFound"), "cannot be used").await?;
     let status_text = status_of(&world).await?.to_string();
     assert!(!status_text.contains("czNjcmV0"), "{status_text}");
     world
         .apply(&secret("right", &server.address, "right"))
         .await?;
-    with("right").await?;
-    runs(&world, &variant(1)).await?;
+    use_secret("right").await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }
 
 #[tokio::test]
 async fn an_identity_token_is_exchanged() -> Result<()> {
-    let (address, _) = registry(Arc::new(|asked: &Asked| {
-        let body = String::from_utf8_lossy(&asked.body).into_owned();
-        MockResponse::This(match (&*asked.method, &*asked.path) {
+    let (address, _) = registry(Arc::new(|request: &MockRequest| {
+        let body = String::from_utf8_lossy(&request.body).into_owned();
+        MockResponse::Immediate(match (&*request.method, &*request.path) {
             ("POST", "/token") => {
                 let scope = "scope=repository%3Ateam%2Fscripted%3Apull";
-                let wanted = [
+                let expected = [
                     scope,
                     "service=tests",
                     "grant_type=refresh_token",
                     "refresh_token=long%0Alived",
                 ];
-                match wanted.iter().all(|wanted| body.contains(wanted)) {
+                match expected.iter().all(|expected| body.contains(expected)) {
                     true => ok(br#"{"access_token": "short"}"#),
                     false => status("400 Bad Request"),
                 }
             }
-            _ if !asked.head.contains("authorization: bearer short") => challenge(&host_of(asked)),
+            _ if !request.head.contains("authorization: bearer short") => {
+                challenge(&host_of(request))
+            }
             (_, path) if path.contains("/blobs/") => ok(&variant(1)),
             _ => ok(&manifest(&variant(1), variant(1).len())),
         })
     }))
     .await?;
-    let options = plain(&[&address]);
-    let world = world(options, Given::default()).await?;
+    let options = plain_http_options(&[&address]);
+    let world = world(options, HostSettings::default()).await?;
     for (name, token) in [("old", "forgotten"), ("new", "long\nlived")] {
         let login = json!({&address: {"auth": "bWU6", "identitytoken": token}});
-        world.apply(&logins(name, &login)).await?;
+        world.apply(&secret_with_auths(name, &login)).await?;
     }
     let mut module = module(&address);
     module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": "old"});
@@ -148,6 +153,6 @@ async fn an_identity_token_is_exchanged() -> Result<()> {
     .await?;
     module["oci"]["pullSecret"]["name"] = "new".into();
     world.apply(&configurator(&module)).await?;
-    runs(&world, &variant(1)).await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }

@@ -7,11 +7,11 @@
     reason = "tests"
 )]
 
-mod bench;
 mod config_maps;
+mod fixture;
 mod guard;
-mod liars;
 mod logins;
+mod mock_registry;
 mod policies;
 mod program;
 mod signatures;

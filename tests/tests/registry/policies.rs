@@ -8,15 +8,16 @@ use configurator_tests::registry::RegistryServer;
 use configurator_tests::world::World;
 use serde_json::{Value, json};
 
-use crate::bench::{
-    self, Given, at, oci, options, push, runs, until_module_condition, variant, world,
+use crate::fixture::{
+    self, HostSettings, client_for, oci, options, push, until_module_condition, until_running,
+    variant, world,
 };
-use crate::liars::{Asked, MockResponse, plain, registry, status};
+use crate::mock_registry::{MockRequest, MockResponse, plain_http_options, registry, status};
 use crate::signatures::key;
 
 /// Returns the Configurator in the namespace `shop`.
 fn configurator(module: &Value) -> Value {
-    let mut configurator = bench::configurator(module);
+    let mut configurator = fixture::configurator(module);
     configurator["kind"] = "Configurator".into();
     configurator["metadata"]["namespace"] = "shop".into();
     configurator["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "ConfigMap"});
@@ -39,9 +40,9 @@ async fn policy(world: &World, name: &str, modules: Value) -> Result<()> {
 #[tokio::test]
 async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     let server = RegistryServer::start().await?;
-    let [(ours, our_public), (theirs, their_public)] = [key(), key()];
-    let world = world(options(&server), Given::default()).await?;
-    let here = format!("{}/team/*", server.address);
+    let [(our_key, our_public), (their_key, their_public)] = [key(), key()];
+    let world = world(options(&server), HostSettings::default()).await?;
+    let local_pattern = format!("{}/team/*", server.address);
     policy(&world, "a", json!({"registries": ["ghcr.io/team/*"]})).await?;
     let name = "team/scripted:1";
     let pushed = push(&server, name, variant(1)).await?;
@@ -57,7 +58,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     policy(
         &world,
         "a",
-        json!({"registries": [here], "signers": [our_public]}),
+        json!({"registries": [local_pattern], "signers": [our_public]}),
     )
     .await?;
     until_module_condition(
@@ -66,9 +67,9 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
         "the ConfiguratorPolicy a requires modules to be signed",
     )
     .await?;
-    let registry = at(&server, name, Login::anonymous());
-    registry.sign(&pushed, &ours).await?;
-    runs(&world, &variant(1)).await?;
+    let registry = client_for(&server, name, Login::anonymous());
+    registry.sign(&pushed, &our_key).await?;
+    until_running(&world, &variant(1)).await?;
 
     // A policy that requires another signature stops the running module.
     policy(&world, "b", json!({"signers": [their_public]})).await?;
@@ -78,11 +79,12 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
         "the ConfiguratorPolicy b requires modules to be signed",
     )
     .await?;
-    registry.sign(&pushed, &theirs).await?;
-    runs(&world, &variant(1)).await?;
+    registry.sign(&pushed, &their_key).await?;
+    until_running(&world, &variant(1)).await?;
 
     // A module in a ConfigMap has no signature.
-    let map = json!({"configMap": {"name": "m", "key": "m"}, "digest": bench::digest(&variant(1))});
+    let map =
+        json!({"configMap": {"name": "m", "key": "m"}, "digest": fixture::digest(&variant(1))});
     world.apply(&configurator(&map)).await?;
     until_module_condition(&world, denied, "a module in a ConfigMap has no signature").await?;
     world.stop().await
@@ -93,19 +95,19 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
 {
     let paths = Arc::new(Mutex::new(Vec::new()));
     let seen = paths.clone();
-    let answer = move |asked: &Asked| {
-        seen.lock().unwrap().push(asked.path.clone());
-        MockResponse::This(status("404 Not Found"))
+    let respond = move |request: &MockRequest| {
+        seen.lock().unwrap().push(request.path.clone());
+        MockResponse::Immediate(status("404 Not Found"))
     };
-    let (address, _) = registry(Arc::new(answer)).await?;
+    let (address, _) = registry(Arc::new(respond)).await?;
     let has_seen = |repository: &str| {
         let paths = paths.lock().unwrap();
         paths.iter().any(|path| path.contains(repository))
     };
-    let of = |repository: &str| json!({"oci": {"reference": format!("{address}/{repository}:1"), "interval": "1s"}});
-    let world = world(plain(&[&address]), Given::default()).await?;
+    let module_at = |repository: &str| json!({"oci": {"reference": format!("{address}/{repository}:1"), "interval": "1s"}});
+    let world = world(plain_http_options(&[&address]), HostSettings::default()).await?;
     policy(&world, "a", json!({"registries": ["ghcr.io/team/*"]})).await?;
-    world.apply(&configurator(&of("team/a"))).await?;
+    world.apply(&configurator(&module_at("team/a"))).await?;
     until_module_condition(&world, ("False", "PolicyDenied"), "allows no modules of").await?;
     assert!(!has_seen("team/a"));
 
@@ -114,7 +116,7 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
     assert!(has_seen("team/a"));
 
     // The login of another namespace.
-    let mut module = of("team/b");
+    let mut module = module_at("team/b");
     module["oci"]["pullSecret"] = json!({"namespace": "default", "name": "login"});
     world.apply(&configurator(&module)).await?;
     until_module_condition(&world, ("False", "Invalid"), "spec.module.oci.pullSecret").await?;

@@ -11,8 +11,8 @@ use expect_test::{Expect, expect};
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde_json::{Value, json};
 
-use crate::bench::{push, scripted};
-use crate::liars::{Asked, MockResponse, registry};
+use crate::fixture::{push, scripted};
+use crate::mock_registry::{MockRequest, MockResponse, registry};
 
 /// Checks the program's output, with the parts that differ between runs masked.
 fn check(server: &RegistryServer, program: Program, expected: Expect) -> Result<()> {
@@ -40,7 +40,7 @@ fn program(server: &RegistryServer, subcommand: &str, name: &str) -> Program {
 }
 
 #[tokio::test]
-async fn a_module_that_was_pushed_is_pulled() -> Result<()> {
+async fn a_pushed_module_can_be_pulled() -> Result<()> {
     let server = RegistryServer::start().await?;
     let folder = tempfile::tempdir()?;
     let module = guests::folder()?.join("scripted.wasm");
@@ -106,12 +106,16 @@ async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
     let get = async |path: &str| -> Result<Value> {
         let url = format!("https://{}/v2/team/scripted/{path}", server.address);
         let accept = "application/vnd.oci.image.manifest.v1+json";
-        let answer = client.get(url).header("accept", accept).send().await?;
-        Ok(answer.error_for_status()?.json().await?)
+        let response = client.get(url).header("accept", accept).send().await?;
+        Ok(response.error_for_status()?.json().await?)
     };
     let mut manifest = get("manifests/1").await?;
-    let named = manifest["config"]["digest"].take();
-    let mut config = get(&format!("blobs/{}", named.as_str().unwrap_or_default())).await?;
+    let config_digest = manifest["config"]["digest"].take();
+    let mut config = get(&format!(
+        "blobs/{}",
+        config_digest.as_str().unwrap_or_default()
+    ))
+    .await?;
     // These fields differ between builds.
     assert_eq!(
         manifest["layers"][0]["size"].take(),
@@ -125,7 +129,7 @@ async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
         manifest.pointer_mut(pointer).map(Value::take);
     }
     config["created"].take();
-    let shown = serde_json::to_string_pretty(&json!({"manifest": manifest, "config": config}))?;
+    let rendered = serde_json::to_string_pretty(&json!({"manifest": manifest, "config": config}))?;
     expect![[r#"
         {
           "config": {
@@ -168,7 +172,7 @@ async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
             "schemaVersion": 2
           }
         }"#]]
-    .assert_eq(&shown.replace(&digest(&scripted()), "MODULE"));
+    .assert_eq(&rendered.replace(&digest(&scripted()), "MODULE"));
     Ok(())
 }
 
@@ -226,7 +230,7 @@ async fn errors_are_reported_with_a_remedy() -> Result<()> {
 }
 
 /// Returns the output of `push` against this registry.
-fn pushed(address: &str, name: &str) -> Result<String> {
+fn push_output(address: &str, name: &str) -> Result<String> {
     let push = Program::new("push")
         .arg(guests::folder()?.join("scripted.wasm"))
         .arg(format!("{address}/{name}"))
@@ -238,8 +242,8 @@ fn pushed(address: &str, name: &str) -> Result<String> {
     Ok(String::from_utf8(text)?.replace(address, "REGISTRY"))
 }
 
-fn answer(line: &str, headers: &str) -> MockResponse {
-    MockResponse::This(
+fn empty_response(line: &str, headers: &str) -> MockResponse {
+    MockResponse::Immediate(
         format!("HTTP/1.1 {line}\r\n{headers}content-length: 0\r\n\r\n").into_bytes(),
     )
 }
@@ -248,24 +252,29 @@ fn answer(line: &str, headers: &str) -> MockResponse {
 async fn an_upload_continues_at_the_location_that_the_registry_returns() -> Result<()> {
     let uploads = Arc::new(Mutex::new(Vec::new()));
     let seen = uploads.clone();
-    let (address, _) = registry(Arc::new(move |asked: &Asked| match &*asked.method {
-        "GET" => answer("200 OK", ""),
-        "POST" => answer("202 Accepted", "location: ../../begun?at=1\r\n"),
-        _ => {
-            let place = asked.path.split("&digest=").next().unwrap_or_default();
-            seen.lock()
-                .unwrap()
-                .push((place.to_owned(), asked.body.len()));
-            answer("201 Created", "")
+    let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+        match &*request.method {
+            "GET" => empty_response("200 OK", ""),
+            "POST" => empty_response("202 Accepted", "location: ../../begun?at=1\r\n"),
+            _ => {
+                let location = request.path.split("&digest=").next().unwrap_or_default();
+                seen.lock()
+                    .unwrap()
+                    .push((location.to_owned(), request.body.len()));
+                empty_response("201 Created", "")
+            }
         }
     }))
     .await?;
-    let text = pushed(&address, "team/scripted:1")?;
+    let text = push_output(&address, "team/scripted:1")?;
     assert!(text.contains(&digest(&scripted())), "{text}");
     let uploads = uploads.lock().unwrap();
-    let places: Vec<&str> = uploads.iter().map(|(place, _)| &**place).collect();
-    let begun = "/v2/team/scripted/begun?at=1";
-    assert_eq!(places, [begun, begun, "/v2/team/scripted/manifests/1"]);
+    let locations: Vec<&str> = uploads.iter().map(|(location, _)| &**location).collect();
+    let upload_url = "/v2/team/scripted/begun?at=1";
+    assert_eq!(
+        locations,
+        [upload_url, upload_url, "/v2/team/scripted/manifests/1"]
+    );
     assert_eq!(uploads[1].1, scripted().len());
     Ok(())
 }
@@ -305,12 +314,14 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
             "]],
         ),
     ] {
-        let (address, _) = registry(Arc::new(move |asked: &Asked| match &*asked.method {
-            "GET" => answer("200 OK", ""),
-            _ => answer(line, ""),
+        let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+            match &*request.method {
+                "GET" => empty_response("200 OK", ""),
+                _ => empty_response(line, ""),
+            }
         }))
         .await?;
-        expected.assert_eq(&pushed(&address, "team/login-ui:1")?);
+        expected.assert_eq(&push_output(&address, "team/login-ui:1")?);
     }
     Ok(())
 }
@@ -320,7 +331,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", scripted()).await?;
     let folder = tempfile::tempdir()?;
-    let full = Program::after("trap '' XFSZ; ulimit -f 0 || exit 9", "pull")
+    let on_full_disk = Program::with_shell_setup("trap '' XFSZ; ulimit -f 0 || exit 9", "pull")
         .arg(format!("{}/team/scripted:1", server.address))
         .arg("--ca")
         .arg(&server.ca)
@@ -328,7 +339,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         .folder(folder.path());
     check(
         &server,
-        full,
+        on_full_disk,
         expect![[r"
             error: no space is left for scripted.wasm; free some space, or choose another location with --output: File too large (os error 27)
         "]],
@@ -351,13 +362,13 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         folder.path().join("ca.pem"),
         KeyPair::generate()?.public_key_pem(),
     )?;
-    let strange = Program::new("pull")
+    let with_invalid_ca = Program::new("pull")
         .arg(format!("{}/team/scripted:1", server.address))
         .args("--ca ca.pem")
         .folder(folder.path());
     check(
         &server,
-        strange,
+        with_invalid_ca,
         expect![[r"
             error: ca.pem: no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----
         "]],

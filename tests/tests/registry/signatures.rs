@@ -12,11 +12,13 @@ use configurator_tests::registry::RegistryServer;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde_json::json;
 
-use crate::bench::{
-    Given, at, configurator, oci, options, push, runs, until_module_condition, variant, world,
-    world_with,
+use crate::fixture::{
+    HostSettings, client_for, configurator, oci, options, push, until_module_condition,
+    until_running, variant, world, world_with,
 };
-use crate::liars::{Asked, MockResponse, manifest, module, ok, plain, registry, status};
+use crate::mock_registry::{
+    MockRequest, MockResponse, manifest, module, ok, plain_http_options, registry, status,
+};
 
 pub fn key() -> (SigningKey, String) {
     let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
@@ -27,57 +29,59 @@ pub fn key() -> (SigningKey, String) {
 #[tokio::test]
 async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Result<()> {
     let mut server = RegistryServer::start().await?;
-    let (ours, our_public) = key();
-    let (strange, _) = key();
+    let (trusted, trusted_public) = key();
+    let (untrusted, _) = key();
     let name = "team/scripted:1";
     let folder = tempfile::tempdir()?;
-    let given = Given {
+    let settings = HostSettings {
         copies: Some(folder.path()),
-        policy: json!({"signers": [our_public]}),
+        policy: json!({"signers": [trusted_public]}),
     };
-    let one = world(options(&server), given.clone()).await?;
+    let first_host = world(options(&server), settings.clone()).await?;
     let first = push(&server, name, variant(1)).await?;
-    one.apply(&configurator(&oci(&server, name))).await?;
-    until_module_condition(&one, ("False", "ModuleNotFound"), "has no signature").await?;
-    let registry = at(&server, name, Login::anonymous());
-    registry.sign(&first, &strange).await?;
+    first_host.apply(&configurator(&oci(&server, name))).await?;
+    until_module_condition(&first_host, ("False", "ModuleNotFound"), "has no signature").await?;
+    let registry = client_for(&server, name, Login::anonymous());
+    registry.sign(&first, &untrusted).await?;
     until_module_condition(
-        &one,
+        &first_host,
         ("False", "ModuleNotFound"),
         "none of the 1 signatures",
     )
     .await?;
-    registry.sign(&first, &ours).await?;
-    runs(&one, &variant(1)).await?;
+    registry.sign(&first, &trusted).await?;
+    until_running(&first_host, &variant(1)).await?;
 
     // The replacement must be signed too. Until it is, the last good module runs.
     let second = push(&server, name, variant(2)).await?;
-    until_module_condition(&one, ("False", "ModuleNotFound"), "has no signature").await?;
-    runs(&one, &variant(1)).await?;
-    registry.sign(&second, &ours).await?;
-    runs(&one, &variant(2)).await?;
-    one.stop().await?;
+    until_module_condition(&first_host, ("False", "ModuleNotFound"), "has no signature").await?;
+    until_running(&first_host, &variant(1)).await?;
+    registry.sign(&second, &trusted).await?;
+    until_running(&first_host, &variant(2)).await?;
+    first_host.stop().await?;
 
     // A stored copy is checked against the current policy.
-    server.end().await?;
-    let other = world(options(&server), given).await?;
-    other.apply(&configurator(&oci(&server, name))).await?;
-    runs(&other, &variant(2)).await?;
-    other.stop().await?;
+    server.stop().await?;
+    let second_host = world(options(&server), settings).await?;
+    second_host
+        .apply(&configurator(&oci(&server, name)))
+        .await?;
+    until_running(&second_host, &variant(2)).await?;
+    second_host.stop().await?;
     let (_, new_public) = key();
-    let given = Given {
+    let settings = HostSettings {
         copies: Some(folder.path()),
         policy: json!({"signers": [new_public]}),
     };
-    let last = world(options(&server), given).await?;
-    last.apply(&configurator(&oci(&server, name))).await?;
+    let third_host = world(options(&server), settings).await?;
+    third_host.apply(&configurator(&oci(&server, name))).await?;
     until_module_condition(
-        &last,
+        &third_host,
         ("False", "ModuleNotFound"),
         "the registry is unavailable",
     )
     .await?;
-    last.stop().await
+    third_host.stop().await
 }
 
 /// Attaches a bundle to a manifest, as cosign does if a registry does not support referrers.
@@ -85,15 +89,15 @@ async fn attach(server: &RegistryServer, manifest: &Artifact, bundle: &[u8]) -> 
     let client = server.client()?;
     let repository = format!("https://{}/v2/team/scripted", server.address);
     for blob in [b"{}", bundle] {
-        let begun = client.post(format!("{repository}/blobs/uploads/")).send();
-        let begun = begun.await?.error_for_status()?;
-        let place = begun.headers()["location"].to_str()?;
-        let place = reqwest::Url::parse_with_params(place, [("digest", digest(blob))])?;
-        let put = client.put(place).body(blob.to_vec()).send();
+        let upload = client.post(format!("{repository}/blobs/uploads/")).send();
+        let upload = upload.await?.error_for_status()?;
+        let location = upload.headers()["location"].to_str()?;
+        let location = reqwest::Url::parse_with_params(location, [("digest", digest(blob))])?;
+        let put = client.put(location).body(blob.to_vec()).send();
         put.await?.error_for_status()?;
     }
     let kind = "application/vnd.dev.sigstore.bundle.v0.3+json";
-    let oci = |what: &str| format!("application/vnd.oci.image.{what}.v1+json");
+    let oci = |document_type: &str| format!("application/vnd.oci.image.{document_type}.v1+json");
     let bundled = json!({
         "schemaVersion": 2, "mediaType": oci("manifest"), "artifactType": kind,
         "config": {"mediaType": "application/vnd.oci.empty.v1+json", "digest": digest(b"{}"), "size": 2},
@@ -101,19 +105,19 @@ async fn attach(server: &RegistryServer, manifest: &Artifact, bundle: &[u8]) -> 
         "subject": {"mediaType": oci("manifest"), "digest": manifest.digest(), "size": manifest.text().len()},
     });
     let bundled = bundled.to_string();
-    let named = digest(bundled.as_bytes());
+    let bundle_digest = digest(bundled.as_bytes());
     let index = json!({
         "schemaVersion": 2, "mediaType": oci("index"),
-        "manifests": [{"mediaType": oci("manifest"), "digest": named, "size": bundled.len(), "artifactType": kind}],
+        "manifests": [{"mediaType": oci("manifest"), "digest": bundle_digest, "size": bundled.len(), "artifactType": kind}],
     });
     let tag = manifest.digest().replace(':', "-");
-    for (name, what, text) in [
-        (named, "manifest", bundled),
+    for (name, document_type, text) in [
+        (bundle_digest, "manifest", bundled),
         (tag, "index", index.to_string()),
     ] {
         let put = client
             .put(format!("{repository}/manifests/{name}"))
-            .header("content-type", oci(what))
+            .header("content-type", oci(document_type))
             .body(text);
         put.send().await?.error_for_status()?;
     }
@@ -149,15 +153,16 @@ fn bundle(key: &KeyPair, manifest: &Artifact) -> Vec<u8> {
 #[tokio::test]
 async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
     let server = RegistryServer::start().await?;
-    let [ours, strange] = [(); 2].map(|()| KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap());
-    let given = Given {
-        policy: json!({"signers": [ours.public_key_pem()]}),
-        ..Given::default()
+    let [trusted, untrusted] =
+        [(); 2].map(|()| KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap());
+    let settings = HostSettings {
+        policy: json!({"signers": [trusted.public_key_pem()]}),
+        ..HostSettings::default()
     };
-    let world = world(options(&server), given).await?;
+    let world = world(options(&server), settings).await?;
     let name = "team/scripted:1";
     let pushed = push(&server, name, variant(1)).await?;
-    attach(&server, &pushed, &bundle(&strange, &pushed)).await?;
+    attach(&server, &pushed, &bundle(&untrusted, &pushed)).await?;
     world.apply(&configurator(&oci(&server, name))).await?;
     until_module_condition(
         &world,
@@ -165,16 +170,16 @@ async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
         "none of the 1 signatures",
     )
     .await?;
-    attach(&server, &pushed, &bundle(&ours, &pushed)).await?;
-    runs(&world, &variant(1)).await?;
+    attach(&server, &pushed, &bundle(&trusted, &pushed)).await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }
 
 #[tokio::test]
 async fn a_damaged_signature_does_not_hide_a_valid_one() -> Result<()> {
-    let (ours, public) = key();
+    let (trusted, public) = key();
     let text = manifest(&variant(1), variant(1).len());
-    let signature = ours.sign("anywhere", &digest(&text))?;
+    let signature = trusted.sign("anywhere", &digest(&text))?;
     let layer = |payload: &[u8]| {
         json!({
             "mediaType": "application/vnd.dev.cosign.simplesigning.v1+json",
@@ -190,26 +195,26 @@ async fn a_damaged_signature_does_not_hide_a_valid_one() -> Result<()> {
         "layers": [layer(b"gone"), layer(other), layer(&payload)],
     })
     .to_string();
-    let (address, _) = registry(Arc::new(move |asked: &Asked| {
-        let is = |bytes: &[u8]| asked.path.ends_with(&digest(bytes));
-        MockResponse::This(match &*asked.path {
-            _ if is(&payload) => ok(&payload),
-            _ if is(other) => ok(b"short"),
-            _ if is(&variant(1)) => ok(&variant(1)),
+    let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+        let is_blob = |bytes: &[u8]| request.path.ends_with(&digest(bytes));
+        MockResponse::Immediate(match &*request.path {
+            _ if is_blob(&payload) => ok(&payload),
+            _ if is_blob(other) => ok(b"short"),
+            _ if is_blob(&variant(1)) => ok(&variant(1)),
             path if path.ends_with(".sig") => ok(signatures.as_bytes()),
             path if path.ends_with("/manifests/1") => ok(&text),
             _ => status("404 Not Found"),
         })
     }))
     .await?;
-    let options = plain(&[&address]);
-    let given = Given {
+    let options = plain_http_options(&[&address]);
+    let settings = HostSettings {
         policy: json!({"signers": [public]}),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let world = world(options, given).await?;
+    let world = world(options, settings).await?;
     world.apply(&configurator(&module(&address))).await?;
-    runs(&world, &variant(1)).await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }
 
@@ -218,25 +223,25 @@ async fn a_pulled_module_cannot_be_used_as_a_file_or_config_map_module() -> Resu
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;
-    let given = Given {
+    let settings = HostSettings {
         copies: Some(folder.path()),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let first = world(options(&server), given.clone()).await?;
+    let first = world(options(&server), settings.clone()).await?;
     first
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
-    runs(&first, &variant(1)).await?;
+    until_running(&first, &variant(1)).await?;
     first.stop().await?;
 
     // The operator no longer allows the registry.
-    let given = Given {
+    let settings = HostSettings {
         policy: json!({"registries": []}),
-        ..given
+        ..settings
     };
     let files = tempfile::tempdir()?;
     let files = ModuleDirectory::new(files.path());
-    let world = world_with(options(&server), given, |builder, sources| {
+    let world = world_with(options(&server), settings, |builder, sources| {
         builder.modules(sources.files(files))
     })
     .await?;
@@ -255,15 +260,15 @@ async fn a_pulled_module_cannot_be_used_as_a_file_or_config_map_module() -> Resu
 }
 
 #[tokio::test]
-async fn a_registry_that_is_not_allowed_is_not_asked() -> Result<()> {
+async fn a_registry_that_is_not_allowed_is_not_contacted() -> Result<()> {
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
     push(&server, "other/scripted:1", variant(2)).await?;
-    let given = Given {
+    let settings = HostSettings {
         policy: json!({"registries": [format!("{}/team/*", server.address)]}),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let world = world(options(&server), given).await?;
+    let world = world(options(&server), settings).await?;
     world
         .apply(&configurator(&oci(&server, "other/scripted:1")))
         .await?;
@@ -276,6 +281,6 @@ async fn a_registry_that_is_not_allowed_is_not_asked() -> Result<()> {
     world
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
-    runs(&world, &variant(1)).await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }

@@ -15,36 +15,38 @@ use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::digest;
 use configurator_tests::run_recorder::RunRecorder;
-use configurator_tests::world::{PATIENCE, World};
+use configurator_tests::world::{WAIT_TIMEOUT, World};
 use serde_json::json;
 use tokio::sync::watch;
 
-use crate::bench::{Given, configurator, variant, world_with};
-use crate::liars::{Asked, MockResponse, manifest, module, ok, plain, registry, status};
+use crate::fixture::{HostSettings, configurator, variant, world_with};
+use crate::mock_registry::{
+    MockRequest, MockResponse, manifest, module, ok, plain_http_options, registry, status,
+};
 use crate::signatures::key;
 
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
 /// The number of modules that may run. The same number of other modules must never run.
-const GOOD: u8 = 6;
+const GOOD_MODULES: u8 = 6;
 
 /// The current behavior of the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum RegistryBehavior {
     /// The registry serves a good module.
-    Well,
+    Healthy,
     /// The registry serves a good module slowly.
     Slow,
     /// The registry does not respond.
-    Away,
+    Unavailable,
     /// The registry responds with 503.
     Busy,
     /// The registry responds with garbage.
     Garbage,
     /// The connection breaks in the middle of the module.
-    Half,
+    Truncated,
     /// The module is not the one that the manifest names.
-    Other,
+    WrongModule,
     /// The module is unsigned.
     Unsigned,
     /// The module is signed with an unknown key.
@@ -55,34 +57,34 @@ impl RegistryBehavior {
     /// Returns the behavior for a reload. Every second one is healthy.
     fn of(number: usize) -> Self {
         match number % 16 {
-            1 => Self::Away,
+            1 => Self::Unavailable,
             3 => Self::Busy,
             5 => Self::Garbage,
-            7 => Self::Half,
-            9 => Self::Other,
+            7 => Self::Truncated,
+            9 => Self::WrongModule,
             11 => Self::Unsigned,
             13 => Self::Forged,
             15 => Self::Slow,
-            _ => Self::Well,
+            _ => Self::Healthy,
         }
     }
 
     fn is_good(self) -> bool {
-        matches!(self, Self::Well | Self::Slow)
+        matches!(self, Self::Healthy | Self::Slow)
     }
 }
 
 /// The current content of the registry.
-struct Shown {
-    mood: RegistryBehavior,
+struct RegistryContent {
+    behavior: RegistryBehavior,
     module: Vec<u8>,
     manifest: Vec<u8>,
     signature: Signature,
     signatures: Vec<u8>,
 }
 
-impl Shown {
-    fn new(mood: RegistryBehavior, module: Vec<u8>, key: &SigningKey) -> Self {
+impl RegistryContent {
+    fn new(behavior: RegistryBehavior, module: Vec<u8>, key: &SigningKey) -> Self {
         let manifest = manifest(&module, module.len());
         let signature = key.sign("127.0.0.1/team/scripted", &digest(&manifest));
         let signature = signature.unwrap();
@@ -99,7 +101,7 @@ impl Shown {
             }],
         });
         Self {
-            mood,
+            behavior,
             module,
             manifest,
             signatures: signatures.to_string().into_bytes(),
@@ -108,64 +110,69 @@ impl Shown {
     }
 
     /// Returns the response, and whether it makes the module unusable.
-    fn answer(&self, path: &str) -> (MockResponse, bool) {
-        match self.mood {
-            RegistryBehavior::Away => return (MockResponse::Last(Vec::new()), true),
+    fn respond(&self, path: &str) -> (MockResponse, bool) {
+        match self.behavior {
+            RegistryBehavior::Unavailable => return (MockResponse::ThenClose(Vec::new()), true),
             RegistryBehavior::Busy => {
-                return (MockResponse::This(status("503 Service Unavailable")), true);
+                return (
+                    MockResponse::Immediate(status("503 Service Unavailable")),
+                    true,
+                );
             }
             RegistryBehavior::Garbage => {
-                return (MockResponse::This(ok(b"<html>welcome</html>")), true);
+                return (MockResponse::Immediate(ok(b"<html>welcome</html>")), true);
             }
             _ => {}
         }
         if path.ends_with(".sig") {
-            return match self.mood {
-                RegistryBehavior::Unsigned => (MockResponse::This(status("404 Not Found")), true),
+            return match self.behavior {
+                RegistryBehavior::Unsigned => {
+                    (MockResponse::Immediate(status("404 Not Found")), true)
+                }
                 _ => (self.respond_with(&self.signatures), false),
             };
         }
         // No signatures exist at other locations, and no authentication is required.
         if path.contains("/manifests/sha256-") || path == "/v2/" {
-            return (MockResponse::This(status("404 Not Found")), false);
+            return (MockResponse::Immediate(status("404 Not Found")), false);
         }
         if path.contains("/manifests/") {
             return (self.respond_with(&self.manifest), false);
         }
         if path.ends_with(&digest(self.signature.payload.as_bytes())) {
             let payload = self.respond_with(self.signature.payload.as_bytes());
-            return (payload, self.mood == RegistryBehavior::Forged);
+            return (payload, self.behavior == RegistryBehavior::Forged);
         }
         if !path.ends_with(&digest(&self.module)) {
-            return (MockResponse::This(status("404 Not Found")), false);
+            return (MockResponse::Immediate(status("404 Not Found")), false);
         }
-        match self.mood {
-            RegistryBehavior::Half => {
+        match self.behavior {
+            RegistryBehavior::Truncated => {
                 let mut half = ok(&self.module);
                 half.truncate(half.len() / 2);
-                (MockResponse::Last(half), true)
+                (MockResponse::ThenClose(half), true)
             }
-            RegistryBehavior::Other => {
+            RegistryBehavior::WrongModule => {
                 let other: Vec<u8> = self.module.iter().rev().copied().collect();
-                (MockResponse::This(ok(&other)), true)
+                (MockResponse::Immediate(ok(&other)), true)
             }
             _ => (self.respond_with(&self.module), false),
         }
     }
 
     fn respond_with(&self, body: &[u8]) -> MockResponse {
-        match self.mood {
-            RegistryBehavior::Slow => MockResponse::Late(ok(body)),
-            _ => MockResponse::This(ok(body)),
+        match self.behavior {
+            RegistryBehavior::Slow => MockResponse::Delayed(ok(body)),
+            _ => MockResponse::Immediate(ok(body)),
         }
     }
 }
 
 /// Sources that are polled continuously.
-struct Eager(ModuleSources);
+struct EagerSource(ModuleSources);
 
 #[async_trait]
-impl ModuleSource for Eager {
+impl ModuleSource for EagerSource {
     async fn fetch(
         &self,
         module: &ModuleSpec,
@@ -199,31 +206,31 @@ async fn change(world: &World, object: &str, number: usize) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
-    let (ours, public) = key();
-    let (strange, _) = key();
-    let first = Shown::new(RegistryBehavior::Well, variant(0), &ours);
-    let shown = Arc::new(Mutex::new(first));
+    let (trusted, public) = key();
+    let (untrusted, _) = key();
+    let first = RegistryContent::new(RegistryBehavior::Healthy, variant(0), &trusted);
+    let content = Arc::new(Mutex::new(first));
     // The number of responses that made the current module unusable.
     let refusals = watch::Sender::new(0);
-    let (seen, refusal_count) = (shown.clone(), refusals.clone());
-    let (address, _) = registry(Arc::new(move |asked: &Asked| {
-        let shown = seen.lock().unwrap();
-        let (response, is_refusal) = shown.answer(&asked.path);
+    let (shared_content, refusal_count) = (content.clone(), refusals.clone());
+    let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+        let content = shared_content.lock().unwrap();
+        let (response, is_refusal) = content.respond(&request.path);
         if is_refusal {
             refusal_count.send_modify(|refusals| *refusals += 1);
         }
         response
     }))
     .await?;
-    let options = plain(&[&address]);
-    let given = Given {
+    let options = plain_http_options(&[&address]);
+    let settings = HostSettings {
         policy: json!({"signers": [public]}),
-        ..Given::default()
+        ..HostSettings::default()
     };
     let recorder = RunRecorder::new();
     let observer = recorder.clone();
-    let world = world_with(options, given, |builder, sources| {
-        builder.modules(Eager(sources)).observer(observer)
+    let world = world_with(options, settings, |builder, sources| {
+        builder.modules(EagerSource(sources)).observer(observer)
     })
     .await?;
     world.apply(&configurator(&module(&address))).await?;
@@ -239,44 +246,46 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
         let contents: &mut Vec<String> = changes.entry(object).or_default();
         contents.push(number.to_string());
 
-        let mood = RegistryBehavior::of(number);
+        let behavior = RegistryBehavior::of(number);
         let notices = recorder.notices().len();
-        let key = if mood == RegistryBehavior::Forged {
-            &strange
+        let key = if behavior == RegistryBehavior::Forged {
+            &untrusted
         } else {
-            &ours
+            &trusted
         };
-        if mood.is_good() {
-            good = (good + 1) % GOOD;
+        if behavior.is_good() {
+            good = (good + 1) % GOOD_MODULES;
             let module = variant(good);
             running = digest(&module);
             recorder.until_unused(&running, &changes).await?;
-            *shown.lock().unwrap() = Shown::new(mood, module, key);
-            let is_it = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == running);
-            recorder.next(notices, is_it).await;
+            *content.lock().unwrap() = RegistryContent::new(behavior, module, key);
+            let is_swap = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == running);
+            recorder.next(notices, is_swap).await;
             swaps += 1;
         } else {
-            let module = variant(GOOD + u8::try_from(number % 200)?);
+            let module = variant(GOOD_MODULES + u8::try_from(number % 200)?);
             {
-                let mut shown = shown.lock().unwrap();
+                let mut content = content.lock().unwrap();
                 refusals.send_replace(0);
-                *shown = Shown::new(mood, module, key);
+                *content = RegistryContent::new(behavior, module, key);
             }
             let mut refusals = refusals.subscribe();
             let refused = refusals.wait_for(|refusals| *refusals > 0);
-            let refused = tokio::time::timeout(PATIENCE, refused).await;
-            refused.unwrap_or_else(|_| panic!("{number}: {mood:?} was not seen"))?;
+            let refused = tokio::time::timeout(WAIT_TIMEOUT, refused).await;
+            refused.unwrap_or_else(|_| panic!("{number}: {behavior:?} was not seen"))?;
         }
     }
     recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 2, "{swaps}");
-    recorder.check_whole(&changes, &["root"], &running);
-    let may_run: Vec<String> = (0..GOOD).map(|number| digest(&variant(number))).collect();
-    for pass in recorder.passes() {
+    recorder.assert_consistent(&changes, &["root"], &running);
+    let allowed: Vec<String> = (0..GOOD_MODULES)
+        .map(|number| digest(&variant(number)))
+        .collect();
+    for run in recorder.runs() {
         assert!(
-            may_run.iter().any(|digest| digest == pass.module()),
-            "{pass:?}"
+            allowed.iter().any(|digest| digest == run.module()),
+            "{run:?}"
         );
     }
     world.stop().await

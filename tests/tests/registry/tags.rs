@@ -5,21 +5,22 @@ use configurator_tests::guests::digest;
 use configurator_tests::registry::RegistryServer;
 use serde_json::json;
 
-use crate::bench::{
-    Given, configurator, oci, options, push, runs, until_module_condition, variant, world,
+use crate::fixture::{
+    HostSettings, configurator, oci, options, push, until_module_condition, until_running, variant,
+    world,
 };
 
 #[tokio::test]
 async fn a_tag_that_moves_swaps_the_module() -> Result<()> {
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
-    let world = world(options(&server), Given::default()).await?;
+    let world = world(options(&server), HostSettings::default()).await?;
     world
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
-    runs(&world, &variant(1)).await?;
+    until_running(&world, &variant(1)).await?;
     push(&server, "team/scripted:1", variant(2)).await?;
-    runs(&world, &variant(2)).await?;
+    until_running(&world, &variant(2)).await?;
     world.stop().await
 }
 
@@ -28,15 +29,15 @@ async fn a_pinned_module_is_kept_when_its_tag_moves() -> Result<()> {
     let server = RegistryServer::start().await?;
     let first = push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;
-    let given = Given {
+    let settings = HostSettings {
         copies: Some(folder.path()),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let world = world(options(&server), given).await?;
+    let world = world(options(&server), settings).await?;
     let mut module = oci(&server, "team/scripted:1");
     module["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&module)).await?;
-    runs(&world, &variant(1)).await?;
+    until_running(&world, &variant(1)).await?;
 
     // Pinning by manifest digest also works, even after the tag has moved.
     push(&server, "team/scripted:1", variant(2)).await?;
@@ -60,48 +61,49 @@ async fn a_pulled_module_runs_while_the_registry_is_unavailable() -> Result<()> 
     let mut server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;
-    let given = Given {
+    let settings = HostSettings {
         copies: Some(folder.path()),
-        ..Given::default()
+        ..HostSettings::default()
     };
-    let one = world(options(&server), given.clone()).await?;
-    one.apply(&configurator(&oci(&server, "team/scripted:1")))
-        .await?;
-    runs(&one, &variant(1)).await?;
-    server.end().await?;
-    until_module_condition(
-        &one,
-        ("True", "SourceUnavailable"),
-        "the registry is unavailable",
-    )
-    .await?;
-    one.stop().await?;
-
-    // A host that starts meanwhile uses the copy, and switches to the newer module when it can.
-    let other = world(options(&server), given).await?;
-    other
+    let first_host = world(options(&server), settings.clone()).await?;
+    first_host
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
-    runs(&other, &variant(1)).await?;
+    until_running(&first_host, &variant(1)).await?;
+    server.stop().await?;
     until_module_condition(
-        &other,
+        &first_host,
         ("True", "SourceUnavailable"),
         "the registry is unavailable",
     )
     .await?;
-    server.begin().await?;
-    until_module_condition(&other, ("True", "Loaded"), &digest(&variant(1))).await?;
+    first_host.stop().await?;
+
+    // A host that starts meanwhile uses the copy, and switches to the newer module when it can.
+    let second_host = world(options(&server), settings).await?;
+    second_host
+        .apply(&configurator(&oci(&server, "team/scripted:1")))
+        .await?;
+    until_running(&second_host, &variant(1)).await?;
+    until_module_condition(
+        &second_host,
+        ("True", "SourceUnavailable"),
+        "the registry is unavailable",
+    )
+    .await?;
+    server.restart().await?;
+    until_module_condition(&second_host, ("True", "Loaded"), &digest(&variant(1))).await?;
     push(&server, "team/scripted:1", variant(2)).await?;
-    runs(&other, &variant(2)).await?;
-    other.stop().await
+    until_running(&second_host, &variant(2)).await?;
+    second_host.stop().await
 }
 
 #[tokio::test]
-async fn without_a_copy_the_registry_is_waited_for() -> Result<()> {
+async fn without_a_copy_the_host_waits_for_the_registry() -> Result<()> {
     let mut server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
-    server.end().await?;
-    let world = world(options(&server), Given::default()).await?;
+    server.stop().await?;
+    let world = world(options(&server), HostSettings::default()).await?;
     world
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
@@ -111,15 +113,15 @@ async fn without_a_copy_the_registry_is_waited_for() -> Result<()> {
         "the registry is unavailable",
     )
     .await?;
-    server.begin().await?;
-    runs(&world, &variant(1)).await?;
+    server.restart().await?;
+    until_running(&world, &variant(1)).await?;
     world.stop().await
 }
 
 #[tokio::test]
 async fn a_missing_or_invalid_module_is_reported() -> Result<()> {
     let server = RegistryServer::start().await?;
-    let world = world(options(&server), Given::default()).await?;
+    let world = world(options(&server), HostSettings::default()).await?;
     world
         .apply(&configurator(&oci(&server, "team/none:1")))
         .await?;

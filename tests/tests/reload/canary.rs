@@ -35,7 +35,7 @@ pub fn broken() -> Vec<u8> {
 }
 
 /// Starts a host on one module and waits until all objects have run.
-async fn running(
+async fn start_settled(
     module_source: &FakeModuleSource,
     recorder: &RunRecorder,
     canary: Value,
@@ -47,7 +47,7 @@ async fn running(
     }
     world
         .until("a run of each object", async || {
-            Ok(recorder.passes().len() == OBJECTS)
+            Ok(recorder.runs().len() == OBJECTS)
         })
         .await?;
     world.settled(&["scripted"]).await?;
@@ -59,10 +59,10 @@ async fn canary_objects(world: &World, percent: u8) -> Result<BTreeSet<String>> 
     let api = world.objects("v1", "ConfigMap", "shop").await?;
     let all = api.list(&ListParams::default()).await?;
     let canary = Fraction::new(percent);
-    let had = all
+    let selected = all
         .iter()
         .filter(|object| canary.contains(object.metadata.uid.as_deref().unwrap_or_default()));
-    Ok(had
+    Ok(selected
         .map(|object| {
             format!(
                 "shop/{}",
@@ -73,11 +73,11 @@ async fn canary_objects(world: &World, percent: u8) -> Result<BTreeSet<String>> 
 }
 
 /// Returns the objects that have run on this module.
-fn run_by(recorder: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
+fn objects_run_by(recorder: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
     let module = digest(module);
-    let of_it = recorder.passes().into_iter();
-    let of_it = of_it.filter(|pass| pass.module() == module);
-    of_it.map(|pass| pass.object).collect()
+    let runs = recorder.runs().into_iter();
+    let runs = runs.filter(|run| run.module() == module);
+    runs.map(|run| run.object).collect()
 }
 
 /// Returns a set of ConfigMaps with these names.
@@ -114,8 +114,8 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
     };
     let members = async || {
         let api = world.objects("v1", "ConfigMap", "shop").await?;
-        let its = ListParams::default().labels("applyset.kubernetes.io/part-of");
-        let all = api.list(&its).await?.into_iter();
+        let selector = ListParams::default().labels("applyset.kubernetes.io/part-of");
+        let all = api.list(&selector).await?.into_iter();
         anyhow::Ok(
             all.filter_map(|object| object.metadata.name)
                 .collect::<Vec<_>>(),
@@ -143,7 +143,7 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
     module_source.put(Ok(two.clone()));
     world
         .until("a run of the canary", async || {
-            Ok(!run_by(&recorder, &two).is_empty())
+            Ok(!objects_run_by(&recorder, &two).is_empty())
         })
         .await?;
     world.apply(&owner(&name, &["a", "c"])).await?;
@@ -169,14 +169,14 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
-    let world = running(&module_source, &recorder, canary).await?;
+    let world = start_settled(&module_source, &recorder, canary).await?;
     let handled = canary_objects(&world, 50).await?;
     assert!(!handled.is_empty() && handled.len() < OBJECTS);
 
     module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&recorder, &two) == handled)
+            Ok(objects_run_by(&recorder, &two) == handled)
         })
         .await?;
     world
@@ -199,17 +199,17 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     }
     world
         .until("another run of each object", async || {
-            Ok(recorder.passes().len() == 2 * OBJECTS + handled.len())
+            Ok(recorder.runs().len() == 2 * OBJECTS + handled.len())
         })
         .await?;
-    assert_eq!(run_by(&recorder, &two), handled);
+    assert_eq!(objects_run_by(&recorder, &two), handled);
 
     // A shorter duration promotes the canary.
     let done = json!({"percent": 50, "duration": "0s", "minRuns": 1});
     world.apply(&with_canary(done)).await?;
     world
         .until("all objects ran on the new module", async || {
-            Ok(run_by(&recorder, &two).len() == OBJECTS)
+            Ok(objects_run_by(&recorder, &two).len() == OBJECTS)
         })
         .await?;
     world
@@ -229,7 +229,7 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
-    let world = running(&module_source, &recorder, canary.clone()).await?;
+    let world = start_settled(&module_source, &recorder, canary.clone()).await?;
     module_source.put(Ok(two.clone()));
     let mut pinned = with_canary(canary);
     pinned["spec"]["module"]["digest"] = digest(&two).into();
@@ -246,8 +246,8 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
     world
         .until("the canary is promoted", async || {
             let status = status(&world).await?;
-            let is_it = status["moduleDigest"] == digest(&two) && status["canary"].is_null();
-            Ok(is_it && run_by(&recorder, &two).len() == OBJECTS)
+            let is_promoted = status["moduleDigest"] == digest(&two) && status["canary"].is_null();
+            Ok(is_promoted && objects_run_by(&recorder, &two).len() == OBJECTS)
         })
         .await?;
     assert_eq!(status(&world).await?["previousModuleDigest"], digest(&one));
@@ -259,7 +259,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
     let (module_source, recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1, "maxFaults": 0});
-    let world = running(&module_source, &recorder, canary).await?;
+    let world = start_settled(&module_source, &recorder, canary).await?;
     let handled = canary_objects(&world, 50).await?;
 
     module_source.put(Ok(bad.clone()));
@@ -269,12 +269,13 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     // The canary's objects run again on the previous module. No other object ran on the canary.
     world
         .until("runs of the previous module", async || {
-            let well = |object: &String| {
-                let passes = recorder.passes_of(object);
-                let last = passes.last().map(|pass| pass.module().to_owned());
+            let is_on_good_module = |object: &String| {
+                let runs = recorder.runs_of(object);
+                let last = runs.last().map(|run| run.module().to_owned());
                 last == Some(digest(&good))
             };
-            Ok(run_by(&recorder, &bad).is_subset(&handled) && handled.iter().all(well))
+            Ok(objects_run_by(&recorder, &bad).is_subset(&handled)
+                && handled.iter().all(is_on_good_module))
         })
         .await?;
     world
@@ -297,8 +298,8 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
 
     // The rolled-back module does not become a canary again when something else changes. A different module does.
     let canaries = |notices: &[Notice]| {
-        let of_it = |notice: &&Notice| matches!(notice, Notice::CanaryStarted { digest: canary, .. } if *canary == digest(&bad));
-        notices.iter().filter(of_it).count()
+        let is_bad_canary = |notice: &&Notice| matches!(notice, Notice::CanaryStarted { digest: canary, .. } if *canary == digest(&bad));
+        notices.iter().filter(is_bad_canary).count()
     };
     let mut changed = with_canary(json!({"percent": 50, "duration": "0s", "minRuns": 1}));
     changed["spec"]["concurrency"] = 3.into();
@@ -329,7 +330,7 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "0s", "minRuns": 1000});
-    let world = running(&module_source, &recorder, canary).await?;
+    let world = start_settled(&module_source, &recorder, canary).await?;
     module_source.put(Ok(two.clone()));
     world
         .until("the canary is promoted", async || {
@@ -338,8 +339,8 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
         .await?;
     world.settled(&["scripted"]).await?;
     for number in 0..OBJECTS {
-        let passes = recorder.passes_of(&format!("shop/a{number}"));
-        let modules: Vec<&str> = passes.iter().skip(1).map(|pass| pass.module()).collect();
+        let runs = recorder.runs_of(&format!("shop/a{number}"));
+        let modules: Vec<&str> = runs.iter().skip(1).map(|run| run.module()).collect();
         assert_eq!(modules, [digest(&two)]);
     }
     world.stop().await
@@ -371,8 +372,8 @@ async fn a_canary_without_objects_is_promoted() -> Result<()> {
 async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let of = |percent: u8| json!({"percent": percent, "duration": "1h", "minRuns": 1000});
-    let world = running(&module_source, &recorder, of(80)).await?;
+    let canary_of = |percent: u8| json!({"percent": percent, "duration": "1h", "minRuns": 1000});
+    let world = start_settled(&module_source, &recorder, canary_of(80)).await?;
     let (larger, smaller) = (
         canary_objects(&world, 80).await?,
         canary_objects(&world, 20).await?,
@@ -380,16 +381,16 @@ async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<(
     module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&recorder, &two) == larger)
+            Ok(objects_run_by(&recorder, &two) == larger)
         })
         .await?;
-    world.apply(&with_canary(of(20))).await?;
+    world.apply(&with_canary(canary_of(20))).await?;
     world
         .until("each object ran on its expected module", async || {
             Ok(larger.iter().all(|object| {
                 let module = if smaller.contains(object) { &two } else { &one };
-                let passes = recorder.passes_of(object);
-                passes.last().map(RecordedRun::module) == Some(&digest(module))
+                let runs = recorder.runs_of(object);
+                runs.last().map(RecordedRun::module) == Some(&digest(module))
             }))
         })
         .await?;
@@ -414,13 +415,13 @@ async fn a_batch_has_objects_of_one_module() -> Result<()> {
     module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&recorder, &two).len() >= handled.len())
+            Ok(objects_run_by(&recorder, &two).len() >= handled.len())
         })
         .await?;
     for number in 0..OBJECTS {
         world.apply(&config_map(&format!("a{number}"), "2")).await?;
     }
     world.settled(&["scripted"]).await?;
-    assert_eq!(run_by(&recorder, &two), handled);
+    assert_eq!(objects_run_by(&recorder, &two), handled);
     world.stop().await
 }

@@ -7,7 +7,7 @@ use configurator_host::module_source::ModuleDirectory;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::run_recorder::RunRecorder;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use serde_json::json;
 
 use crate::swap::{config_map, configurator, scripted};
@@ -19,8 +19,8 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     std::fs::write(&file, &one)?;
     let recorder = RunRecorder::new();
-    let world = World::start_at(&Place::default(), |builder| {
-        let modules = ModuleDirectory::new(folder.path()).every(Duration::from_millis(10));
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        let modules = ModuleDirectory::new(folder.path()).poll_interval(Duration::from_millis(10));
         builder.modules(modules).observer(recorder.clone())
     })
     .await?;
@@ -30,7 +30,7 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(recorder.passes().len() == 1))
+        .until("a run", async || Ok(recorder.runs().len() == 1))
         .await?;
     // Overwrite the file in two parts instead of renaming it. The partial content must not run.
     std::fs::write(&file, &two[..two.len() / 2])?;
@@ -39,10 +39,10 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
         .await;
     std::fs::write(&file, &two)?;
     world
-        .until("another run", async || Ok(recorder.passes().len() == 2))
+        .until("another run", async || Ok(recorder.runs().len() == 2))
         .await?;
-    assert_eq!(recorder.passes()[0].module(), digest(&one));
-    assert_eq!(recorder.passes()[1].module(), digest(&two));
+    assert_eq!(recorder.runs()[0].module(), digest(&one));
+    assert_eq!(recorder.runs()[1].module(), digest(&two));
     // A missing file is not a broken module. The current module keeps running, and the host keeps polling.
     std::fs::remove_file(&file)?;
     recorder
@@ -50,8 +50,8 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
         .await;
     world.apply(&config_map("a", "2")).await?;
     world
-        .until("a third run", async || Ok(recorder.passes().len() == 3))
+        .until("a third run", async || Ok(recorder.runs().len() == 3))
         .await?;
-    assert_eq!(recorder.passes()[2].module(), digest(&two));
+    assert_eq!(recorder.runs()[2].module(), digest(&two));
     world.stop().await
 }

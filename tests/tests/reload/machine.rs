@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::module_source::{Copies, DEFAULT_COPIES, ModuleDirectory, ModuleSources};
+use configurator_host::module_source::{
+    DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModuleSources,
+};
 use configurator_host::observer::Notice;
-use configurator_host::recording::{DEFAULT_RECORDINGS, Recorder, Recording, module_path};
-use configurator_tests::gate::{Gate, Pass};
+use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Recorder, Recording, module_path};
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::machine::{Machine, definition};
 use configurator_tests::run_recorder::RunRecorder;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -59,12 +61,12 @@ fn configurator(work: Value, upgrade: &str) -> Value {
 }
 
 /// A host with one Thing and its machine.
-struct Shop {
+struct Fixture {
     world: World,
     machine: Machine,
 }
 
-impl Shop {
+impl Fixture {
     async fn start(world: World, configurator: &Value) -> Result<Self> {
         world.apply(&definition("Thing")).await?;
         world.apply(configurator).await?;
@@ -87,10 +89,12 @@ impl Shop {
     }
 
     /// Waits until the machine waits for the signal `go`.
-    async fn until_pausing(&self) -> Result<()> {
-        let pausing = "/status/state/Work/state/pause/startTime";
-        let is_waiting = |thing: &Value| thing.pointer(pausing).is_some();
-        self.machine.until("one", "the step waits", is_waiting).await?;
+    async fn until_paused(&self) -> Result<()> {
+        let pause_started = "/status/state/Work/state/pause/startTime";
+        let is_waiting = |thing: &Value| thing.pointer(pause_started).is_some();
+        self.machine
+            .until("one", "the step waits", is_waiting)
+            .await?;
         self.world.settled(&["scripted"]).await
     }
 
@@ -100,29 +104,28 @@ impl Shop {
         self.world.stop().await
     }
 
-    async fn go(&self) -> Result<()> {
-        let go = json!({"signal": {"name": "go"}});
-        assert_eq!(self.machine.command("one", "Signal", go).await?, "done");
+    async fn signal_go(&self) -> Result<()> {
+        let signal_go = json!({"signal": {"name": "go"}});
+        assert_eq!(
+            self.machine.command("one", "Signal", signal_go).await?,
+            "done"
+        );
         Ok(())
     }
 }
 
 /// Returns the handlers that were called, each with its module.
-fn called(run_recorder: &RunRecorder) -> String {
+fn call_log(run_recorder: &RunRecorder) -> String {
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let mut text = String::new();
-    for (phase, module) in run_recorder
-        .passes()
-        .into_iter()
-        .flat_map(|pass| pass.calls)
-    {
+    for (phase, module) in run_recorder.runs().into_iter().flat_map(|run| run.calls) {
         let number = names.iter().position(|name| *name == module).unwrap();
         text += &format!("{phase}: {}\n", ["one", "two"][number]);
     }
     text
 }
 
-async fn swapped(run_recorder: &RunRecorder) {
+async fn until_swapped(run_recorder: &RunRecorder) {
     let is_swapped = |notice: &Notice| matches!(notice, Notice::Swapped { .. });
     run_recorder.next(0, is_swapped).await;
 }
@@ -131,51 +134,51 @@ async fn swapped(run_recorder: &RunRecorder) {
 async fn an_entry_finishes_on_its_module_and_the_next_entry_uses_the_new_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, run_recorder) = (FakeModuleSource::with(one), RunRecorder::new());
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let gate = Gate::new(GateMode::Held);
+    let sink_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .modules(module_source.clone())
             .observer(run_recorder.clone())
-            .decorate_sinks(move |sinks| before.before_configstore(sinks))
+            .decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     let work = json!([put("first"), put("second")]);
-    let shop = Shop::start(world, &configurator(work, "NextEntry")).await?;
+    let fixture = Fixture::start(world, &configurator(work, "NextEntry")).await?;
     gate.arrivals(1).await;
     module_source.put(Ok(two));
-    swapped(&run_recorder).await;
-    gate.set(Pass::Open);
-    shop.machine.until_phase("one", "Done").await?;
+    until_swapped(&run_recorder).await;
+    gate.set(GateMode::Open);
+    fixture.machine.until_phase("one", "Done").await?;
     expect![[r#"
         Work: one
         Work: two
         More: two
     "#]]
-    .assert_eq(&called(&run_recorder));
-    shop.stop().await
+    .assert_eq(&call_log(&run_recorder));
+    fixture.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pinned_phase_ends_on_the_module_that_it_began_with() -> Result<()> {
+async fn a_pinned_phase_ends_on_the_module_that_it_started_with() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, run_recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let world = crate::swap::world(&module_source, &run_recorder).await?;
     let work = json!([pause(), put("after")]);
-    let shop = Shop::start(world, &configurator(work, "Pinned")).await?;
-    shop.until_pausing().await?;
+    let fixture = Fixture::start(world, &configurator(work, "Pinned")).await?;
+    fixture.until_paused().await?;
     module_source.put(Ok(two));
-    swapped(&run_recorder).await;
-    shop.go().await?;
-    shop.machine.until_phase("one", "Done").await?;
+    until_swapped(&run_recorder).await;
+    fixture.signal_go().await?;
+    fixture.machine.until_phase("one", "Done").await?;
     expect![[r#"
         Work: one
         Work: one
         Work: one
         More: two
     "#]]
-    .assert_eq(&called(&run_recorder));
-    shop.stop().await
+    .assert_eq(&call_log(&run_recorder));
+    fixture.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -187,8 +190,8 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     let canary = json!({"percent": 99, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     configurator["spec"]["module"]["rollout"] = json!({"canary": canary});
     configurator["spec"]["retry"] = json!({"initialDelay": "10ms", "maxDelay": "10ms"});
-    let shop = Shop::start(world, &configurator).await?;
-    shop.until_pausing().await?;
+    let fixture = Fixture::start(world, &configurator).await?;
+    fixture.until_paused().await?;
     module_source.put(Ok(crate::canary::broken()));
     run_recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
@@ -200,39 +203,42 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
             "apiVersion": "example.org/v1", "kind": "Thing",
             "metadata": {"namespace": "default", "name": name}, "spec": {},
         });
-        shop.world.apply(&thing).await?;
+        fixture.world.apply(&thing).await?;
     }
     run_recorder
         .next(0, |notice| matches!(notice, Notice::RolledBack { .. }))
         .await;
     for name in &things {
         let go = json!({"signal": {"name": "go"}});
-        let pausing = "/status/state/Work/state/pause/startTime";
-        let waits = |thing: &Value| {
+        let pause_started = "/status/state/Work/state/pause/startTime";
+        let is_waiting = |thing: &Value| {
             let failed = thing.pointer("/status/state/Work/state/pause/error");
-            thing.pointer(pausing).is_some() && failed.is_none()
+            thing.pointer(pause_started).is_some() && failed.is_none()
         };
-        shop.machine.until(name, "the step waits", waits).await?;
-        assert_eq!(shop.machine.command(name, "Signal", go).await?, "done");
-        shop.machine.until_phase(name, "Done").await?;
+        fixture
+            .machine
+            .until(name, "the step waits", is_waiting)
+            .await?;
+        assert_eq!(fixture.machine.command(name, "Signal", go).await?, "done");
+        fixture.machine.until_phase(name, "Done").await?;
     }
-    shop.stop().await
+    fixture.stop().await
 }
 
 /// Starts a host in this folder that loads `scripted.wasm` and records into the folder `runs`. If `has_copies` is true, it stores copies of
 /// fetched modules.
 async fn host_in(folder: &TempDir, run_recorder: &RunRecorder, has_copies: bool) -> Result<World> {
-    let place = Place {
+    let location = StoreLocation {
         folder: Some(folder.path().to_owned()),
     };
-    let files = ModuleDirectory::new(folder.path()).every(Duration::from_millis(10));
+    let files = ModuleDirectory::new(folder.path()).poll_interval(Duration::from_millis(10));
     let mut modules = ModuleSources::new().files(files);
     if has_copies {
-        let copies = Copies::open(folder.path().join("copies"), DEFAULT_COPIES)?;
+        let copies = ModuleCopies::open(folder.path().join("copies"), DEFAULT_COPIES_SIZE)?;
         modules = modules.copies(Arc::new(copies));
     }
-    let recorder = Recorder::new(folder.path().join("runs"), DEFAULT_RECORDINGS)?;
-    World::start_at(&place, |builder| {
+    let recorder = Recorder::new(folder.path().join("runs"), DEFAULT_RECORDINGS_SIZE)?;
+    World::start_at(&location, |builder| {
         let builder = builder.modules(modules).observer(run_recorder.clone());
         builder.recorder(recorder)
     })
@@ -240,7 +246,10 @@ async fn host_in(folder: &TempDir, run_recorder: &RunRecorder, has_copies: bool)
 }
 
 /// Restarts a host with another module while a pinned phase is in progress.
-async fn restarted(has_copies: bool, run_recorder: &RunRecorder) -> Result<(TempDir, Shop)> {
+async fn restart_mid_phase(
+    has_copies: bool,
+    run_recorder: &RunRecorder,
+) -> Result<(TempDir, Fixture)> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("scripted.wasm");
@@ -248,33 +257,33 @@ async fn restarted(has_copies: bool, run_recorder: &RunRecorder) -> Result<(Temp
     let work = json!([pause(), put("after")]);
     let configurator = configurator(work, "Pinned");
     let world = host_in(&folder, run_recorder, has_copies).await?;
-    let shop = Shop::start(world, &configurator).await?;
-    shop.until_pausing().await?;
-    shop.stop().await?;
+    let fixture = Fixture::start(world, &configurator).await?;
+    fixture.until_paused().await?;
+    fixture.stop().await?;
 
     // Keep only the recordings of the second host, which did not start the phase.
     std::fs::remove_dir_all(folder.path().join("runs"))?;
     std::fs::write(&file, &two)?;
     let world = host_in(&folder, run_recorder, has_copies).await?;
-    let shop = Shop::start(world, &configurator).await?;
-    shop.until_pausing().await?;
-    Ok((folder, shop))
+    let fixture = Fixture::start(world, &configurator).await?;
+    fixture.until_paused().await?;
+    Ok((folder, fixture))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> Result<()> {
+async fn a_pinned_phase_continues_after_a_restart_with_a_copy_of_its_module() -> Result<()> {
     let run_recorder = RunRecorder::new();
-    let (folder, shop) = restarted(true, &run_recorder).await?;
-    shop.go().await?;
-    shop.machine.until_phase("one", "Done").await?;
+    let (folder, fixture) = restart_mid_phase(true, &run_recorder).await?;
+    fixture.signal_go().await?;
+    fixture.machine.until_phase("one", "Done").await?;
     expect![[r#"
         Work: one
         Work: one
         Work: one
         More: two
     "#]]
-    .assert_eq(&called(&run_recorder));
-    shop.stop().await?;
+    .assert_eq(&call_log(&run_recorder));
+    fixture.stop().await?;
     let runs = folder.path().join("runs");
     let found = Recording::find(&runs)?;
     assert!(found.len() >= 2, "{found:?}");
@@ -294,31 +303,34 @@ async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> R
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -> Result<()> {
     let run_recorder = RunRecorder::new();
-    let (_folder, shop) = restarted(false, &run_recorder).await?;
-    shop.go().await?;
+    let (_folder, fixture) = restart_mid_phase(false, &run_recorder).await?;
+    fixture.signal_go().await?;
     let failed = "/status/state/Work/state/pause/error";
     let has_failed = |thing: &Value| thing.pointer(failed).is_some();
-    shop.machine.until("one", "the step fails", has_failed).await?;
-    let thing = shop.machine.get("one").await?;
+    fixture
+        .machine
+        .until("one", "the step fails", has_failed)
+        .await?;
+    let thing = fixture.machine.get("one").await?;
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
-    let shown = thing.pointer(failed).unwrap().to_string();
-    let shown = shown.replace(&names[0], "ONE").replace(&names[1], "TWO");
+    let message = thing.pointer(failed).unwrap().to_string();
+    let message = message.replace(&names[0], "ONE").replace(&names[1], "TWO");
     let check = |actual: &str, expected: Expect| expected.assert_eq(actual);
     check(
-        &shown,
+        &message,
         expect![[
             r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: the source has TWO instead, and there is no copy. Restore the module, or restart the phase with a Command with verb Restart""#
         ]],
     );
     assert_eq!(
-        shop.machine.command("one", "Restart", json!({})).await?,
+        fixture.machine.command("one", "Restart", json!({})).await?,
         "done"
     );
-    shop.until_pausing().await?;
-    shop.go().await?;
-    shop.machine.until_phase("one", "Done").await?;
+    fixture.until_paused().await?;
+    fixture.signal_go().await?;
+    fixture.machine.until_phase("one", "Done").await?;
     check(
-        &called(&run_recorder),
+        &call_log(&run_recorder),
         expect![[r#"
         Work: one
         Work: two
@@ -327,5 +339,5 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
         More: two
     "#]],
     );
-    shop.stop().await
+    fixture.stop().await
 }

@@ -5,7 +5,7 @@ use configurator_host::observer::Notice;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::run_recorder::RunRecorder;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use serde_json::json;
 
 use crate::canary::{broken, with_canary};
@@ -27,7 +27,7 @@ async fn start(
 }
 
 /// Starts a host that has run one module for all objects. The next module will be a canary for nearly all of them.
-async fn running(
+async fn start_settled(
     servers: &Servers,
     module_source: &FakeModuleSource,
     recorder: &RunRecorder,
@@ -42,7 +42,7 @@ async fn running(
     }
     world
         .until("a run of each object", async || {
-            Ok(recorder.passes().len() == OBJECTS)
+            Ok(recorder.runs().len() == OBJECTS)
         })
         .await?;
     world.settled(&["scripted"]).await?;
@@ -50,7 +50,7 @@ async fn running(
 }
 
 /// Waits until the host refuses to run because the previous module is missing, and returns the Event's message.
-async fn refused(world: &World, recorder: &RunRecorder, before: &[u8]) -> Result<String> {
+async fn until_refused(world: &World, recorder: &RunRecorder, previous: &[u8]) -> Result<String> {
     world
         .until("the module is refused", async || {
             let status = status(world).await?;
@@ -59,17 +59,17 @@ async fn refused(world: &World, recorder: &RunRecorder, before: &[u8]) -> Result
         })
         .await?;
     // The previous module's digest persists across any number of restarts.
-    assert_eq!(status(world).await?["moduleDigest"], digest(before));
-    assert_eq!(recorder.passes(), []);
+    assert_eq!(status(world).await?["moduleDigest"], digest(previous));
+    assert_eq!(recorder.runs(), []);
     event(world, "PredecessorMissing").await
 }
 
 #[tokio::test]
 async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let (module_source, recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
-    let world = running(&servers, &module_source, &recorder).await?;
+    let world = start_settled(&servers, &module_source, &recorder).await?;
     module_source.put(Ok(bad.clone()));
     world
         .until("the canary is rolled back", async || {
@@ -80,7 +80,7 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
 
     let recorder = RunRecorder::new();
     let world = start(&servers, &module_source, &recorder).await?;
-    let message = refused(&world, &recorder, &good).await?;
+    let message = until_refused(&world, &recorder, &good).await?;
     assert!(
         message.contains("configurator rollback scripted --to"),
         "{message}"
@@ -92,14 +92,14 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
         .until("all objects ran on the good module", async || {
             let status = status(&world).await?;
             let is_loaded = condition(&status, "Ready")["status"] == "True";
-            Ok(is_loaded && recorder.passes().len() == OBJECTS)
+            Ok(is_loaded && recorder.runs().len() == OBJECTS)
         })
         .await?;
     assert!(
         recorder
-            .passes()
+            .runs()
             .iter()
-            .all(|pass| pass.module() == digest(&good))
+            .all(|run| run.module() == digest(&good))
     );
     world.stop().await
 }
@@ -107,9 +107,9 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
 #[tokio::test]
 async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = running(&servers, &module_source, &recorder).await?;
+    let world = start_settled(&servers, &module_source, &recorder).await?;
     module_source.put(Ok(two.clone()));
     recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
@@ -118,18 +118,18 @@ async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing(
 
     let recorder = RunRecorder::new();
     let world = start(&servers, &module_source, &recorder).await?;
-    let message = refused(&world, &recorder, &one).await?;
+    let message = until_refused(&world, &recorder, &one).await?;
     assert!(message.contains("is a canary"), "{message}");
     // A person decides, as `configurator rollback --to` does.
-    let mut taken = with_canary(json!({"percent": 99, "duration": "1h"}));
-    taken["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
-    taken["spec"]["module"]["digest"] = digest(&two).into();
-    world.apply(&taken).await?;
+    let mut pinned = with_canary(json!({"percent": 99, "duration": "1h"}));
+    pinned["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
+    pinned["spec"]["module"]["digest"] = digest(&two).into();
+    world.apply(&pinned).await?;
     world
         .until("the canary is promoted", async || {
             let status = status(&world).await?;
-            let is_it = status["moduleDigest"] == digest(&two);
-            Ok(is_it && recorder.passes().len() == OBJECTS)
+            let is_promoted = status["moduleDigest"] == digest(&two);
+            Ok(is_promoted && recorder.runs().len() == OBJECTS)
         })
         .await?;
     assert_eq!(status(&world).await?["previousModuleDigest"], digest(&one));

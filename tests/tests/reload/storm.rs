@@ -16,10 +16,10 @@ const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
 
 /// Returns the next module and whether it is good. Most are good, and each good one differs from the previous one.
-fn next(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
-    let whole = &good[number % good.len()];
+fn next_module(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
+    let intact = &good[number % good.len()];
     match number % 8 {
-        1 => (Ok(whole[..whole.len() - 7].to_vec()), false),
+        1 => (Ok(intact[..intact.len() - 7].to_vec()), false),
         3 => (Ok(format!("garbage {number}").into_bytes()), false),
         5 => match number % 3 {
             0 => (Ok(Guest::new().describe_body("unreachable").build()), false),
@@ -30,7 +30,7 @@ fn next(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
             }
         },
         7 => (Err(format!("away {number}")), false),
-        _ => (Ok(whole.clone()), true),
+        _ => (Ok(intact.clone()), true),
     }
 }
 
@@ -51,29 +51,29 @@ async fn a_thousand_reloads_under_load() -> Result<()> {
         contents.push(content);
 
         let seen = recorder.notices().len();
-        let (module, is_good) = next(number, &good);
-        let wanted = module.as_ref().map(|module| digest(module)).ok();
-        if let (true, Some(wanted)) = (is_good, &wanted) {
-            recorder.until_unused(wanted, &changes).await?;
+        let (module, is_good) = next_module(number, &good);
+        let expected = module.as_ref().map(|module| digest(module)).ok();
+        if let (true, Some(expected)) = (is_good, &expected) {
+            recorder.until_unused(expected, &changes).await?;
         }
         module_source.put(module);
         if is_good {
-            let wanted = wanted.unwrap();
-            if running != wanted {
-                let is_it = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == wanted);
-                recorder.next(seen, is_it).await;
-                running = wanted;
+            let expected = expected.unwrap();
+            if running != expected {
+                let is_outcome = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == expected);
+                recorder.next(seen, is_outcome).await;
+                running = expected;
                 swaps += 1;
             }
         } else {
-            let is_it =
+            let is_outcome =
                 |notice: &Notice| matches!(notice, Notice::Refused { .. } | Notice::Waiting { .. });
-            recorder.next(seen, is_it).await;
+            recorder.next(seen, is_outcome).await;
         }
     }
     recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 3, "{swaps}");
-    recorder.check_whole(&changes, &["root", "write"], &running);
+    recorder.assert_consistent(&changes, &["root", "write"], &running);
     world.stop().await
 }

@@ -9,7 +9,7 @@ use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::{self, digest, variant};
 use configurator_tests::run_recorder::RunRecorder;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -50,7 +50,7 @@ pub fn config_map(name: &str, value: &str) -> Value {
 }
 
 pub async fn world(fake_source: &FakeModuleSource, recorder: &RunRecorder) -> Result<World> {
-    let world = World::start_at(&Place::default(), |builder| {
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .modules(fake_source.clone())
             .observer(recorder.clone())
@@ -82,8 +82,10 @@ pub async fn event(world: &World, reason: &str) -> Result<String> {
         .await?;
     let find_message = async || {
         let all = events.list(&kube::api::ListParams::default()).await?;
-        let mut of_it = all.iter().filter(|event| event.data["reason"] == reason);
-        let note = of_it.next().and_then(|event| event.data["note"].as_str());
+        let mut matching = all.iter().filter(|event| event.data["reason"] == reason);
+        let note = matching
+            .next()
+            .and_then(|event| event.data["note"].as_str());
         anyhow::Ok(note.map(str::to_owned))
     };
     world
@@ -102,17 +104,17 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
         world.apply(&config_map(name, "1")).await?;
     }
     world
-        .until("three runs", async || Ok(recorder.passes().len() == 3))
+        .until("three runs", async || Ok(recorder.runs().len() == 3))
         .await?;
     world.settled(&["scripted"]).await?;
 
     fake_source.put(Ok(two.clone()));
     world
-        .until("three more runs", async || Ok(recorder.passes().len() == 6))
+        .until("three more runs", async || Ok(recorder.runs().len() == 6))
         .await?;
     for name in ["a", "b", "c"] {
-        let passes = recorder.passes_of(&format!("shop/{name}"));
-        let modules: Vec<&str> = passes.iter().map(|pass| pass.module()).collect();
+        let runs = recorder.runs_of(&format!("shop/{name}"));
+        let modules: Vec<&str> = runs.iter().map(|run| run.module()).collect();
         assert_eq!(modules, [digest(&one), digest(&two)]);
     }
     world
@@ -126,10 +128,10 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
     fake_source.put(Ok(two));
     world.apply(&config_map("d", "1")).await?;
     world
-        .until("one more run", async || Ok(recorder.passes().len() == 7))
+        .until("one more run", async || Ok(recorder.runs().len() == 7))
         .await?;
     world.settled(&["scripted"]).await?;
-    assert_eq!(recorder.passes().len(), 7);
+    assert_eq!(recorder.runs().len(), 7);
     world.stop().await
 }
 
@@ -141,15 +143,15 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, expected: &st
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(recorder.passes().len() == 1))
+        .until("a run", async || Ok(recorder.runs().len() == 1))
         .await?;
     fake_source.put(bad);
     world
         .until("the condition", async || {
             let status = status(&world).await?;
             let loaded = condition(&status, "ModuleLoaded");
-            let goes_on = condition(&status, "Ready")["status"] == "True";
-            Ok(goes_on && loaded["status"] == "False" && loaded["reason"] == reason)
+            let is_ready = condition(&status, "Ready")["status"] == "True";
+            Ok(is_ready && loaded["status"] == "False" && loaded["reason"] == reason)
         })
         .await?;
     let status = status(&world).await?;
@@ -163,16 +165,16 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, expected: &st
 
     world.apply(&config_map("b", "1")).await?;
     world
-        .until("another run", async || Ok(recorder.passes().len() == 2))
+        .until("another run", async || Ok(recorder.runs().len() == 2))
         .await?;
-    assert_eq!(recorder.passes()[1].module(), digest(&good));
+    assert_eq!(recorder.runs()[1].module(), digest(&good));
     // The Configurator recovers as soon as a usable module is available.
-    let mended = variant(&scripted(), 2);
-    fake_source.put(Ok(mended.clone()));
+    let fixed = variant(&scripted(), 2);
+    fake_source.put(Ok(fixed.clone()));
     world
         .until("the fixed module is loaded", async || {
             let status = crate::swap::status(&world).await?;
-            Ok(status["moduleDigest"] == digest(&mended)
+            Ok(status["moduleDigest"] == digest(&fixed)
                 && condition(&status, "ModuleLoaded")["status"] == "True")
         })
         .await?;
@@ -181,8 +183,8 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, expected: &st
 
 #[tokio::test]
 async fn a_truncated_module_keeps_the_last_good_one() -> Result<()> {
-    let whole = scripted();
-    check_refused(Ok(whole[..whole.len() / 2].to_vec()), "ModuleInvalid", "").await
+    let intact = scripted();
+    check_refused(Ok(intact[..intact.len() / 2].to_vec()), "ModuleInvalid", "").await
 }
 
 #[tokio::test]
@@ -212,10 +214,10 @@ async fn a_module_without_the_handlers_keeps_the_last_good_one() -> Result<()> {
 
 #[tokio::test]
 async fn a_module_whose_handler_takes_batches_keeps_the_last_good_one() -> Result<()> {
-    let mut of_batches = handler("root");
-    of_batches["accepts"] = "batch".into();
+    let mut batch_handler = handler("root");
+    batch_handler["accepts"] = "batch".into();
     let other = Guest::new()
-        .describe(json!({"handlers": [of_batches]}))
+        .describe(json!({"handlers": [batch_handler]}))
         .build();
     check_refused(Ok(other), "HandlerMismatch", "add spec.chain.batch").await
 }
@@ -223,7 +225,9 @@ async fn a_module_whose_handler_takes_batches_keeps_the_last_good_one() -> Resul
 #[tokio::test]
 async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
     check_refused(
-        Err("no response".to_owned()), "ModuleNotFound", "no response",
+        Err("no response".to_owned()),
+        "ModuleNotFound",
+        "no response",
     )
     .await
 }
@@ -238,7 +242,7 @@ async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
     world.apply(&pinned).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(recorder.passes().len() == 1))
+        .until("a run", async || Ok(recorder.runs().len() == 1))
         .await?;
     fake_source.put(Ok(two.clone()));
     recorder
@@ -254,16 +258,16 @@ async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
         .next(0, |notice| matches!(notice, Notice::Swapped { .. }))
         .await;
     world
-        .until("another run", async || Ok(recorder.passes().len() == 2))
+        .until("another run", async || Ok(recorder.runs().len() == 2))
         .await?;
-    assert_eq!(recorder.passes()[1].module(), digest(&two));
+    assert_eq!(recorder.runs()[1].module(), digest(&two));
     let started = |notice: &&Notice| matches!(notice, Notice::Started { .. });
     assert_eq!(recorder.notices().iter().filter(started).count(), 1);
     world.stop().await
 }
 
 #[tokio::test]
-async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
+async fn an_in_flight_run_ends_on_the_module_that_it_started_on() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (fake_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&fake_source, &recorder).await?;
@@ -288,10 +292,10 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     recorder
         .next(notices, |notice| matches!(notice, Notice::Swapped { .. }))
         .await;
-    let calls = recorder.calls_under_way("shop/a");
+    let calls = recorder.calls_in_flight("shop/a");
     world
         .until("the run is retried after the swap", async || {
-            Ok(recorder.calls_under_way("shop/a") > calls + 1)
+            Ok(recorder.calls_in_flight("shop/a") > calls + 1)
         })
         .await?;
     let mut late = config_map("late", "1");
@@ -299,32 +303,36 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     world.apply(&late).await?;
     world
         .until("two runs", async || {
-            Ok(recorder.passes_of("shop/a").len() == 2)
+            Ok(recorder.runs_of("shop/a").len() == 2)
         })
         .await?;
-    let passes = recorder.passes_of("shop/a");
-    assert_eq!(passes[0].module(), digest(&one));
-    assert_eq!(passes[1].module(), digest(&two));
-    assert_eq!(passes[1].calls.len(), 2, "the run must start at its first phase: {passes:?}");
+    let runs = recorder.runs_of("shop/a");
+    assert_eq!(runs[0].module(), digest(&one));
+    assert_eq!(runs[1].module(), digest(&two));
+    assert_eq!(
+        runs[1].calls.len(),
+        2,
+        "the run must start at its first phase: {runs:?}"
+    );
     world.stop().await
 }
 
 /// A source that blocks fetches while it is closed. Clones share state.
 #[derive(Clone)]
-struct Door {
+struct BlockingSource {
     fake_source: FakeModuleSource,
     is_open: watch::Sender<bool>,
-    asked: watch::Sender<usize>,
+    fetches: watch::Sender<usize>,
 }
 
 #[async_trait]
-impl ModuleSource for Door {
+impl ModuleSource for BlockingSource {
     async fn fetch(
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
     ) -> Result<Fetched, SourceError> {
-        self.asked.send_modify(|asked| *asked += 1);
+        self.fetches.send_modify(|fetches| *fetches += 1);
         let _ = self.is_open.subscribe().wait_for(|is_open| *is_open).await;
         self.fake_source.fetch(module, policies).await
     }
@@ -346,13 +354,13 @@ impl ModuleSource for Door {
 async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<()> {
     let modules: Vec<Vec<u8>> = (1..4).map(|number| variant(&scripted(), number)).collect();
     let recorder = RunRecorder::new();
-    let door = Door {
+    let blocking = BlockingSource {
         fake_source: FakeModuleSource::with(modules[0].clone()),
         is_open: watch::Sender::new(true),
-        asked: watch::Sender::new(0),
+        fetches: watch::Sender::new(0),
     };
-    let source = door.clone();
-    let world = World::start_at(&Place::default(), |builder| {
+    let source = blocking.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
         builder.modules(source).observer(recorder.clone())
     })
     .await?;
@@ -362,37 +370,42 @@ async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(recorder.passes().len() == 1))
+        .until("a run", async || Ok(recorder.runs().len() == 1))
         .await?;
-    door.is_open.send_replace(false);
-    let asked = *door.asked.borrow();
-    door.fake_source.put(Ok(modules[1].clone()));
-    door.asked.subscribe().wait_for(|now| *now > asked).await?;
+    blocking.is_open.send_replace(false);
+    let fetches = *blocking.fetches.borrow();
+    blocking.fake_source.put(Ok(modules[1].clone()));
+    blocking
+        .fetches
+        .subscribe()
+        .wait_for(|now| *now > fetches)
+        .await?;
     let mut again = configurator();
     again["metadata"]["annotations"] = json!({"configurator.dev/retry": "now"});
     world.apply(&again).await?;
     // Once the host has seen this later change, it has also seen the annotation.
     world.apply(&config_map("b", "1")).await?;
     world
-        .until("another run", async || Ok(recorder.passes().len() == 2))
+        .until("another run", async || Ok(recorder.runs().len() == 2))
         .await?;
-    door.is_open.send_replace(true);
+    blocking.is_open.send_replace(true);
     for module in &modules[1..] {
-        door.fake_source.put(Ok(module.clone()));
-        let wanted = digest(module);
-        let is_it =
-            |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == wanted);
-        recorder.next(0, is_it).await;
+        blocking.fake_source.put(Ok(module.clone()));
+        let expected = digest(module);
+        let is_swap = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == expected);
+        recorder.next(0, is_swap).await;
     }
     world.stop().await
 }
 
 #[tokio::test]
-async fn a_module_that_asks_for_more_than_is_granted_keeps_the_last_good_one() -> Result<()> {
-    let mut asking = handler("root");
-    let wanted = json!({"secretstore": [{"names": ["pod-*"], "verbs": ["get"]}]});
-    asking["capabilities"] = wanted.to_string().into();
-    let other = Guest::new().describe(json!({"handlers": [asking]})).build();
+async fn a_module_that_requests_more_than_is_granted_keeps_the_last_good_one() -> Result<()> {
+    let mut demanding_handler = handler("root");
+    let requested = json!({"secretstore": [{"names": ["pod-*"], "verbs": ["get"]}]});
+    demanding_handler["capabilities"] = requested.to_string().into();
+    let other = Guest::new()
+        .describe(json!({"handlers": [demanding_handler]}))
+        .build();
     let rule = r#"the handler "root" of phase "root" asks for secretstore: {names: ["pod-*"], verbs: [get]}, which spec.capabilities does not allow"#;
     check_refused(Ok(other), "CapabilityMissing", rule).await
 }

@@ -25,7 +25,7 @@ impl Clusters {
         let (version, kind) = ("db.example.org/v1", "SharedStorageCluster");
         let name = "shared-storage-cluster";
         let machine = Machine::of(client, name, version, kind, "default").await?;
-        let machine = machine.with_phase_at("/status/clusterStatus");
+        let machine = machine.with_phase_pointer("/status/clusterStatus");
         Ok(Self {
             infrastructure,
             machine,
@@ -34,8 +34,8 @@ impl Clusters {
     }
 
     /// Applies a cluster with these changes to the default spec.
-    pub async fn ask(&self, more: Value) -> Result<()> {
-        apply(&self.client, &wanted(more)).await
+    pub async fn apply(&self, overrides: Value) -> Result<()> {
+        apply(&self.client, &cluster_manifest(overrides)).await
     }
 
     /// Annotates the cluster.
@@ -50,7 +50,7 @@ impl Clusters {
     }
 
     /// Returns when the cluster is in this phase.
-    pub async fn until(&self, phase: &str) -> Result<()> {
+    pub async fn until_phase(&self, phase: &str) -> Result<()> {
         self.machine.until_phase("db", phase).await
     }
 
@@ -65,14 +65,14 @@ impl Clusters {
     }
 
     /// Returns the cluster's objects, one per line.
-    pub async fn things(&self) -> Result<String> {
+    pub async fn render_objects(&self) -> Result<String> {
         let mut lines = Vec::new();
         for kind in ["ConfigMap", "PersistentVolumeClaim", "Pod", "Service"] {
             let api: Api<DynamicObject> = objects::api(&self.client, "v1", kind, "default").await?;
-            let labelled = ListParams::default().labels("db.example.org/cluster=db");
-            for object in api.list(&labelled).await? {
+            let labeled = ListParams::default().labels("db.example.org/cluster=db");
+            for object in api.list(&labeled).await? {
                 let object = serde_json::to_value(object)?;
-                let more = match kind {
+                let details = match kind {
                     "Pod" => {
                         text(&object, "/spec/containers/0/image")
                             + " "
@@ -82,7 +82,7 @@ impl Clusters {
                     "ConfigMap" => text(&object, "/data/ro"),
                     _ => String::new(),
                 };
-                let line = format!("{kind} {} {more}", text(&object, "/metadata/name"));
+                let line = format!("{kind} {} {details}", text(&object, "/metadata/name"));
                 lines.push(line.trim_end().to_owned());
             }
         }
@@ -91,15 +91,15 @@ impl Clusters {
 }
 
 /// Returns a cluster with these changes to the default spec.
-pub fn wanted(more: Value) -> Value {
+pub fn cluster_manifest(overrides: Value) -> Value {
     let mut spec = json!({
         "classInfo": {"className": "small"},
         "version": "1.0.0",
         "roReplicas": 2,
         "storage": {"size": "10Gi"},
     });
-    if let (Value::Object(spec), Value::Object(more)) = (&mut spec, more) {
-        spec.extend(more);
+    if let (Value::Object(spec), Value::Object(overrides)) = (&mut spec, overrides) {
+        spec.extend(overrides);
     }
     json!({
         "apiVersion": "db.example.org/v1",

@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 pub struct Infrastructure {
     client: Client,
     faults: Arc<Mutex<PodFaults>>,
-    working: JoinHandle<()>,
+    task: JoinHandle<()>,
 }
 
 /// The injected failures, and the Pods seen so far.
@@ -30,7 +30,7 @@ struct PodFaults {
     /// Versions whose image is unavailable.
     missing: BTreeSet<String>,
     /// The uids of all Pods seen, by name.
-    made: BTreeMap<String, BTreeSet<String>>,
+    created: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Infrastructure {
@@ -47,11 +47,11 @@ impl Infrastructure {
             .patch("shared", &params, &Patch::Apply(&class))
             .await?;
         let faults: Arc<Mutex<PodFaults>> = Arc::default();
-        let working = tokio::spawn(work(client.clone(), faults.clone()));
+        let task = tokio::spawn(work(client.clone(), faults.clone()));
         Ok(Self {
             client,
             faults,
-            working,
+            task,
         })
     }
 
@@ -63,7 +63,7 @@ impl Infrastructure {
     /// Lets a held Pod become ready.
     pub async fn release(&self, pod: &str) -> Result<()> {
         self.faults.lock().unwrap().held.remove(pod);
-        self.look_again(pod).await
+        self.resync_pod(pod).await
     }
 
     /// Fails the next Pod with this name.
@@ -72,35 +72,35 @@ impl Infrastructure {
     }
 
     /// Marks the image of this version as unavailable.
-    pub fn miss(&self, version: &str) {
+    pub fn remove_image(&self, version: &str) {
         let mut faults = self.faults.lock().unwrap();
         faults.missing.insert(version.to_owned());
     }
 
     /// Marks the image of this version as available again.
-    pub async fn push(&self, version: &str, pod: &str) -> Result<()> {
+    pub async fn push_image(&self, version: &str, pod: &str) -> Result<()> {
         self.faults.lock().unwrap().missing.remove(version);
-        self.look_again(pod).await
+        self.resync_pod(pod).await
     }
 
     /// Returns the number of Pods created under each name.
-    pub fn made(&self) -> String {
-        let made = &self.faults.lock().unwrap().made;
-        let lines = made
+    pub fn created(&self) -> String {
+        let created = &self.faults.lock().unwrap().created;
+        let lines = created
             .iter()
             .map(|(name, uids)| format!("{name}: {}", uids.len()));
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    async fn look_again(&self, pod: &str) -> Result<()> {
+    async fn resync_pod(&self, pod: &str) -> Result<()> {
         let pods: Api<Pod> = Api::default_namespaced(self.client.clone());
-        see_to_pod(&pods, &pods.get(pod).await?, &self.faults).await
+        reconcile_pod(&pods, &pods.get(pod).await?, &self.faults).await
     }
 }
 
 impl Drop for Infrastructure {
     fn drop(&mut self) {
-        self.working.abort();
+        self.task.abort();
     }
 }
 
@@ -112,29 +112,29 @@ async fn work(client: Client, faults: Arc<Mutex<PodFaults>>) {
     let mut seen = stream::select(
         seen_pods
             .applied_objects()
-            .map_ok(|pod| Seen::Pod(pod.into()))
+            .map_ok(|pod| Observed::Pod(pod.into()))
             .boxed(),
         seen_claims
             .applied_objects()
-            .map_ok(|claim| Seen::Claim(claim.into()))
+            .map_ok(|claim| Observed::Claim(claim.into()))
             .boxed(),
     );
     while let Some(seen) = seen.next().await {
         // Ignore errors, because an object that changed meanwhile triggers another event.
         let _ = match seen {
-            Ok(Seen::Pod(pod)) => see_to_pod(&pods, &pod, &faults).await,
-            Ok(Seen::Claim(claim)) => see_to_claim(&client, &claims, &claim).await,
+            Ok(Observed::Pod(pod)) => reconcile_pod(&pods, &pod, &faults).await,
+            Ok(Observed::Claim(claim)) => reconcile_claim(&client, &claims, &claim).await,
             Err(_) => Ok(()),
         };
     }
 }
 
-enum Seen {
+enum Observed {
     Pod(Box<Pod>),
     Claim(Box<PersistentVolumeClaim>),
 }
 
-async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, faults: &Mutex<PodFaults>) -> Result<()> {
+async fn reconcile_pod(pods: &Api<Pod>, pod: &Pod, faults: &Mutex<PodFaults>) -> Result<()> {
     let name = pod.name_any();
     let object = serde_json::to_value(pod)?;
     let phase = object["status"]["phase"].as_str().unwrap_or_default();
@@ -145,7 +145,7 @@ async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, faults: &Mutex<PodFaults>) -> Re
     let version = image.as_str().unwrap_or_default().rsplit(':').next();
     let status = {
         let mut faults = faults.lock().unwrap();
-        let uids = faults.made.entry(name.clone()).or_default();
+        let uids = faults.created.entry(name.clone()).or_default();
         uids.extend(pod.uid());
         if faults.failing.remove(&name) {
             json!({"phase": "Failed"})
@@ -174,14 +174,15 @@ async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, faults: &Mutex<PodFaults>) -> Re
     Ok(())
 }
 
-async fn see_to_claim(
+async fn reconcile_claim(
     client: &Client,
     claims: &Api<PersistentVolumeClaim>,
     claim: &PersistentVolumeClaim,
 ) -> Result<()> {
     let object = serde_json::to_value(claim)?;
-    let wanted = &object["spec"]["resources"]["requests"]["storage"];
-    if object["status"]["phase"] == "Bound" && object["status"]["capacity"]["storage"] == *wanted {
+    let requested = &object["spec"]["resources"]["requests"]["storage"];
+    if object["status"]["phase"] == "Bound" && object["status"]["capacity"]["storage"] == *requested
+    {
         return Ok(());
     }
     let volume: Value = json!({
@@ -189,7 +190,7 @@ async fn see_to_claim(
         "kind": "PersistentVolume",
         "metadata": {"name": claim.name_any()},
         "spec": {
-            "capacity": {"storage": wanted},
+            "capacity": {"storage": requested},
             "accessModes": ["ReadWriteMany"],
             "storageClassName": "shared",
             "persistentVolumeReclaimPolicy": "Delete",
@@ -207,7 +208,7 @@ async fn see_to_claim(
         .patch(&claim.name_any(), &params, &Patch::Apply(&volume))
         .await?;
     // A real control plane binds claims itself, but setting the status too does no harm.
-    let patch = json!({"status": {"phase": "Bound", "capacity": {"storage": wanted}}});
+    let patch = json!({"status": {"phase": "Bound", "capacity": {"storage": requested}}});
     claims
         .patch_status(
             &claim.name_any(),

@@ -9,7 +9,7 @@ use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::crash_points::{ApiRequest, Moment};
 use configurator_tests::crashing_host::CrashingHost;
 use configurator_tests::machine::text;
-use configurator_tests::world::{Place, manifest};
+use configurator_tests::world::{StoreLocation, manifest};
 use expect_test::expect;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -18,14 +18,14 @@ use super::clusters::{self, Clusters};
 use super::migration;
 
 async fn hosts() -> Result<CrashingHost> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     CrashingHost::new(servers.cluster.client, point).await
 }
 
 /// Returns the crash point of a request, which is the same when the request is repeated. Requests unrelated to the samples' objects have no
 /// point.
 fn point(request: &ApiRequest<'_>) -> Option<String> {
-    const OWN: [&str; 6] = [
+    const SAMPLE_PATHS: [&str; 6] = [
         "/namespaces/default/movetovpcs/",
         "/namespaces/default/sharedstorageclusters/",
         "/namespaces/default/pods",
@@ -34,7 +34,7 @@ fn point(request: &ApiRequest<'_>) -> Option<String> {
         "/namespaces/default/configmaps/",
     ];
     let ApiRequest { method, path, body } = request;
-    if !OWN.iter().any(|own| path.contains(own)) {
+    if !SAMPLE_PATHS.iter().any(|prefix| path.contains(prefix)) {
         return None;
     }
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
@@ -63,7 +63,7 @@ fn outline(nodes: &Value) -> String {
 async fn a_move_survives_every_kill() -> Result<()> {
     let hosts = hosts().await?;
     let points = hosts.points.clone();
-    let cloud = Cloud::start_behind(3, CloudOptions::default(), move |point, is_before| {
+    let cloud = Cloud::start_with_hook(3, CloudOptions::default(), move |point, is_before| {
         let moment = match is_before {
             true => Moment::Before,
             false => Moment::After,
@@ -80,24 +80,24 @@ async fn a_move_survives_every_kill() -> Result<()> {
     let mut configurator = manifest("move-to-vpc", "configurator.yaml")?;
     migration::adapt(&mut configurator, &cloud.url, &cloud.host);
     hosts.apply(&configurator).await?;
-    hosts.apply(&migration::wanted(json!({}))).await?;
+    hosts.apply(&migration::move_manifest(json!({}))).await?;
     let moves = migration::moves(&hosts.client).await?;
     // Act as a person who sees that a request's outcome is unknown, checks the cloud, and resumes the move.
-    let orders: Mutex<Vec<String>> = Mutex::default();
+    let commands: Mutex<Vec<String>> = Mutex::default();
     let kills = hosts
         .until(async || {
             let object = moves.get("web").await?;
-            let last = orders.lock().unwrap().last().cloned();
-            let is_asked = match last {
-                Some(last) => moves.answer(&last).await?.is_none(),
+            let last = commands.lock().unwrap().last().cloned();
+            let is_pending = match last {
+                Some(last) => moves.command_outcome(&last).await?.is_none(),
                 None => false,
             };
-            if text(&object, "/status/phase") == "InFlightFailed" && !is_asked {
+            if text(&object, "/status/phase") == "InFlightFailed" && !is_pending {
                 let error = object.pointer("/status/state/InFlight/state/bindEIPs/error");
                 let error = error.and_then(Value::as_str).unwrap_or_default();
                 assert!(error.starts_with("the outcome of"), "{object:#}");
-                let order = moves.create_command("web", "Resume", json!({})).await?;
-                orders.lock().unwrap().push(order);
+                let command = moves.create_command("web", "Resume", json!({})).await?;
+                commands.lock().unwrap().push(command);
             }
             Ok(text(&object, "/status/phase") == "Succeeded")
         })
@@ -124,7 +124,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
         unbind eip-2
         unbind eip-3"#]]
     .assert_eq(&effects.join("\n"));
-    let unknown = orders.into_inner().unwrap().len();
+    let unknown = commands.into_inner().unwrap().len();
     println!("{kills} kills, {unknown} of them left a step with an unknown outcome");
     assert!(
         kills >= 200 && unknown >= 1,
@@ -150,13 +150,13 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         json!({"version": "1.2.0", "roReplicas": 3, "storage": {"size": "20Gi"}}),
     ];
     for change in changes {
-        let wanted = clusters::wanted(change);
-        hosts.apply(&wanted).await?;
+        let desired = clusters::cluster_manifest(change);
+        hosts.apply(&desired).await?;
         hosts
             .until(async || {
                 let cluster = clusters.machine.get("db").await?;
                 let is_reached =
-                    |field: &str| cluster["status"].get(field) == wanted["spec"].get(field);
+                    |field: &str| cluster["status"].get(field) == desired["spec"].get(field);
                 let fields = ["classInfo", "version", "roReplicas", "storage"];
                 let phase = text(&cluster, "/status/clusterStatus");
                 assert_ne!(phase, "Interrupt", "{cluster:#}");
@@ -176,7 +176,7 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         Pod db-rw registry.example.org/shared-db:1.2.0 500m
         Service db-ro
         Service db-rw"#]]
-    .assert_eq(&clusters.things().await?);
+    .assert_eq(&clusters.render_objects().await?);
     // No Pod was recreated more often than its class or version changed.
     expect![[r#"
         db-manager: 1
@@ -184,7 +184,7 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         db-ro-1: 4
         db-ro-2: 1
         db-rw: 5"#]]
-    .assert_eq(&clusters.infrastructure.made());
+    .assert_eq(&clusters.infrastructure.created());
     let delete = DeleteParams::background();
     clusters.machine.api.delete("db", &delete).await?;
     let kills = hosts

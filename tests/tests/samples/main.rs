@@ -22,6 +22,6 @@ mod shared_storage_cluster;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_samples_run_on_real_servers() -> Result<()> {
     let servers = ControlPlane::shared().await?;
-    move_to_vpc::instances_move(servers.servers().await?).await?;
-    shared_storage_cluster::a_cluster_lives(servers.servers().await?).await
+    move_to_vpc::check_move(servers.servers().await?).await?;
+    shared_storage_cluster::check_lifecycle(servers.servers().await?).await
 }

@@ -19,8 +19,12 @@ pub struct Migration {
 
 impl Migration {
     /// Starts a host on these servers, and a cloud with `instances` instances.
-    pub async fn start(servers: Servers, instances: usize, manners: CloudOptions) -> Result<Self> {
-        let cloud = Cloud::start(instances, manners).await?;
+    pub async fn start(
+        servers: Servers,
+        instances: usize,
+        cloud_options: CloudOptions,
+    ) -> Result<Self> {
+        let cloud = Cloud::start(instances, cloud_options).await?;
         let world = World::start_on(servers, allow(&cloud)).await?;
         let key = Document::of(&json!(cloud::SECRET_KEY))?;
         world.secrets.create("cloud-key", key).await?;
@@ -41,12 +45,12 @@ impl Migration {
     }
 
     /// Requests a move.
-    pub async fn ask(&self, more: Value) -> Result<()> {
-        self.world.apply(&wanted(more)).await
+    pub async fn request_move(&self, overrides: Value) -> Result<()> {
+        self.world.apply(&move_manifest(overrides)).await
     }
 
     /// Returns when the move is in this phase.
-    pub async fn until(&self, phase: &str) -> Result<()> {
+    pub async fn until_phase(&self, phase: &str) -> Result<()> {
         self.moves.until_phase("web", phase).await
     }
 
@@ -91,7 +95,7 @@ pub async fn moves(client: &Client) -> Result<Machine> {
 }
 
 /// Returns a move of everything in the old network, with these changes.
-pub fn wanted(more: Value) -> Value {
+pub fn move_manifest(overrides: Value) -> Value {
     let mut spec = json!({
         "appId": cloud::APP_ID,
         "secretId": cloud::SECRET_ID,
@@ -103,8 +107,8 @@ pub fn wanted(more: Value) -> Value {
         "operator": "ann",
         "teamName": "web",
     });
-    if let (Value::Object(spec), Value::Object(more)) = (&mut spec, more) {
-        spec.extend(more);
+    if let (Value::Object(spec), Value::Object(overrides)) = (&mut spec, overrides) {
+        spec.extend(overrides);
     }
     json!({
         "apiVersion": "network.example.org/v1",

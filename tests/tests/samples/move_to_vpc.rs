@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_tests::cloud::{self, CloudOptions};
-use configurator_tests::world::{Place, Servers};
+use configurator_tests::world::{Servers, StoreLocation};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use super::migration::Migration;
 
-async fn embedded(instances: usize, manners: CloudOptions) -> Result<Migration> {
-    Migration::start(Place::default().open().await?, instances, manners).await
+async fn embedded(instances: usize, options: CloudOptions) -> Result<Migration> {
+    Migration::start(StoreLocation::default().open().await?, instances, options).await
 }
 
-fn waits(object: &Value) -> bool {
+fn is_paused(object: &Value) -> bool {
     let pause = &object["status"]["state"]["InFlight"]["state"]["pause"];
     pause["progress"]["percent"] == 0
 }
@@ -25,7 +25,7 @@ fn lines(mut lines: Vec<String>) -> String {
 }
 
 /// Returns the expected effects of moving two instances. Each occurs once.
-fn moved() -> Expect {
+fn expected_effects() -> Expect {
     expect![[r#"
         attach 10.0.2.11 to ins-1
         attach 10.0.2.12 to ins-2
@@ -43,13 +43,18 @@ fn moved() -> Expect {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn instances_are_moved_with_all_their_resources() -> Result<()> {
-    instances_move(Place::default().open().await?).await
+    check_move(StoreLocation::default().open().await?).await
 }
 
-pub async fn instances_move(servers: Servers) -> Result<()> {
+pub async fn check_move(servers: Servers) -> Result<()> {
     let migration = Migration::start(servers, 2, CloudOptions::default()).await?;
-    migration.ask(json!({"manuallyConfirm": true})).await?;
-    migration.moves.until("web", "the move is paused", waits).await?;
+    migration
+        .request_move(json!({"manuallyConfirm": true}))
+        .await?;
+    migration
+        .moves
+        .until("web", "the move is paused", is_paused)
+        .await?;
     expect![[r#"
         InFlight
           InFlight: begun, view "ObjectDetail", description "Move"
@@ -65,11 +70,11 @@ pub async fn instances_move(servers: Servers) -> Result<()> {
               prechkCIDR: done, description "The networks have matching subnets"
               prechkIPsNotOccupied: done, description "No address is taken in the target network"
               prechkVpcAppId: done, description "Both networks belong to the account"
-    "#]].assert_eq(&migration.moves.drawn("web").await?);
+    "#]].assert_eq(&migration.moves.rendered("web").await?);
     assert_eq!(migration.cloud.effects(), Vec::<String>::new());
-    let answer = migration.moves.command("web", "Approve", json!({})).await?;
-    assert_eq!(answer, "done");
-    migration.until("Succeeded").await?;
+    let outcome = migration.moves.command("web", "Approve", json!({})).await?;
+    assert_eq!(outcome, "done");
+    migration.until_phase("Succeeded").await?;
     expect![[r#"
         Succeeded
           InFlight: done, view "ObjectDetail", description "Move"
@@ -91,12 +96,12 @@ pub async fn instances_move(servers: Servers) -> Result<()> {
               prechkCIDR: done, description "The networks have matching subnets"
               prechkIPsNotOccupied: done, description "No address is taken in the target network"
               prechkVpcAppId: done, description "Both networks belong to the account"
-    "#]].assert_eq(&migration.moves.drawn("web").await?);
+    "#]].assert_eq(&migration.moves.rendered("web").await?);
     expect![[r#"
         ins-1: vpc-new, 10.0.1.11, 10.0.2.11 (eip-1)
         ins-2: vpc-new, 10.0.2.12 (eip-2), 10.0.1.12"#]]
     .assert_eq(&lines(migration.cloud.instances()));
-    moved().assert_eq(&lines(migration.cloud.effects()));
+    expected_effects().assert_eq(&lines(migration.cloud.effects()));
     let mut status = migration.status().await?;
     assert!(!status.to_string().contains(cloud::SECRET_KEY));
     for field in ["state", "memento"] {
@@ -152,15 +157,15 @@ pub async fn instances_move(servers: Servers) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_move_tolerates_latency_throttling_and_partial_attachments() -> Result<()> {
-    let manners = CloudOptions {
+    let options = CloudOptions {
         latency: Duration::from_millis(60),
         throttle_every: 7,
         partial_attachments: 1,
         quota: 1,
     };
-    let migration = embedded(2, manners).await?;
-    migration.ask(json!({"keepIps": false})).await?;
-    migration.until("Succeeded").await?;
+    let migration = embedded(2, options).await?;
+    migration.request_move(json!({"keepIps": false})).await?;
+    migration.until_phase("Succeeded").await?;
     // The free addresses are assigned in random order.
     let free = regex::Regex::new(r"10\.0\.1\.10\d")?;
     let masked = |found: Vec<String>| {
@@ -189,17 +194,17 @@ async fn a_move_tolerates_latency_throttling_and_partial_attachments() -> Result
     migration.world.stop().await
 }
 
-/// Checks the phase and reasons of a move after `wrong` has injected a problem.
+/// Checks the phase and reasons of a move after `inject` has injected a problem.
 async fn check_failed(
-    more: Value,
-    wrong: impl FnOnce(&Migration),
+    overrides: Value,
+    inject: impl FnOnce(&Migration),
     phase: &str,
     reasons: Expect,
 ) -> Result<()> {
     let migration = embedded(2, CloudOptions::default()).await?;
-    wrong(&migration);
-    migration.ask(more).await?;
-    migration.until(phase).await?;
+    inject(&migration);
+    migration.request_move(overrides).await?;
+    migration.until_phase(phase).await?;
     let status = migration.status().await?;
     reasons.assert_eq(&status["reasons"].to_string());
     assert_eq!(migration.cloud.effects(), Vec::<String>::new());
@@ -228,7 +233,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
     .await?;
     check_failed(
         json!({"appId": "1"}),
-        |migration| migration.cloud.give_networks_to("1"),
+        |migration| migration.cloud.assign_networks_to("1"),
         "PreFailed",
         expect![[r#"{"PreFlight":"the access key AKID-of-the-test belongs to the account 1250000001, not to 1"}"#]],
     )
@@ -259,11 +264,16 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_user_follows_the_guidance_and_resumes_the_move() -> Result<()> {
     let migration = embedded(2, CloudOptions::default()).await?;
-    migration.ask(json!({"manuallyConfirm": true})).await?;
-    migration.moves.until("web", "the move is paused", waits).await?;
+    migration
+        .request_move(json!({"manuallyConfirm": true}))
+        .await?;
+    migration
+        .moves
+        .until("web", "the move is paused", is_paused)
+        .await?;
     migration.cloud.occupy("vpc-new", "10.0.2.12");
     migration.moves.command("web", "Approve", json!({})).await?;
-    migration.until("InFlightFailed").await?;
+    migration.until_phase("InFlightFailed").await?;
     let status = migration.status().await?;
     expect![[r#"{"InFlight":"10.0.2.12 is taken in vpc-new"}"#]]
         .assert_eq(&status["reasons"].to_string());
@@ -272,20 +282,23 @@ async fn a_user_follows_the_guidance_and_resumes_the_move() -> Result<()> {
         A private address was taken in the target network after the check. Free it in the console, then resume.
     "#]].assert_eq(clone["guidance"].as_str().unwrap_or_default());
     migration.cloud.free("vpc-new", "10.0.2.12");
-    let answer = migration.moves.command("web", "Resume", json!({})).await?;
-    assert_eq!(answer, "done");
-    migration.until("Succeeded").await?;
+    let outcome = migration.moves.command("web", "Resume", json!({})).await?;
+    assert_eq!(outcome, "done");
+    migration.until_phase("Succeeded").await?;
     assert_eq!(migration.status().await?["reasons"], json!({}));
     // Resources created before the failure were not created again.
-    moved().assert_eq(&lines(migration.cloud.effects()));
+    expected_effects().assert_eq(&lines(migration.cloud.effects()));
     migration.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_move_cannot_be_changed() -> Result<()> {
     let migration = embedded(1, CloudOptions::default()).await?;
-    migration.ask(json!({})).await?;
-    let error = migration.ask(json!({"keepIps": false})).await.unwrap_err();
+    migration.request_move(json!({})).await?;
+    let error = migration
+        .request_move(json!({"keepIps": false}))
+        .await
+        .unwrap_err();
     expect![[r#"MoveToVpc.network.example.org "web" is invalid: spec: Invalid value: a move cannot be changed; make another"#]].assert_eq(&error.to_string());
     migration.world.stop().await
 }

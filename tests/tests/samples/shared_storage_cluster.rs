@@ -5,7 +5,7 @@ use configurator_core::time::Timestamp;
 use configurator_host::clock::VirtualClock;
 use configurator_host::controller::call_mode::CallMode;
 use configurator_host::shards::Sharding;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -20,11 +20,11 @@ async fn start(servers: Servers) -> Result<(World, Clusters)> {
 }
 
 async fn embedded() -> Result<(World, Clusters)> {
-    start(Place::default().open().await?).await
+    start(StoreLocation::default().open().await?).await
 }
 
 /// Returns the expected objects of a default cluster.
-fn made() -> Expect {
+fn default_objects() -> Expect {
     expect![[r#"
         ConfigMap db-manager
         ConfigMap db-meta
@@ -45,14 +45,14 @@ fn one_of_two_is_ready(cluster: &Value) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_is_made_modified_upgraded_and_expanded() -> Result<()> {
-    a_cluster_lives(Place::default().open().await?).await
+async fn a_cluster_is_created_modified_upgraded_and_expanded() -> Result<()> {
+    check_lifecycle(StoreLocation::default().open().await?).await
 }
 
-pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
+pub async fn check_lifecycle(servers: Servers) -> Result<()> {
     let (world, clusters) = start(servers).await?;
-    clusters.ask(json!({})).await?;
-    clusters.until("Running").await?;
+    clusters.apply(json!({})).await?;
+    clusters.until_phase("Running").await?;
     expect![[r#"
         Running
           Creating: done
@@ -64,12 +64,12 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
             PrepareStorage: done, progress {"message":"1 are ready","percent":100}
             UpdateRunningStatus: done
     "#]]
-    .assert_eq(&clusters.machine.drawn("db").await?);
-    made().assert_eq(&clusters.things().await?);
+    .assert_eq(&clusters.machine.rendered("db").await?);
+    default_objects().assert_eq(&clusters.render_objects().await?);
     assert!(world.has_secret("db-default.db").await?);
 
     clusters
-        .ask(json!({"classInfo": {"className": "large"}}))
+        .apply(json!({"classInfo": {"className": "large"}}))
         .await?;
     clusters
         .until_running_with("classInfo/className", json!("large"))
@@ -85,16 +85,16 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
         Pod db-rw registry.example.org/shared-db:1.0.0 8
         Service db-ro
         Service db-rw"#]]
-    .assert_eq(&clusters.things().await?);
+    .assert_eq(&clusters.render_objects().await?);
 
     let upgraded = json!({"classInfo": {"className": "large"}, "version": "1.1.0"});
-    clusters.ask(upgraded).await?;
+    clusters.apply(upgraded).await?;
     clusters
         .until_running_with("version", json!("1.1.0"))
         .await?;
 
     clusters
-        .ask(json!({
+        .apply(json!({
             "classInfo": {"className": "large"},
             "version": "1.1.0",
             "roReplicas": 1,
@@ -114,7 +114,7 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
         Pod db-rw registry.example.org/shared-db:1.1.0 8
         Service db-ro
         Service db-rw"#]]
-    .assert_eq(&clusters.things().await?);
+    .assert_eq(&clusters.render_objects().await?);
 
     // The password is deleted with the cluster.
     let delete = DeleteParams::background();
@@ -129,19 +129,19 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
 async fn a_failed_pod_is_recreated() -> Result<()> {
     let (world, clusters) = embedded().await?;
     clusters.infrastructure.fail("db-ro-1");
-    clusters.ask(json!({})).await?;
-    clusters.until("Running").await?;
+    clusters.apply(json!({})).await?;
+    clusters.until_phase("Running").await?;
     world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_that_is_interrupted_goes_on_at_the_step_that_failed() -> Result<()> {
+async fn an_interrupted_flow_resumes_at_the_failed_step() -> Result<()> {
     let (world, clusters) = embedded().await?;
-    clusters.ask(json!({})).await?;
-    clusters.until("Running").await?;
-    clusters.infrastructure.miss("2.0.0");
-    clusters.ask(json!({"version": "2.0.0"})).await?;
-    clusters.until("Interrupt").await?;
+    clusters.apply(json!({})).await?;
+    clusters.until_phase("Running").await?;
+    clusters.infrastructure.remove_image("2.0.0");
+    clusters.apply(json!({"version": "2.0.0"})).await?;
+    clusters.until_phase("Interrupt").await?;
     expect![[r#"
         Interrupt
           Creating: done
@@ -157,10 +157,13 @@ async fn a_flow_that_is_interrupted_goes_on_at_the_step_that_failed() -> Result<
             RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
               Plan: done
               RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 are new","percent":0}
-    "#]].assert_eq(&clusters.machine.drawn("db").await?);
-    clusters.infrastructure.push("2.0.0", "db-ro-0").await?;
-    let answer = clusters.machine.command("db", "Resume", json!({})).await?;
-    assert_eq!(answer, "done");
+    "#]].assert_eq(&clusters.machine.rendered("db").await?);
+    clusters
+        .infrastructure
+        .push_image("2.0.0", "db-ro-0")
+        .await?;
+    let outcome = clusters.machine.command("db", "Resume", json!({})).await?;
+    assert_eq!(outcome, "done");
     clusters
         .until_running_with("version", json!("2.0.0"))
         .await?;
@@ -168,46 +171,46 @@ async fn a_flow_that_is_interrupted_goes_on_at_the_step_that_failed() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_that_is_cancelled_is_interrupted_and_can_be_resumed() -> Result<()> {
+async fn a_canceled_cluster_is_interrupted_and_can_be_resumed() -> Result<()> {
     let (world, clusters) = embedded().await?;
     clusters.infrastructure.hold("db-ro-1");
-    clusters.ask(json!({})).await?;
+    clusters.apply(json!({})).await?;
     clusters
         .machine
         .until("db", "a Pod is missing", one_of_two_is_ready)
         .await?;
     clusters.annotate(json!({"cancelled": "true"})).await?;
-    clusters.until("Interrupt").await?;
+    clusters.until_phase("Interrupt").await?;
     clusters.annotate(json!({"cancelled": null})).await?;
     clusters.infrastructure.release("db-ro-1").await?;
-    let answer = clusters.machine.command("db", "Resume", json!({})).await?;
-    assert_eq!(answer, "done");
-    clusters.until("Running").await?;
+    let outcome = clusters.machine.command("db", "Resume", json!({})).await?;
+    assert_eq!(outcome, "done");
+    clusters.until_phase("Running").await?;
     world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_downgrade_is_refused_until_the_version_is_reverted() -> Result<()> {
     let (world, clusters) = embedded().await?;
-    clusters.ask(json!({})).await?;
-    clusters.until("Running").await?;
-    clusters.ask(json!({"version": "0.9.0"})).await?;
-    clusters.until("Interrupt").await?;
+    clusters.apply(json!({})).await?;
+    clusters.until_phase("Running").await?;
+    clusters.apply(json!({"version": "0.9.0"})).await?;
+    clusters.until_phase("Interrupt").await?;
     let cluster = clusters.machine.get("db").await?;
     let step = &cluster["status"]["state"]["Upgrading"]["state"]["CheckVersion"];
     expect![[r#"
         {"code":"DOWNGRADE","message":"0.9.0 is older than 1.0.0, which the cluster has"}
         "An older version may not read what the newer has stored. Set `spec.version` to the one that the cluster has, or to a newer one,\nthen resume.\n""#]].assert_eq(&format!("{}\n{}", step["error"], step["guidance"]));
-    clusters.ask(json!({})).await?;
-    let answer = clusters.machine.command("db", "Resume", json!({})).await?;
-    assert_eq!(answer, "done");
-    clusters.until("Running").await?;
+    clusters.apply(json!({})).await?;
+    let outcome = clusters.machine.command("db", "Resume", json!({})).await?;
+    assert_eq!(outcome, "done");
+    clusters.until_phase("Running").await?;
     world.stop().await
 }
 
 #[tokio::test(start_paused = true)]
 async fn another_host_continues_where_the_leader_stopped() -> Result<()> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let join = |name: &str| {
         let mut sharding = Sharding::new("default", name);
         sharding.shards = 1;
@@ -223,21 +226,21 @@ async fn another_host_continues_where_the_leader_stopped() -> Result<()> {
     let mut world = join("second").await?;
     let clusters = Clusters::of(&world.client).await?;
     clusters.infrastructure.hold("db-ro-1");
-    clusters.ask(json!({})).await?;
+    clusters.apply(json!({})).await?;
     clusters
         .machine
         .until("db", "a Pod is missing", one_of_two_is_ready)
         .await?;
-    let leads = |world: &World| world.metric("configurator_shards ").ends_with(" 1");
-    let one_leads = || async { Ok(leads(&other) != leads(&world)) };
-    other.until("one host is the leader", one_leads).await?;
-    if leads(&world) {
+    let is_leader = |world: &World| world.metric("configurator_shards ").ends_with(" 1");
+    let has_leader = || async { Ok(is_leader(&other) != is_leader(&world)) };
+    other.until("one host is the leader", has_leader).await?;
+    if is_leader(&world) {
         std::mem::swap(&mut other, &mut world);
     }
     other.kill().await?;
     clusters.infrastructure.release("db-ro-1").await?;
-    clusters.until("Running").await?;
-    assert!(leads(&world));
-    made().assert_eq(&clusters.things().await?);
+    clusters.until_phase("Running").await?;
+    assert!(is_leader(&world));
+    default_objects().assert_eq(&clusters.render_objects().await?);
     world.stop().await
 }

@@ -3,16 +3,16 @@
 use expect_test::expect;
 use serde_json::json;
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Rows 7 and 10: dependencies are written first, and each member once.
     members_are_created_after_their_dependencies,
     async |scene: Scene| {
         let diamond = json!([
-            after("d", "4", &["b", "c"]),
-            after("b", "2", &["a"]),
-            after("c", "3", &["a"]),
+            entry_after("d", "4", &["b", "c"]),
+            entry_after("b", "2", &["a"]),
+            entry_after("c", "3", &["a"]),
             entry("a", "1"),
         ]);
         scene.owner("web", diamond).await?;
@@ -59,7 +59,7 @@ on_both!(
             "apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "limits"},
             "spec": {"limits": [{"type": "Pod", "max": {"cpu": "0.5"}}]},
         }});
-        scene.ready(json!([limits])).await?;
+        scene.apply_until_ready(json!([limits])).await?;
         let stored = scene.object("v1", "LimitRange", "limits").await?.unwrap();
         assert_eq!(stored["spec"]["limits"][0]["max"]["cpu"], "500m");
         // Resuming makes the host plan the unchanged set again.

@@ -44,7 +44,7 @@ async fn create(scene: &Scene, change: impl FnOnce(&mut Value)) -> Result<()> {
 }
 
 /// Creates a Cluster of the components `data` and `proxy`, and returns it when it is running.
-async fn replicated(scene: &Scene) -> Result<Value> {
+async fn create_replicated(scene: &Scene) -> Result<Value> {
     create(
         scene,
         |cluster| {
@@ -102,10 +102,10 @@ async fn names(scene: &Scene, kind: &str) -> Result<Vec<String>> {
 }
 
 async fn until_names(scene: &Scene, kind: &str, expected: &[&str]) -> Result<()> {
-    let what = format!("the objects of the kind {kind} are {expected:?}");
+    let description = format!("the objects of the kind {kind} are {expected:?}");
     scene
         .world
-        .until(&what, || async {
+        .until(&description, || async {
             Ok(names(scene, kind).await? == expected)
         })
         .await
@@ -208,7 +208,7 @@ on_both!(
     /// Row 63. `configurators/cluster/tests/phase.rs` has the whole table.
     the_cluster_phase_follows_its_components_in_any_order,
     async |scene: Scene| {
-        replicated(&scene).await?;
+        create_replicated(&scene).await?;
         for (data, proxy, phase) in [
             ("Failed", "Running", "Abnormal"),
             ("Failed", "Failed", "Failed"),
@@ -232,7 +232,7 @@ on_both!(
     /// Row 64.
     the_observed_generation_is_the_minimum_over_components,
     async |scene: Scene| {
-        replicated(&scene).await?;
+        create_replicated(&scene).await?;
         edit(&scene, json!({"componentSpecs": [{"name": "data", "replicas": 3}, {"name": "proxy", "replicas": 2}]})).await?;
         report(&scene, "shop-data", 2, "Running").await?;
         let cluster = until_status(&scene, "components/data/observedGeneration", json!(2)).await?;
@@ -290,7 +290,7 @@ on_both!(
 on_both!(
     a_protected_cluster_keeps_its_phase_and_wipe_out_spares_retained_and_foreign_backups,
     async |scene: Scene| {
-        let cluster = replicated(&scene).await?;
+        let cluster = create_replicated(&scene).await?;
         assert_eq!(annotation(&cluster, "topology"), "replicated");
         let uid = cluster["metadata"]["uid"].as_str().unwrap();
         backup(&scene, "own", uid, "Delete").await?;

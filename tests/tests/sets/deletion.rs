@@ -4,13 +4,13 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, DeleteParams};
 use serde_json::json;
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Rows 49 and 56: members are deleted in reverse order, and the owner after all of them.
     an_owner_is_deleted_after_its_members,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
         // Another client's finalizer holds the member that is deleted first.
         scene.hold("b", true).await?;
@@ -30,7 +30,7 @@ on_both!(
     /// Row 53: deletion needs neither the handler nor its output. Here the host has just started.
     a_deletion_continues_after_a_restart,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
         scene.hold("b", true).await?;
         scene.delete_owner("web").await?;
@@ -109,7 +109,7 @@ on_both!(
     /// Row 57: an earlier inventory has a valid seal, but an old sequence number.
     a_rolled_back_inventory_blocks_the_set,
     async |scene: Scene| {
-        scene.ready(json!([entry("a", "1")])).await?;
+        scene.apply_until_ready(json!([entry("a", "1")])).await?;
         let earlier = scene.object_set("web").await?.unwrap();
         assert!(earlier.spec.members[0].uid.is_some());
         assert_eq!(earlier.spec.sequence, 1, "recording a uid does not count");
@@ -152,7 +152,7 @@ on_both!(
         let owners = scene.api("v1", "ConfigMap").await?;
         for (index, policy) in policies.iter().enumerate() {
             let (web, first, second) = (format!("web-{index}"), format!("a-{index}"), format!("b-{index}"));
-            scene.owner(&web, json!([entry(&first, "1"), after(&second, "1", &[&first])])).await?;
+            scene.owner(&web, json!([entry(&first, "1"), entry_after(&second, "1", &[&first])])).await?;
             scene.until_state(&web, "Ready").await?;
             owners.delete(&web, policy).await?;
             scene.until_gone(&web).await?;
@@ -189,7 +189,7 @@ on_both!(
     /// Deleting a namespace deletes its sets, and they do not block it.
     a_namespace_is_deleted_with_its_sets,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
         let namespaces: Api<Namespace> = Api::all(scene.world.client.clone());
         namespaces.delete(&scene.name, &DeleteParams::default()).await?;

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 fn thing(name: &str, failed: &str) -> Value {
     json!({"name": name, "readyWhen": "object.status.ready", "failedWhen": failed, "object": {
@@ -16,7 +16,7 @@ on_both!(
     a_failure_is_distinguished_from_waiting,
     async |scene: Scene| {
         scene.define_things().await?;
-        let set = json!([thing("t", "object.status.broken"), thing("u", "object.status.broken"), after("b", "1", &["t"])]);
+        let set = json!([thing("t", "object.status.broken"), thing("u", "object.status.broken"), entry_after("b", "1", &["t"])]);
         scene.owner("web", set).await?;
         scene.until_status("web", "all members wait", |status| status.state == "Progressing" && status.members.len() == 3).await?;
         scene.set_status("sets.example/v1", "Thing", "t", json!({"broken": true})).await?;
@@ -100,7 +100,7 @@ on_both!(
     async |scene: Scene| {
         let mut first = entry("a", "no");
         first["readyWhen"] = json!("object.data.text == 'ready'");
-        scene.owner("web", json!([first, after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([first, entry_after("b", "1", &["a"])])).await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
@@ -135,7 +135,7 @@ on_both!(
             .await?;
         let mut large = entry("a", "1");
         large["padding"] = json!(3 << 20);
-        scene.owner("web", json!([large, entry("b", "1"), after("c", "1", &["a"])])).await?;
+        scene.owner("web", json!([large, entry("b", "1"), entry_after("c", "1", &["a"])])).await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("entry \"a\": ") && failure.contains("limit is 3145728"), "{failure}");
         assert_eq!(scene.members().await?, ["b"]);

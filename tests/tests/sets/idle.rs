@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::scene::{CONFIG_MAP, Scene, after, entry, on_both};
+use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 impl Scene {
     /// Declares the Configurator so that a set is idle after a second.
@@ -14,9 +14,9 @@ impl Scene {
 
     /// Waits until `sets` sets are idle.
     async fn until_idle(&self, sets: u64) -> Result<()> {
-        let what = format!("{sets} sets are idle");
+        let description = format!("{sets} sets are idle");
         self.world
-            .until(&what, || async {
+            .until(&description, || async {
                 Ok(self.world.metric_sum("configurator_idle_sets", "") == sets)
             })
             .await
@@ -37,7 +37,7 @@ on_both!(
     an_idle_set_reads_only_changed_members,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
-        let entries = json!([entry("a", "1"), after("b", "1", &["a"]), after("c", "1", &["b"])]);
+        let entries = json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry_after("c", "1", &["b"])]);
         scene.owner("web", entries.clone()).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
@@ -76,7 +76,7 @@ on_both!(
     an_idle_set_is_reconciled_like_any_other,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         let before = scene.config_map("b").await?.unwrap();

@@ -11,14 +11,14 @@ use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::crash_points::ApiRequest;
 use configurator_tests::crashing_host::CrashingHost;
-use configurator_tests::world::Place;
+use configurator_tests::world::StoreLocation;
 use http::Method;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, DeleteParams, ListParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
-use crate::scene::{after, entry};
+use crate::scene::{entry, entry_after};
 
 const NAMESPACE: &str = "kills";
 const ENTRIES: usize = 40;
@@ -31,7 +31,7 @@ const KILLS: usize = 200;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_set_survives_every_kill_embedded() -> Result<()> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     a_set_survives_every_kill(servers.cluster.client).await
 }
 
@@ -39,7 +39,7 @@ async fn a_set_survives_every_kill_embedded() -> Result<()> {
 async fn a_set_survives_every_kill_real() -> Result<()> {
     // Hosts run every Configurator of this API.
     let plane = ControlPlane::start(&Default::default()).await?;
-    a_set_survives_every_kill(plane.about().client().await?).await
+    a_set_survives_every_kill(plane.info().client().await?).await
 }
 
 async fn a_set_survives_every_kill(client: Client) -> Result<()> {
@@ -106,10 +106,10 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
 /// Returns the crash point for a write of the set or its owner.
 fn point(request: &ApiRequest<'_>, stage: usize) -> Option<String> {
     let ApiRequest { method, path, .. } = request;
-    let is_own = path.contains(&format!("/namespaces/{NAMESPACE}/"));
+    let is_in_namespace = path.contains(&format!("/namespaces/{NAMESPACE}/"));
     let is_event = path.contains("/events");
     let is_write = *method != Method::GET;
-    (is_own && is_write && !is_event).then(|| format!("{stage} {method} {path}"))
+    (is_in_namespace && is_write && !is_event).then(|| format!("{stage} {method} {path}"))
 }
 
 fn declaration() -> Value {
@@ -136,7 +136,7 @@ fn name_of(index: usize) -> String {
 fn owner(text: &str, entries: usize) -> Value {
     let entries = (0..entries).map(|index| match index.checked_sub(CHAINS) {
         None => entry(&name_of(index), text),
-        Some(before) => after(&name_of(index), text, &[&name_of(before)]),
+        Some(before) => entry_after(&name_of(index), text, &[&name_of(before)]),
     });
     let set = json!({"entries": entries.collect::<Vec<Value>>()});
     json!({
@@ -147,8 +147,8 @@ fn owner(text: &str, entries: usize) -> Value {
 }
 
 async fn members(maps: &Api<ConfigMap>) -> Result<Vec<ConfigMap>> {
-    let its = ListParams::default().labels("applyset.kubernetes.io/part-of");
-    Ok(maps.list(&its).await?.items)
+    let selector = ListParams::default().labels("applyset.kubernetes.io/part-of");
+    Ok(maps.list(&selector).await?.items)
 }
 
 async fn uids(maps: &Api<ConfigMap>) -> Result<BTreeMap<String, Option<String>>> {

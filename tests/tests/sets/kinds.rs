@@ -124,7 +124,7 @@ on_both!(
         scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
         let version = format!("{group}/v1alpha1");
         let part = json!({"name": "part", "object": {"apiVersion": version, "kind": "Part", "metadata": {"name": "part"}}});
-        scene.ready(json!([part, entry("a", "1")])).await?;
+        scene.apply_until_ready(json!([part, entry("a", "1")])).await?;
         scene.owner("web", json!([entry("a", "1")])).await?;
         // A real garbage collector takes up to 30 seconds to discover a new kind and complete the deletion.
         scene

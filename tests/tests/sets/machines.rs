@@ -4,10 +4,10 @@ use anyhow::Result;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 /// Declares a machine that starts in the phase `Creating` and then stays in the phase `Running`, which has an optional upkeep.
-pub async fn comes_up(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
+pub async fn declare_creating_machine(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
     let mut running = json!({"name": "Running", "stable": true});
     if let Some(upkeep) = upkeep {
         running["upkeep"] = json!(upkeep);
@@ -23,12 +23,12 @@ pub async fn comes_up(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
 /// Declares a machine with these phases.
 pub async fn declare(scene: &Scene, phases: Value, parameters: Value) -> Result<()> {
     scene
-        .configure(|object| make_machine(object, phases, parameters))
+        .configure(|object| convert_to_machine(object, phases, parameters))
         .await
 }
 
 /// Replaces the chain of a Configurator with a machine.
-pub fn make_machine(object: &mut Value, phases: Value, parameters: Value) {
+pub fn convert_to_machine(object: &mut Value, phases: Value, parameters: Value) {
     let spec = object["spec"].as_object_mut().unwrap();
     spec.remove("chain");
     let machine = json!({"state": {"in": "ConfigMap"}, "phases": phases, "requeueAfter": "1s"});
@@ -41,17 +41,19 @@ pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> 
     let maps = scene.api("v1", "ConfigMap").await?;
     let phases = || async {
         let all = maps.list(&ListParams::default()).await?.items;
-        let its = all.into_iter().filter(|map| {
+        let owned = all.into_iter().filter(|map| {
             let owners = map.metadata.owner_references.iter().flatten();
             owners
                 .into_iter()
-                .any(|of| of.kind == "ConfigMap" && of.name == owner)
+                .any(|reference| reference.kind == "ConfigMap" && reference.name == owner)
         });
-        Ok::<Vec<Value>, anyhow::Error>(its.map(|map| map.data["data"]["phase"].clone()).collect())
+        Ok::<Vec<Value>, anyhow::Error>(
+            owned.map(|map| map.data["data"]["phase"].clone()).collect(),
+        )
     };
-    let what = format!("{owner} is in phase {phase}");
-    let waiting = scene.world.until(&what, || async {
-        Ok(phases().await?.iter().any(|at| at == phase))
+    let description = format!("{owner} is in phase {phase}");
+    let waiting = scene.world.until(&description, || async {
+        Ok(phases().await?.iter().any(|current| current == phase))
     });
     if let Err(error) = waiting.await {
         let report = scene.world.report();
@@ -64,7 +66,7 @@ pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> 
 }
 
 /// Returns an entry that is ready when its text is `ready`.
-fn gate(name: &str, text: &str) -> Value {
+fn gated_entry(name: &str, text: &str) -> Value {
     let mut entry = entry(name, text);
     entry["readyWhen"] = json!("object.data.text == 'ready'");
     entry
@@ -74,10 +76,10 @@ on_both!(
     /// A node is done when the members of its set are ready. In the next phase, the upkeep repairs them and applies changes of the owner.
     a_machine_creates_and_maintains_its_set,
     async |scene: Scene| {
-        comes_up(&scene, Some("root")).await?;
-        let mut gated = gate("a", "no");
+        declare_creating_machine(&scene, Some("root")).await?;
+        let mut gated = gated_entry("a", "no");
         gated["ignore"] = json!([".data.text"]);
-        scene.owner("web", json!([gated, after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([gated, entry_after("b", "1", &["a"])])).await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         until_phase(&scene, "web", "Creating").await?;
         assert!(scene.config_map("b").await?.is_none());
@@ -107,7 +109,7 @@ on_both!(
     /// Without an upkeep, drift of members is reported once and not repaired.
     without_an_upkeep_drift_is_reported_but_not_repaired,
     async |scene: Scene| {
-        comes_up(&scene, None).await?;
+        declare_creating_machine(&scene, None).await?;
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         until_phase(&scene, "web", "Running").await?;
         scene.until_state("web", "Ready").await?;
@@ -131,10 +133,10 @@ on_both!(
     /// A node that waits for a set which is never ready is entered again when the owner changes.
     a_changed_owner_replaces_a_set_that_is_never_ready,
     async |scene: Scene| {
-        comes_up(&scene, None).await?;
-        scene.owner("web", json!([gate("a", "no"), entry("b", "1")])).await?;
+        declare_creating_machine(&scene, None).await?;
+        scene.owner("web", json!([gated_entry("a", "no"), entry("b", "1")])).await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
-        scene.owner("web", json!([gate("a", "ready"), entry("b", "1")])).await?;
+        scene.owner("web", json!([gated_entry("a", "ready"), entry("b", "1")])).await?;
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "ready");
         scene.world.stop().await
@@ -145,10 +147,10 @@ on_both!(
     /// A node whose host stops while members are not ready is entered again by the next host.
     a_node_that_waits_for_members_survives_its_host,
     async |scene: Scene| {
-        comes_up(&scene, None).await?;
-        let mut gated = gate("a", "no");
+        declare_creating_machine(&scene, None).await?;
+        let mut gated = gated_entry("a", "no");
         gated["ignore"] = json!([".data.text"]);
-        scene.owner("web", json!([gated, after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([gated, entry_after("b", "1", &["a"])])).await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         let scene = scene.restart().await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
@@ -172,18 +174,18 @@ on_both!(
         });
         let phases = json!([creating, {"name": "Running", "terminal": true}, broken]);
         declare(&scene, phases, json!({"Creating": script})).await?;
-        scene.owner("web", json!([gate("a", "no")])).await?;
+        scene.owner("web", json!([gated_entry("a", "no")])).await?;
         until_phase(&scene, "web", "Broken").await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         // The upkeep of the phase continues with the set.
-        scene.owner("web", json!([gate("a", "ready")])).await?;
+        scene.owner("web", json!([gated_entry("a", "ready")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }
 );
 
 /// Builds a node that returns a set of one ConfigMap.
-fn returns(node: &str, member: &str) -> Value {
+fn node_with_set(node: &str, member: &str) -> Value {
     let script = json!({"desired": {"entries": [entry(member, "1")]}});
     json!({"name": node, "handler": "root", "parameters": {"script": script}})
 }
@@ -194,7 +196,7 @@ on_both!(
     async |scene: Scene| {
         let ends = [json!({"name": "Running", "stable": true}), json!({"name": "Broken", "stable": true})];
         let serial = json!({
-            "name": "Creating", "serial": [returns("first", "x"), returns("second", "y")],
+            "name": "Creating", "serial": [node_with_set("first", "x"), node_with_set("second", "y")],
             "onDone": "Running", "onError": "Broken",
         });
         declare(&scene, json!([serial, ends[0], ends[1]]), json!({})).await?;
@@ -202,7 +204,7 @@ on_both!(
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.members().await?, ["y"]);
         let parallel = json!({
-            "name": "Creating", "parallel": [returns("first", "v"), returns("second", "w")],
+            "name": "Creating", "parallel": [node_with_set("first", "v"), node_with_set("second", "w")],
             "onDone": "Running", "onError": "Broken",
         });
         declare(&scene, json!([parallel, ends[0], ends[1]]), json!({})).await?;
@@ -219,7 +221,7 @@ on_both!(
     /// Neither a node with `once` nor an event handler may return a set.
     nodes_that_may_not_return_a_set_are_refused,
     async |scene: Scene| {
-        let mut once = returns("first", "x");
+        let mut once = node_with_set("first", "x");
         once["once"] = json!(true);
         let broken = json!({
             "name": "Broken", "stable": true, "events": [{"handler": "root", "to": "Creating"}],

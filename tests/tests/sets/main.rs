@@ -11,8 +11,8 @@
 mod abandonment;
 mod apply;
 mod clusters;
+mod configurator_deletion;
 mod deletion;
-mod ending;
 mod failures;
 mod idle;
 mod imports;

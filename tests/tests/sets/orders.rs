@@ -6,7 +6,7 @@ use configurator_host::resource::object_set::ObjectSet;
 use ring::hmac;
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 /// Returns an entry for a ConfigMap that is ready once another client sets its `mark` to its text.
 fn marked(name: &str, text: &str) -> Value {
@@ -31,7 +31,7 @@ on_both!(
     independent_entries_do_not_wait_for_one_another,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
-        let set = json!([entry("c", "1"), marked("b", "1"), entry("a", "1"), after("d", "1", &["b"])]);
+        let set = json!([entry("c", "1"), marked("b", "1"), entry("a", "1"), entry_after("d", "1", &["b"])]);
         scene.owner("web", set).await?;
         scene.until_reason("web", "waits for b: ").await?;
         assert_eq!(scene.members().await?, ["c", "b", "a"]);
@@ -95,7 +95,7 @@ on_both!(
     /// Row 54: a member that another client is deleting blocks the members that are deleted after it.
     a_terminating_member_blocks_later_deletions,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.hold("b", true).await?;
         let api = scene.api("v1", "ConfigMap").await?;
@@ -115,7 +115,7 @@ on_both!(
     /// Rows 37 and 51: members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
     omitted_members_are_deleted_last,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.owner("web", json!([entry("c", "1"), marked("d", "1")])).await?;
         scene.until_status("web", "d is created", |status| status.waiting_for.contains("/d:")).await?;
@@ -148,7 +148,7 @@ on_both!(
     /// Row 55. With its wave, `b` would be deleted before `a`.
     a_member_without_a_known_order_is_deleted_last,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
         // The handler returns no set from now on, so nothing restores the wave.
         scene.configure(|object| object["spec"]["parameters"] = json!({})).await?;

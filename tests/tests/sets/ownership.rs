@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Rows 28 and 29: a field that another manager owns causes an error that names the manager, unless the entry forces the write.
@@ -32,7 +32,7 @@ on_both!(
     /// Rows 28 and 36: only the repair of an unchanged entry takes a field back without `force`.
     an_entry_that_changes_before_a_repair_follows_on_conflict,
     async |scene: Scene| {
-        scene.ready(json!([entry("a", "1")])).await?;
+        scene.apply_until_ready(json!([entry("a", "1")])).await?;
         scene.suspend("web", true).await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
         let mut changed = entry("a", "2");
@@ -43,7 +43,7 @@ on_both!(
         assert!(failure.contains("meddler") && failure.contains(".data.text"), "{failure}");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "theirs");
         changed["force"] = json!(true);
-        scene.ready(json!([changed])).await?;
+        scene.apply_until_ready(json!([changed])).await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.world.stop().await
     }
@@ -132,7 +132,7 @@ on_both!(
                 "spec": {"selector": labels, "ports": [{"port": 80}]},
             }},
         ]);
-        scene.ready(entries.clone()).await?;
+        scene.apply_until_ready(entries.clone()).await?;
         let members = scene.object_set("web").await?.unwrap().spec.members;
         let old_uids: Vec<Value> = members.into_iter().map(|member| json!(member.uid.unwrap())).collect();
         entries[0]["object"]["spec"]["serviceName"] = json!("new");
@@ -180,7 +180,7 @@ on_both!(
     /// Members that a backup tool has restored, with new uids, are members again.
     restored_members_are_members_again,
     async |scene: Scene| {
-        let entries = json!([entry("a", "1"), after("b", "1", &["a"])]);
+        let entries = json!([entry("a", "1"), entry_after("b", "1", &["a"])]);
         scene.owner("web", entries).await?;
         scene.until_state("web", "Ready").await?;
         scene.suspend("web", true).await?;

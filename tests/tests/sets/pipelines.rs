@@ -3,8 +3,8 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::machines::{make_machine, until_phase};
-use crate::scene::{CONFIG_MAP, Scene, after, entry, on_both};
+use crate::machines::{convert_to_machine, until_phase};
+use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 /// Returns a pipeline with one step for each script. A list has one script for each call of its step.
 fn pipeline(scripts: &[Value]) -> Value {
@@ -29,7 +29,7 @@ async fn configure(scene: &Scene, scripts: &[Value]) -> Result<()> {
         .await
 }
 
-fn desires(entry: Value) -> Value {
+fn script_with_entry(entry: Value) -> Value {
     json!({"desired": {"entries": [entry]}})
 }
 
@@ -41,7 +41,7 @@ async fn until_text(scene: &Scene, name: &str, text: &str) -> Result<Value> {
 
 on_both!(steps_read_and_edit_one_plan, async |scene: Scene| {
     let first = json!({"desired": {"entries": [entry("a", "old"), entry("dropped", "1")]}});
-    let reader = json!([{"reads": [{"name": "owner", "getConfigMap": "web"}]}, desires(after("b", "{last}", &["a"]))]);
+    let reader = json!([{"reads": [{"name": "owner", "getConfigMap": "web"}]}, script_with_entry(entry_after("b", "{last}", &["a"]))]);
     let last = json!({"removeFromPlan": ["dropped"], "desired": {"entries": [entry("a", "new")]}});
     configure(&scene, &[first, reader, last]).await?;
     scene.owner("web", json!("seen by the read")).await?;
@@ -65,7 +65,7 @@ on_both!(
     async |scene: Scene| {
         let mut member = entry("a", "{event}");
         member["readyWhen"] = json!("false");
-        let scripts = [desires(member), json!({"againAfterMs": 1000}), json!({"stop": true}), desires(entry("skipped", "1"))];
+        let scripts = [script_with_entry(member), json!({"againAfterMs": 1000}), json!({"stop": true}), script_with_entry(entry("skipped", "1"))];
         configure(&scene, &scripts).await?;
         scene.owner("web", json!([])).await?;
         until_text(&scene, "a", "WatchEvent::Resync").await?;
@@ -78,12 +78,20 @@ on_both!(
     a_stopped_pipeline_keeps_the_members_and_policy_of_skipped_steps,
     async |scene: Scene| {
         let guarded = json!({"desired": {"entries": [entry("b", "1")], "terminationPolicy": "DoNotTerminate"}});
-        configure(&scene, &[desires(entry("a", "1")), guarded.clone()]).await?;
+        configure(
+            &scene,
+            &[script_with_entry(entry("a", "1")), guarded.clone()],
+        )
+        .await?;
         scene.owner("web", json!([])).await?;
         scene.until_state("web", "Ready").await?;
         configure(
             &scene,
-            &[desires(entry("a", "2")), json!({"stop": true}), guarded],
+            &[
+                script_with_entry(entry("a", "2")),
+                json!({"stop": true}),
+                guarded,
+            ],
         )
         .await?;
         until_text(&scene, "a", "2").await?;
@@ -98,7 +106,7 @@ on_both!(
                 .termination_policy,
             "DoNotTerminate"
         );
-        configure(&scene, &[desires(entry("a", "2"))]).await?;
+        configure(&scene, &[script_with_entry(entry("a", "2"))]).await?;
         scene.until_gone("b").await?;
         scene.world.stop().await
     }
@@ -107,7 +115,10 @@ on_both!(
 on_both!(a_step_that_traps_discards_the_plan, async |scene: Scene| {
     configure(
         &scene,
-        &[desires(entry("a", "1")), json!({"misbehave": "panic"})],
+        &[
+            script_with_entry(entry("a", "1")),
+            json!({"misbehave": "panic"}),
+        ],
     )
     .await?;
     scene.owner("web", json!([])).await?;
@@ -121,9 +132,9 @@ on_both!(
     a_leaf_and_an_upkeep_can_be_pipelines,
     async |scene: Scene| {
         let mut steps = pipeline(&[
-            desires(entry("a", "1")),
-            desires(after("b", "1", &["a"])),
-            desires(entry("c", "1")),
+            script_with_entry(entry("a", "1")),
+            script_with_entry(entry_after("b", "1", &["a"])),
+            script_with_entry(entry("c", "1")),
         ]);
         steps[1]["module"] = json!("extra");
         // This module ignores its script, so `c` appears only if the host calls another one.
@@ -132,7 +143,7 @@ on_both!(
         let running = json!({"name": "Running", "stable": true, "upkeepPipeline": steps});
         scene
             .configure(|object| {
-                make_machine(object, json!([creating, running]), json!({}));
+                convert_to_machine(object, json!([creating, running]), json!({}));
                 object["spec"]["modules"] =
                     json!({"extra": {"file": "scripted.wasm"}, "idle": {"file": "nothing.wasm"}});
             })

@@ -66,9 +66,10 @@ impl Generator {
     /// Generates a set. Each set has a new marker member. Once that member exists and the set is ready, the host has executed this set.
     fn set(&mut self, owner: &str, round: usize) -> Value {
         let marker = format!("{owner}-round-{round}");
-        let fate = (self.below(4) == 0).then_some("retain");
-        let mut entries =
-            vec![json!({"name": "round", "object": self.object(&marker, 1), "onDelete": fate})];
+        let on_delete = (self.below(4) == 0).then_some("retain");
+        let mut entries = vec![
+            json!({"name": "round", "object": self.object(&marker, 1), "onDelete": on_delete}),
+        ];
         for index in 0..OBJECTS {
             if self.below(4) > 0 {
                 let after = entries[self.below(entries.len() as u64) as usize]["name"].clone();
@@ -85,8 +86,8 @@ impl Generator {
             let plural = format!("{}s", body["kind"].as_str().unwrap().to_lowercase());
             // Each object has one way of being written, because an apply conflicts with the fields of a create.
             let verbs = if index % 2 == 0 { ["apply", "apply", "delete"] } else { ["create", "patch", "delete"] };
-            let ask = json!({"verb": verbs[self.below(3) as usize], "plural": plural, "kind": body["kind"], "namespace": namespace, "name": name, "body": body});
-            json!({"name": format!("r{index}"), "ask": ask, "onError": "drop"})
+            let request = json!({"verb": verbs[self.below(3) as usize], "plural": plural, "kind": body["kind"], "namespace": namespace, "name": name, "body": body});
+            json!({"name": format!("r{index}"), "ask": request, "onError": "drop"})
         });
         requests.collect()
     }
@@ -190,7 +191,7 @@ async fn check(
 }
 
 /// Waits until the set of this round is executed. The previous round's member leaves the inventory only after all entries are ready.
-async fn executed(scene: &Scene, owner: &str, round: usize) -> Result<()> {
+async fn until_executed(scene: &Scene, owner: &str, round: usize) -> Result<()> {
     let marker = format!("{owner}-round-{round}");
     scene
         .world
@@ -214,11 +215,11 @@ fn allow_everything(object: &mut Value) {
         json!(["get", "apply", "create", "patch", "delete", "watch"]);
 }
 
-async fn of_owners(scene: Scene) -> Result<()> {
+async fn check_owner_changes(scene: Scene) -> Result<()> {
     let mut generator = Generator::new()?;
     scene.configure(allow_everything).await?;
     scene.owner_of_set("web", generator.set("web", 0)).await?;
-    executed(&scene, "web", 0).await?;
+    until_executed(&scene, "web", 0).await?;
     for round in 1..=SET_ROUNDS {
         let owner = scene.manifest("web", &generator.set("web", round));
         check(
@@ -226,7 +227,7 @@ async fn of_owners(scene: Scene) -> Result<()> {
             scene.request(Subject::Applied(vec![owner.clone()])),
             async {
                 scene.world.apply(&owner).await?;
-                executed(&scene, "web", round).await
+                until_executed(&scene, "web", round).await
             },
         )
         .await?;
@@ -243,7 +244,7 @@ async fn of_owners(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 
-async fn of_declarations(scene: Scene) -> Result<()> {
+async fn check_declaration_changes(scene: Scene) -> Result<()> {
     let mut generator = Generator::new()?;
     scene
         .configure(|object| object["spec"]["parameters"]["root"] = json!({}))
@@ -263,7 +264,7 @@ async fn of_declarations(scene: Scene) -> Result<()> {
         check(&scene, request, async {
             scene.world.apply(&declaration).await?;
             for owner in OWNERS {
-                executed(&scene, owner, round).await?;
+                until_executed(&scene, owner, round).await?;
             }
             Ok(())
         })
@@ -273,7 +274,7 @@ async fn of_declarations(scene: Scene) -> Result<()> {
 }
 
 /// The module `nothing` returns no set, so the members stay until the next swap.
-async fn of_modules(scene: Scene) -> Result<()> {
+async fn check_module_swaps(scene: Scene) -> Result<()> {
     let mut generator = Generator::new()?;
     let module = std::fs::read(configurator_tests::guests::folder()?.join("scripted.wasm"))?;
     for round in 0..MODULE_ROUNDS {
@@ -294,7 +295,7 @@ async fn of_modules(scene: Scene) -> Result<()> {
             },
             async {
                 scene.configure(allow_everything).await?;
-                executed(&scene, "web", round).await
+                until_executed(&scene, "web", round).await
             },
         )
         .await?;
@@ -302,9 +303,9 @@ async fn of_modules(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 
-on_both!(changed_owners_are_executed_as_planned, of_owners);
+on_both!(changed_owners_are_executed_as_planned, check_owner_changes);
 on_both!(
     changed_declarations_are_executed_as_planned,
-    of_declarations
+    check_declaration_changes
 );
-on_both!(new_modules_are_executed_as_planned, of_modules);
+on_both!(new_modules_are_executed_as_planned, check_module_swaps);

@@ -9,8 +9,8 @@ use kube::api::{Patch, PatchParams};
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::machines::{comes_up, until_phase};
-use crate::scene::{Scene, after, entry, on_both};
+use crate::machines::{declare_creating_machine, until_phase};
+use crate::scene::{Scene, entry, entry_after, on_both};
 use crate::stores::{key, secret};
 
 impl Scene {
@@ -26,7 +26,7 @@ impl Scene {
     }
 
     /// Returns a preview as a terminal shows it, with `NS` for the name of the scene.
-    pub fn show(&self, preview: &Preview) -> String {
+    pub fn render(&self, preview: &Preview) -> String {
         let text = PlanText {
             preview,
             is_wide: false,
@@ -41,24 +41,24 @@ impl Scene {
 
     pub async fn check_plan(&self, request: PreviewRequest, expected: Expect) -> Result<Preview> {
         let preview = self.world.previewer.plan(request).await?;
-        expected.assert_eq(&self.show(&preview));
+        expected.assert_eq(&self.render(&preview));
         Ok(preview)
     }
 
     /// Gives the owner `web` these entries, and waits until they are ready.
-    pub async fn ready(&self, entries: Value) -> Result<()> {
+    pub async fn apply_until_ready(&self, entries: Value) -> Result<()> {
         self.owner("web", entries).await?;
         self.until_state("web", "Ready").await.map(drop)
     }
 
-    fn applying(&self, entries: Value) -> PreviewRequest {
+    fn request_with_entries(&self, entries: Value) -> PreviewRequest {
         self.request(Subject::Applied(vec![
             self.manifest("web", &json!({"entries": entries})),
         ]))
     }
 
     /// Returns a preview request that assumes this merge patch of the Configurator's spec.
-    fn declaring(&self, patch: &Value) -> PreviewRequest {
+    fn request_with_spec(&self, patch: &Value) -> PreviewRequest {
         let declaration = self.declaration(|object| json_patch::merge(&mut object["spec"], patch));
         PreviewRequest {
             declaration: Some(declaration),
@@ -67,7 +67,7 @@ impl Scene {
     }
 }
 
-pub fn with(mut entry: Value, patch: Value) -> Value {
+pub fn merged(mut entry: Value, patch: Value) -> Value {
     json_patch::merge(&mut entry, &patch);
     entry
 }
@@ -78,16 +78,16 @@ pub fn login(password: &str) -> Value {
 
 async fn order(scene: Scene) -> Result<()> {
     let frozen = |text| {
-        with(
+        merged(
             entry("frozen", text),
             json!({"recreate": true, "object": {"immutable": true}}),
         )
     };
     scene
-        .ready(json!([
+        .apply_until_ready(json!([
             entry("a", "1"),
             entry("old", "1"),
-            with(entry("kept", "1"), json!({"onDelete": "retain"})),
+            merged(entry("kept", "1"), json!({"onDelete": "retain"})),
             frozen("1")
         ]))
         .await?;
@@ -101,24 +101,24 @@ async fn order(scene: Scene) -> Result<()> {
         .await?;
     scene
         .world
-        .apply(&with(
+        .apply(&merged(
             entry("free", "1")["object"].take(),
             json!({"metadata": {"namespace": scene.name}}),
         ))
         .await?;
     let members = scene.members().await?;
-    let slow = with(
+    let slow = merged(
         entry("slow", "1"),
         json!({"readyWhen": "has(object.data.done)"}),
     );
     let entries = json!([
-        after("a", "2", &["slow"]),
+        entry_after("a", "2", &["slow"]),
         slow,
         frozen("2"),
-        with(entry("free", "1"), json!({"onExisting": "adopt"}))
+        merged(entry("free", "1"), json!({"onExisting": "adopt"}))
     ]);
     scene
-        .check_plan(scene.applying(entries), expect![[r#"
+        .check_plan(scene.request_with_entries(entries), expect![[r#"
             ConfigMap NS/web
               create  ConfigMap NS/slow (entry "slow")
               adopt   ConfigMap NS/free (entry "free")
@@ -139,9 +139,9 @@ on_both!(a_plan_shows_order_waits_and_reasons, order);
 
 async fn secrets(scene: Scene) -> Result<()> {
     scene.with_stores().await?;
-    let token = |value: &str| with(secret(&scene, "token"), json!({"value": value}));
+    let token = |value: &str| merged(secret(&scene, "token"), json!({"value": value}));
     scene
-        .ready(json!([
+        .apply_until_ready(json!([
             login("first-hidden"),
             token("second-hidden"),
             entry("copy", "second-hidden"),
@@ -159,7 +159,7 @@ async fn secrets(scene: Scene) -> Result<()> {
     let prefix = format!("basic/{}", scene.name);
     let before = scene.world.config.scan(&prefix).await?;
     let preview = scene
-        .check_plan(scene.applying(entries), expect![[r#"
+        .check_plan(scene.request_with_entries(entries), expect![[r#"
             ConfigMap NS/web
               create  secret-store secret NS-new (entry "new"; approximate: the store has not checked it)
               update  Secret NS/login (entry "login")
@@ -195,7 +195,7 @@ async fn secret_owner(scene: Scene) -> Result<()> {
     let owner = |password: &str, copy: &str| {
         let set = json!({"entries": [entry("a", copy)]}).to_string();
         let patch = json!({"kind": "Secret", "metadata": {"annotations": {"set": set}}, "data": null, "stringData": {"password": password}});
-        with(scene.manifest("web", &Value::Null), patch)
+        merged(scene.manifest("web", &Value::Null), patch)
     };
     scene
         .world
@@ -203,7 +203,7 @@ async fn secret_owner(scene: Scene) -> Result<()> {
         .await?;
     scene.until_state("web", "Ready").await?;
     let request = scene.request(Subject::Applied(vec![owner("second-hidden", "plain")]));
-    let text = scene.show(&scene.world.previewer.plan(request).await?);
+    let text = scene.render(&scene.world.previewer.plan(request).await?);
     assert!(
         text.contains(r#"/data/text: "[redacted]" → "[redacted]""#),
         "{text}"
@@ -217,7 +217,7 @@ on_both!(
 );
 
 async fn prerequisites(scene: Scene) -> Result<()> {
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}});
     let spec = json!({"group": "planned.example", "scope": "Namespaced", "names": {"kind": "Idea", "plural": "ideas"}, "versions": [version]});
     let objects = [
@@ -234,8 +234,8 @@ async fn prerequisites(scene: Scene) -> Result<()> {
         "resources": ["configmaps", "customresourcedefinitions", "ideas", "namespaces", "services"],
     });
     let request = PreviewRequest {
-        subject: scene.applying(json!(entries)).subject,
-        ..scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}}))
+        subject: scene.request_with_entries(json!(entries)).subject,
+        ..scene.request_with_spec(&json!({"capabilities": {"kubernetes": [rule]}}))
     };
     scene.check_plan(request, expect![[r#"
         ConfigMap NS/web
@@ -257,14 +257,14 @@ on_both!(
 );
 
 async fn phases(scene: Scene) -> Result<()> {
-    scene.ready(json!([entry("a", "1")])).await?;
-    let apply = |name| json!({"name": name, "apply": with(entry(name, "1")["object"].take(), json!({"metadata": {"namespace": scene.name}}))});
-    let request = scene.declaring(&json!({
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
+    let apply = |name| json!({"name": name, "apply": merged(entry(name, "1")["object"].take(), json!({"metadata": {"namespace": scene.name}}))});
+    let request = scene.request_with_spec(&json!({
         "chain": {"phases": [{"name": "root"}, {"name": "second", "handler": "root"}, {"name": "third", "handler": "root"}]},
         "capabilities": {"http": [{"hosts": ["hooks.example"], "methods": ["POST"]}]},
         "parameters": {
-            "root": {"graph": true, "requests": [with(apply("c"), json!({"dependsOn": ["b"]})), with(apply("b"), json!({"readyWhen": "false"}))]},
-            "second": {"requests": [with(apply("d"), json!({"declarative": true})), {"name": "hook", "http": {"method": "POST", "url": "https://hooks.example/x"}}]},
+            "root": {"graph": true, "requests": [merged(apply("c"), json!({"dependsOn": ["b"]})), merged(apply("b"), json!({"readyWhen": "false"}))]},
+            "second": {"requests": [merged(apply("d"), json!({"declarative": true})), {"name": "hook", "http": {"method": "POST", "url": "https://hooks.example/x"}}]},
             "third": {"requests": [apply("never")]},
         },
     }));
@@ -290,33 +290,35 @@ on_both!(later_phases_are_approximate_and_http_is_not_sent, phases);
 
 async fn requests(scene: Scene) -> Result<()> {
     let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}});
-    scene.ready(json!([login("well-hidden")])).await?;
+    scene
+        .apply_until_ready(json!([login("well-hidden")]))
+        .await?;
     for object in [entry("a", "1")["object"].take(), service] {
         scene
             .world
-            .apply(&with(
+            .apply(&merged(
                 object,
                 json!({"metadata": {"namespace": scene.name}}),
             ))
             .await?;
     }
-    let ask = |name: &str, verb: &str, (kind, object): (&str, &str), body: Value| {
+    let api_request = |name: &str, verb: &str, (kind, object): (&str, &str), body: Value| {
         let plural = format!("{}s", kind.to_lowercase());
         json!({"name": name, "ask": {"verb": verb, "plural": plural, "kind": kind, "namespace": scene.name, "name": object, "body": body}})
     };
-    let sending = |requests: Value| {
+    let preview_of = |requests: Value| {
         let rule = json!({"apiGroups": [""], "resources": ["configmaps", "secrets", "services"], "namespaces": ["*"], "verbs": ["get", "patch", "apply", "delete", "watch"]});
-        scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}, "parameters": {"root": {"serial": true, "requests": requests}}}))
+        scene.request_with_spec(&json!({"capabilities": {"kubernetes": [rule]}, "parameters": {"root": {"serial": true, "requests": requests}}}))
     };
-    let request = sending(json!([
-        ask("read", "get", ("Secret", "login"), json!({})),
-        ask(
+    let request = preview_of(json!([
+        api_request("read", "get", ("Secret", "login"), json!({})),
+        api_request(
             "set",
             "patch",
             ("ConfigMap", "a"),
             json!({"data": {"flag": "on", "copy": "well-hidden"}})
         ),
-        ask(
+        api_request(
             "reset",
             "patch",
             ("ConfigMap", "a"),
@@ -332,14 +334,18 @@ async fn requests(scene: Scene) -> Result<()> {
                     /data/flag: "on" → (absent)
         Plan for 1 owner: 2 to update.
     "#]]).await?;
-    let expose = ask(
+    let expose = api_request(
         "expose",
         "patch",
         ("Service", "front"),
         json!({"spec": {"type": "NodePort"}}),
     );
-    let preview = scene.world.previewer.plan(sending(json!([expose]))).await?;
-    let text = scene.show(&preview);
+    let preview = scene
+        .world
+        .previewer
+        .plan(preview_of(json!([expose])))
+        .await?;
+    let text = scene.render(&preview);
     assert!(text.contains("NodePort"), "{text}");
     assert_eq!(
         text.contains("nodePort"),
@@ -354,7 +360,7 @@ on_both!(
 );
 
 async fn conflict(scene: Scene) -> Result<()> {
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     let api = scene.api("v1", "ConfigMap").await?;
     for manager in ["kubectl", "autoscaler"] {
         api.patch(
@@ -364,14 +370,14 @@ async fn conflict(scene: Scene) -> Result<()> {
         )
         .await?;
     }
-    let adopted = with(entry("free", "2"), json!({"onExisting": "adopt"}));
+    let adopted = merged(entry("free", "2"), json!({"onExisting": "adopt"}));
     let preview = scene
         .world
         .previewer
-        .plan(scene.applying(json!([adopted])))
+        .plan(scene.request_with_entries(json!([adopted])))
         .await?;
     assert!(
-        preview.has_errors() && scene.show(&preview).contains("autoscaler"),
+        preview.has_errors() && scene.render(&preview).contains("autoscaler"),
         "{preview:?}"
     );
     scene.world.stop().await
@@ -384,7 +390,7 @@ on_both!(
 async fn declarations(scene: Scene) -> Result<()> {
     scene
         .world
-        .apply(&with(
+        .apply(&merged(
             login("well-hidden")["object"].take(),
             json!({"metadata": {"namespace": scene.name}}),
         ))
@@ -393,10 +399,14 @@ async fn declarations(scene: Scene) -> Result<()> {
     scene
         .configure(|object| object["spec"]["parametersFrom"] = source)
         .await?;
-    scene.ready(json!([entry("a", "well-hidden")])).await?;
+    scene
+        .apply_until_ready(json!([entry("a", "well-hidden")]))
+        .await?;
     let request = PreviewRequest {
-        subject: scene.applying(json!([entry("a", "plain")])).subject,
-        ..scene.declaring(&json!({}))
+        subject: scene
+            .request_with_entries(json!([entry("a", "plain")]))
+            .subject,
+        ..scene.request_with_spec(&json!({}))
     };
     scene
         .check_plan(
@@ -414,7 +424,7 @@ async fn declarations(scene: Scene) -> Result<()> {
     let refusal = scene
         .world
         .previewer
-        .plan(scene.declaring(&related))
+        .plan(scene.request_with_spec(&related))
         .await
         .unwrap_err();
     assert!(
@@ -429,10 +439,10 @@ on_both!(
 );
 
 async fn failures(scene: Scene) -> Result<()> {
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     scene
         .check_plan(
-            scene.applying(json!([key(&scene, "level", "1")])),
+            scene.request_with_entries(json!([key(&scene, "level", "1")])),
             expect![[r#"
                 ConfigMap NS/web
                   error: ResourcePermission: no member was written, because rules are missing: entry "level": spec.capabilities has no rule that allows configstore: {prefixes: [basic/NS-level], verbs: [get]}. The set needs:
@@ -444,7 +454,10 @@ async fn failures(scene: Scene) -> Result<()> {
         .await?;
     scene
         .check_plan(
-            scene.applying(json!([after("a", "1", &["b"]), after("b", "1", &["a"])])),
+            scene.request_with_entries(json!([
+                entry_after("a", "1", &["b"]),
+                entry_after("b", "1", &["a"])
+            ])),
             expect![[r#"
                 ConfigMap NS/web
                   error: ResourceGeneric: entries depend on one another in a cycle: "a" → "b" → "a"
@@ -452,14 +465,14 @@ async fn failures(scene: Scene) -> Result<()> {
             "#]],
         )
         .await?;
-    let invalid = with(entry("b", "1"), json!({"object": {"data": {"a b": ""}}}));
+    let invalid = merged(entry("b", "1"), json!({"object": {"data": {"a b": ""}}}));
     let preview = scene
         .world
         .previewer
-        .plan(scene.applying(json!([invalid])))
+        .plan(scene.request_with_entries(json!([invalid])))
         .await?;
     assert!(
-        preview.writes().next().is_none() && scene.show(&preview).contains("a valid config key"),
+        preview.writes().next().is_none() && scene.render(&preview).contains("a valid config key"),
         "{preview:?}"
     );
     let missing = scene
@@ -491,8 +504,8 @@ async fn failures(scene: Scene) -> Result<()> {
 on_both!(a_plan_reports_failures_and_its_limit, failures);
 
 async fn deletion(scene: Scene) -> Result<()> {
-    let farewell = json!({"name": "farewell", "apply": with(entry("farewell", "1")["object"].take(), json!({"metadata": {"namespace": scene.name}})), "readyWhen": "false"});
-    scene.owner_of_set("web", json!({"entries": [entry("a", "1"), after("b", "1", &["a"])], "preTerminate": [farewell]})).await?;
+    let farewell = json!({"name": "farewell", "apply": merged(entry("farewell", "1")["object"].take(), json!({"metadata": {"namespace": scene.name}})), "readyWhen": "false"});
+    scene.owner_of_set("web", json!({"entries": [entry("a", "1"), entry_after("b", "1", &["a"])], "preTerminate": [farewell]})).await?;
     scene
         .owner_of_set(
             "safe",
@@ -539,19 +552,19 @@ async fn deletion(scene: Scene) -> Result<()> {
 on_both!(a_planned_deletion_follows_the_policy, deletion);
 
 async fn machine(scene: Scene) -> Result<()> {
-    comes_up(&scene, Some("root")).await?;
+    declare_creating_machine(&scene, Some("root")).await?;
     scene
-        .check_plan(scene.applying(json!([entry("a", "1")])), expect![[r#"
+        .check_plan(scene.request_with_entries(json!([entry("a", "1")])), expect![[r#"
             ConfigMap NS/web
               create  ConfigMap NS/a (entry "a"; approximate: the real input of the handler may differ)
             Plan for 1 owner: 1 to create.
         "#]])
         .await?;
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     until_phase(&scene, "web", "Running").await?;
     scene
         .check_plan(
-            scene.applying(json!([entry("a", "2")])),
+            scene.request_with_entries(json!([entry("a", "2")])),
             expect![[r#"
             ConfigMap NS/web
               update  ConfigMap NS/a (entry "a")
@@ -568,7 +581,7 @@ on_both!(a_machine_is_planned_from_its_stored_phase, machine);
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_plan_as_a_user_names_each_missing_permission() -> Result<()> {
     let scene = Scene::real("plan-as-user").await?;
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     scene.world.apply_yaml(&"
 {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: read, namespace: NS}, rules: [{apiGroups: [''], resources: [configmaps], verbs: [get, list]}]}
 ---
@@ -577,7 +590,7 @@ async fn a_plan_as_a_user_names_each_missing_permission() -> Result<()> {
     let request = PreviewRequest {
         user: Some("ada".into()),
         groups: vec!["readers".into()],
-        ..scene.applying(json!([entry("a", "2"), login("x")]))
+        ..scene.request_with_entries(json!([entry("a", "2"), login("x")]))
     };
     scene
         .world

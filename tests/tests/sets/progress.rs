@@ -8,17 +8,17 @@ use async_trait::async_trait;
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::host::HostBuilder;
-use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::gate::{Gate, GateMode};
 use serde_json::json;
 
-use crate::scene::{CONFIG_MAP, Scene, after, entry};
+use crate::scene::{CONFIG_MAP, Scene, entry, entry_after};
 
 /// A clock that advances by one second each time it is read.
 #[derive(Default)]
-struct Hasty(AtomicU64);
+struct FastClock(AtomicU64);
 
 #[async_trait]
-impl Clock for Hasty {
+impl Clock for FastClock {
     fn now(&self) -> Timestamp {
         let seconds = self.0.fetch_add(1, Ordering::Relaxed);
         SystemClock.now().after(Duration::from_secs(seconds))
@@ -34,10 +34,10 @@ async fn gated_scene(
     name: &str,
     change: impl FnOnce(HostBuilder) -> HostBuilder,
 ) -> Result<(Scene, Gate)> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
+    let gate = Gate::new(GateMode::Held);
+    let sink_gate = gate.clone();
     let scene = Scene::embedded_with(name, |builder| {
-        change(builder).decorate_sinks(move |sinks| before.before_configstore(sinks))
+        change(builder).decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
     scene
@@ -53,19 +53,20 @@ async fn gated_scene(
 /// While one member's write is slow, the status shows which other members are ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<()> {
-    let (scene, gate) = gated_scene("progress", |builder| builder.clock(Hasty::default())).await?;
+    let (scene, gate) =
+        gated_scene("progress", |builder| builder.clock(FastClock::default())).await?;
     let slow = json!({"name": "slow", "config": ["slow", "1"]});
     scene
         .owner(
             "web",
-            json!([entry("a", "1"), after("b", "1", &["a"]), slow]),
+            json!([entry("a", "1"), entry_after("b", "1", &["a"]), slow]),
         )
         .await?;
     let status = scene
         .until_status("web", "a member is ready", |status| status.ready >= 1)
         .await?;
     assert_eq!(status.state, "Progressing");
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     scene.until_state("web", "Ready").await?;
     scene.world.stop().await
 }
@@ -110,7 +111,7 @@ async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Res
         )
         .await?;
     catch_up().await?;
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     scene.until_state("web", "Ready").await?;
     scene.world.stop().await
 }
@@ -126,7 +127,7 @@ async fn the_requests_in_flight_do_not_exceed_the_concurrency() -> Result<()> {
     // During this round trip, any excess request would reach the gate.
     assert!(scene.object_set("web").await?.is_some());
     assert_eq!(gate.arrived(), DEFAULT_CONCURRENCY);
-    gate.set(Pass::Open);
+    gate.set(GateMode::Open);
     scene.until_state("web", "Ready").await?;
     scene.world.stop().await
 }

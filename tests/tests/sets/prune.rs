@@ -2,13 +2,13 @@
 
 use serde_json::json;
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Rows 38 and 49: members whose entries were removed are deleted, dependents first.
     members_without_an_entry_are_deleted,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
+        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.owner("web", json!([entry("c", "1")])).await?;
         scene.until_gone("a").await?;

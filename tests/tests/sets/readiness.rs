@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Rows 15, 17, 20 and 22: an entry waits for another entry's expression, reports which one, and continues as soon as it is true.
@@ -10,7 +10,7 @@ on_both!(
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["readyWhen"] = json!("object.data.done == 'yes'");
-        scene.owner("web", json!([a, after("b", "1", &["a"])])).await?;
+        scene.owner("web", json!([a, entry_after("b", "1", &["a"])])).await?;
         let status = scene.until_reason("web", "waits for a: ").await?;
         assert_eq!((status.state.as_str(), status.ready), ("Progressing", 0));
         assert!(status.waiting_for.contains("object.data.done == 'yes'"), "{status:?}");
@@ -41,7 +41,7 @@ async fn a_deployment_is_ready_when_it_has_its_replicas() -> anyhow::Result<()> 
         },
     }});
     scene
-        .owner("web", json!([deployment, after("b", "1", &["web"])]))
+        .owner("web", json!([deployment, entry_after("b", "1", &["web"])]))
         .await?;
     scene.until_reason("web", "waits for web: ").await?;
     let status = json!({
@@ -64,7 +64,7 @@ on_both!(
         let thing = json!({"name": "t", "readyWhen": "object.status.ready", "object": {
             "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "t"}, "spec": {"size": 1},
         }});
-        scene.owner("web", json!([thing, after("b", "1", &["t"])])).await?;
+        scene.owner("web", json!([thing, entry_after("b", "1", &["t"])])).await?;
         scene.until_reason("web", "waits for t: ").await?;
         for ready in [true, false, true] {
             scene.set_status("sets.example/v1", "Thing", "t", json!({"ready": ready})).await?;
@@ -89,7 +89,7 @@ on_both!(
         scene.owner("web", json!([thing(1)])).await?;
         scene.until_state("web", "Ready").await?;
         scene.set_status("sets.example/v1", "Thing", "t", ready(1)).await?;
-        scene.owner("web", json!([thing(2), after("b", "1", &["t"])])).await?;
+        scene.owner("web", json!([thing(2), entry_after("b", "1", &["t"])])).await?;
         let status = scene.until_reason("web", "waits for t: ").await?;
         assert!(status.waiting_for.contains("generation"), "{status:?}");
         assert!(scene.config_map("b").await?.is_none());
@@ -118,14 +118,14 @@ on_both!(
     /// Rows 1 to 4: the error of an invalid set is reported, and no part of the set is written.
     invalid_sets_are_refused_before_any_write,
     async |scene: Scene| {
-        let cycle = json!([after("a", "1", &["b"]), after("b", "1", &["a"])]);
+        let cycle = json!([entry_after("a", "1", &["b"]), entry_after("b", "1", &["a"])]);
         scene.owner("cycle", cycle).await?;
         let failure = scene.failure("cycle").await?;
         assert!(failure.contains(r#""a" → "b" → "a""#), "{failure}");
-        scene.owner("unknown", json!([after("a", "1", &["nobody"])])).await?;
+        scene.owner("unknown", json!([entry_after("a", "1", &["nobody"])])).await?;
         let failure = scene.failure("unknown").await?;
         assert!(failure.contains("nobody"), "{failure}");
-        scene.owner("self-edge", json!([after("a", "1", &["a"])])).await?;
+        scene.owner("self-edge", json!([entry_after("a", "1", &["a"])])).await?;
         let failure = scene.failure("self-edge").await?;
         assert!(failure.contains(r#""a" → "a""#), "{failure}");
         let mut copy = entry("a", "2");
@@ -147,7 +147,7 @@ on_both!(
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["failedWhen"] = json!("object.data.text == '1'");
-        let set = json!([a, after("b", "1", &["a"]), entry("c", "1"), after("d", "1", &["c"])]);
+        let set = json!([a, entry_after("b", "1", &["a"]), entry("c", "1"), entry_after("d", "1", &["c"])]);
         scene.owner("web", set).await?;
         let status = scene.until_state("web", "Failed").await?;
         assert_eq!(status.ready, 2, "{status:?}");

@@ -42,11 +42,11 @@ async fn declare(scene: &Scene, requests: Value) -> Result<()> {
 }
 
 /// Creates an object that the handler is called for.
-async fn watched(scene: &Scene, name: &str) -> Result<()> {
+async fn create_watched(scene: &Scene, name: &str) -> Result<()> {
     scene.owner_of_set(name, json!({})).await
 }
 
-async fn finish(scene: &Scene) -> Result<()> {
+async fn mark_schema_done(scene: &Scene) -> Result<()> {
     let done = json!({"data": {"state": "done"}});
     scene
         .patch_externally("v1", "ConfigMap", "schema", done)
@@ -54,8 +54,8 @@ async fn finish(scene: &Scene) -> Result<()> {
 }
 
 async fn until_exists(scene: &Scene, name: &str) -> Result<Value> {
-    let what = format!("the ConfigMap {name}");
-    let exists = scene.world.until(&what, || async {
+    let description = format!("the ConfigMap {name}");
+    let exists = scene.world.until(&description, || async {
         Ok(scene.config_map(name).await?.is_some())
     });
     if let Err(error) = exists.await {
@@ -91,7 +91,7 @@ on_both!(
             apply(&scene, "beside", "1"),
         ]);
         declare(&scene, requests).await?;
-        watched(&scene, "web").await?;
+        create_watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
         until_exists(&scene, "beside").await?;
         assert_eq!(value_of(&scene, &key).await?, None);
@@ -103,7 +103,7 @@ on_both!(
         until_exists(&scene, "schema").await?;
         assert_eq!(value_of(&scene, &key).await?, None);
 
-        finish(&scene).await?;
+        mark_schema_done(&scene).await?;
         scene.world.until("the old object is being deleted", || async {
             let old = scene.config_map("old").await?.unwrap_or_default();
             Ok(old.pointer("/metadata/deletionTimestamp").is_some())
@@ -129,11 +129,11 @@ on_both!(
             after(apply(&scene, "next", "{event}"), &["schema"]),
         ]);
         declare(&scene, requests).await?;
-        watched(&scene, "web").await?;
+        create_watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
         scene.patch_externally("v1", "ConfigMap", "web", json!({"data": {"more": "1"}})).await?;
         scene.until_field(CONFIG_MAP, "schema", "/data/text", json!("WatchEvent::Modified")).await?;
-        finish(&scene).await?;
+        mark_schema_done(&scene).await?;
         let next = until_exists(&scene, "next").await?;
         assert_eq!(next["data"]["text"], "WatchEvent::Modified");
         scene.world.stop().await
@@ -147,7 +147,7 @@ on_both!(
     async |scene: Scene| {
         let refused = async |requests: Value, name: &str| {
             declare(&scene, requests).await?;
-            watched(&scene, name).await?;
+            create_watched(&scene, name).await?;
             let failure = scene.failure(name).await?;
             scene.delete_owner(name).await?;
             scene.until_gone(name).await?;
@@ -173,7 +173,7 @@ on_both!(
             spec["parameters"] = json!({"root": {"graph": true, "requests": [first, last]}});
             spec["capabilities"]["kubernetes"][0]["verbs"] = json!(["apply", "watch"]);
         }).await?;
-        watched(&scene, "rights").await?;
+        create_watched(&scene, "rights").await?;
         let failure = scene.failure("rights").await?;
         assert!(failure.starts_with("ResourcePermission: cannot check whether its object is ready: "), "{failure}");
         scene.delete_owner("rights").await?;
@@ -198,7 +198,7 @@ on_both!(
             apply(&scene, "beside", "1"),
         ]);
         declare(&scene, requests).await?;
-        watched(&scene, "stalled").await?;
+        create_watched(&scene, "stalled").await?;
         scene.world.until("the thing is changed", || async {
             let thing = scene.object("sets.example/v1", "Thing", "thing").await?.unwrap_or_default();
             Ok(thing["spec"]["size"] == 1)
@@ -227,10 +227,10 @@ on_both!(
             make_machine(object, json!({"graph": true, "requests": requests}));
             object["spec"].as_object_mut().map(|spec| spec.remove("sets"));
         }).await?;
-        watched(&scene, "web").await?;
+        create_watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
         assert!(scene.config_map("next").await?.is_none());
-        finish(&scene).await?;
+        mark_schema_done(&scene).await?;
         until_exists(&scene, "next").await?;
         scene.world.stop().await
     }

@@ -10,7 +10,7 @@ use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, SCENE, Servers, World};
+use configurator_tests::world::{SCENE, Servers, StoreLocation, World};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
@@ -33,10 +33,10 @@ pub struct Scene {
 /// Expires the Leases of a killed host, so that the next host does not wait for them.
 async fn expire_leases(servers: &Servers, scene: &str) -> Result<()> {
     let leases: Api<Lease> = Api::namespaced(servers.cluster.client.clone(), "default");
-    let of_scene = ListParams::default().labels(&format!("configurator.dev/ring={scene}"));
+    let selector = ListParams::default().labels(&format!("configurator.dev/ring={scene}"));
     let expired = json!({"spec": {"holderIdentity": null, "leaseDurationSeconds": 1}});
     let (params, patch) = (PatchParams::default(), Patch::Merge(expired));
-    for lease in leases.list(&of_scene).await? {
+    for lease in leases.list(&selector).await? {
         leases.patch(&lease.name_any(), &params, &patch).await?;
     }
     Ok(())
@@ -68,7 +68,7 @@ pub(crate) use on_both;
 
 impl Scene {
     pub async fn embedded(name: &str) -> Result<Self> {
-        Self::start(Place::default().open().await?, name).await
+        Self::start(StoreLocation::default().open().await?, name).await
     }
 
     pub async fn real(name: &str) -> Result<Self> {
@@ -81,13 +81,13 @@ impl Scene {
         name: &str,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
     ) -> Result<Self> {
-        let servers = Place::default().open().await?;
+        let servers = StoreLocation::default().open().await?;
         let world = World::start_on(servers.clone(), change).await?;
-        Self::of(world, servers, short(name)).await
+        Self::of(world, servers, namespace_name(name)).await
     }
 
     async fn start(servers: Servers, name: &str) -> Result<Self> {
-        let name = short(name);
+        let name = namespace_name(name);
         let world = World::start_scene(servers.clone(), &name, LEASE).await?;
         Self::of(world, servers, name).await
     }
@@ -287,10 +287,10 @@ impl Scene {
     pub async fn until_status(
         &self,
         owner: &str,
-        what: &str,
+        description: &str,
         predicate: impl Fn(&ObjectSetStatus) -> bool,
     ) -> Result<ObjectSetStatus> {
-        let waiting = self.world.until(what, || async {
+        let waiting = self.world.until(description, || async {
             let set = self.object_set(owner).await?;
             Ok(set
                 .and_then(|set| set.status)
@@ -302,7 +302,8 @@ impl Scene {
             return Err(error.context(format!("the set is {set:?}, the host {host:?}")));
         }
         let set = self.object_set(owner).await?;
-        set.and_then(|set| set.status).context("the set has no status")
+        set.and_then(|set| set.status)
+            .context("the set has no status")
     }
 
     /// Returns the status of an owner's set when it is in this state.
@@ -325,8 +326,8 @@ impl Scene {
 
     /// Waits until the ConfigMap with this name is deleted.
     pub async fn until_gone(&self, name: &str) -> Result<()> {
-        let what = format!("{name} is gone");
-        let gone = self.world.until(&what, || async {
+        let description = format!("{name} is gone");
+        let gone = self.world.until(&description, || async {
             Ok(self.config_map(name).await?.is_none())
         });
         if let Err(error) = gone.await {
@@ -344,15 +345,15 @@ impl Scene {
         pointer: &str,
         expected: Value,
     ) -> Result<Value> {
-        let what = format!("{pointer} of the {kind} {name} is {expected}");
+        let description = format!("{pointer} of the {kind} {name} is {expected}");
         let last = Mutex::new(None);
-        let waiting = self.world.until(&what, || async {
+        let waiting = self.world.until(&description, || async {
             let object = self.object(api_version, kind, name).await?;
-            let holds = object
+            let is_match = object
                 .as_ref()
                 .is_some_and(|object| *object.pointer(pointer).unwrap_or(&Value::Null) == expected);
             *last.lock().unwrap() = object;
-            Ok(holds)
+            Ok(is_match)
         });
         let waited = waiting.await;
         let object = last.into_inner()?.unwrap_or_default();
@@ -367,8 +368,8 @@ impl Scene {
         let api: Api<Event> = Api::namespaced(self.world.client.clone(), &self.name);
         let messages = || async {
             let events = api.list(&ListParams::default()).await?.items.into_iter();
-            let its = events.filter(|event| event.reason.as_deref() == Some(reason));
-            Ok::<Vec<String>, anyhow::Error>(its.filter_map(|event| event.message).collect())
+            let matching = events.filter(|event| event.reason.as_deref() == Some(reason));
+            Ok::<Vec<String>, anyhow::Error>(matching.filter_map(|event| event.message).collect())
         };
         self.world
             .until(&format!("an Event {reason}"), || async {
@@ -389,10 +390,10 @@ impl Scene {
                 failure.map(|failure| format!("{}: {}", failure.kind, failure.message)),
             )
         };
-        let what = format!("{owner} has failed");
+        let description = format!("{owner} has failed");
         let waiting = self
             .world
-            .until(&what, || async { Ok(found().await?.is_some()) });
+            .until(&description, || async { Ok(found().await?.is_some()) });
         if let Err(error) = waiting.await {
             let set = self.object_set(owner).await?.map(|set| set.status);
             return Err(error.context(format!("its set is {set:?}")));
@@ -403,8 +404,8 @@ impl Scene {
     /// Returns the names of the ConfigMaps that are members of any set, in order of creation.
     pub async fn members(&self) -> Result<Vec<String>> {
         let api = self.api("v1", "ConfigMap").await?;
-        let its = ListParams::default().labels("applyset.kubernetes.io/part-of");
-        let mut all = api.list(&its).await?.items;
+        let selector = ListParams::default().labels("applyset.kubernetes.io/part-of");
+        let mut all = api.list(&selector).await?.items;
         all.sort_by_key(|object| {
             let version = object.resource_version().unwrap_or_default();
             version.parse::<u64>().unwrap_or_default()
@@ -421,14 +422,14 @@ pub fn entry(name: &str, text: &str) -> Value {
 }
 
 /// Converts a test name to a namespace name.
-fn short(name: &str) -> String {
+fn namespace_name(name: &str) -> String {
     let name: String = name.replace('_', "-").chars().take(40).collect();
     name.trim_end_matches('-').to_owned()
 }
 
-/// Returns an entry for a ConfigMap that depends on `others`.
-pub fn after(name: &str, text: &str, others: &[&str]) -> Value {
+/// Returns an entry for a ConfigMap that depends on `dependencies`.
+pub fn entry_after(name: &str, text: &str, dependencies: &[&str]) -> Value {
     let mut entry = entry(name, text);
-    entry["dependsOn"] = json!(others);
+    entry["dependsOn"] = json!(dependencies);
     entry
 }

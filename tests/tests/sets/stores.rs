@@ -8,7 +8,7 @@ use expect_test::expect;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both};
 
 /// Returns an entry for a key of the config store.
 pub fn key(scene: &Scene, name: &str, value: &str) -> Value {
@@ -48,9 +48,9 @@ impl Scene {
 
     /// Returns when a key has this value.
     async fn until_value(&self, name: &str, value: Option<&str>) -> Result<()> {
-        let what = format!("{name} is {value:?}");
+        let description = format!("{name} is {value:?}");
         self.world
-            .until(&what, || async {
+            .until(&description, || async {
                 Ok(self.value(name).await?.as_deref() == value)
             })
             .await
@@ -88,7 +88,7 @@ on_both!(
         scene.with_stores().await?;
         let mut password = secret(&scene, "password");
         password["dependsOn"] = json!(["limits"]);
-        let all = json!([key(&scene, "limits", "10"), password, after("web", "1", &["password"])]);
+        let all = json!([key(&scene, "limits", "10"), password, entry_after("web", "1", &["password"])]);
         scene.owner("shop", all).await?;
         let status = scene.until_state("shop", "Ready").await?;
         assert_eq!((status.objects, status.ready), (3, 3));
@@ -323,7 +323,7 @@ on_both!(
         state["onExisting"] = json!("createOnly");
         state["readyWhen"] = json!("object.value == 'done'");
         scene.put("state", "pending").await?;
-        scene.owner("shop", json!([state, after("web", "1", &["state"])])).await?;
+        scene.owner("shop", json!([state, entry_after("web", "1", &["state"])])).await?;
         scene.until_reason("shop", "object.value == 'done' is false").await?;
         scene.put("state", "done").await?;
         scene.until_state("shop", "Ready").await?;

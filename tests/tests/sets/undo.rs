@@ -9,7 +9,7 @@ use configurator_host::preview::{PreviewRequest, Subject};
 use expect_test::expect;
 use serde_json::{Value, json};
 
-use crate::plans::{login, with};
+use crate::plans::{login, merged};
 use crate::scene::{CONFIG_MAP, Scene, entry, on_both};
 
 fn keep_history(object: &mut Value) {
@@ -17,7 +17,7 @@ fn keep_history(object: &mut Value) {
 }
 
 impl Scene {
-    fn undoing(&self, to: Option<u64>) -> PreviewRequest {
+    fn undo_request(&self, to: Option<u64>) -> PreviewRequest {
         self.request(Subject::Undone {
             owner: self.key("web"),
             to,
@@ -42,7 +42,7 @@ impl Scene {
         .map(drop)
     }
 
-    async fn until_a(&self, text: &str) -> Result<()> {
+    async fn until_text_of_a(&self, text: &str) -> Result<()> {
         self.until_field(CONFIG_MAP, "a", "/data/text", json!(text))
             .await
             .map(drop)
@@ -66,7 +66,7 @@ async fn hold(scene: Scene) -> Result<()> {
         })
         .await?;
     scene
-        .ready(json!([entry("a", "1"), entry("old", "1"), login("one")]))
+        .apply_until_ready(json!([entry("a", "1"), entry("old", "1"), login("one")]))
         .await?;
     scene
         .owner(
@@ -77,7 +77,7 @@ async fn hold(scene: Scene) -> Result<()> {
     scene.until_revision(2, "Ready", false).await?;
     // The run updates the history after it has published the status.
     scene.world.settled(&[&scene.name]).await?;
-    let planned = scene.check_plan(scene.undoing(None), expect![[r#"
+    let planned = scene.check_plan(scene.undo_request(None), expect![[r#"
         ConfigMap NS/web
           cannot be restored: ConfigMap NS/old is created again; the data in its volumes and its generated values are not restored
           cannot be restored: the kubernetes request "flush" was sent and is not reversed
@@ -91,7 +91,7 @@ async fn hold(scene: Scene) -> Result<()> {
         Plan for 1 owner: 1 to create, 2 to update, 1 to delete.
     "#]]).await?;
     assert_eq!(
-        scene.world.previewer.undo(scene.undoing(None)).await?,
+        scene.world.previewer.undo(scene.undo_request(None)).await?,
         planned
     );
     scene.until_revision(2, "Ready", true).await?;
@@ -104,10 +104,10 @@ async fn hold(scene: Scene) -> Result<()> {
     scene
         .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "drift"}}))
         .await?;
-    scene.until_a("1").await?;
+    scene.until_text_of_a("1").await?;
     scene.owner("web", json!([entry("a", "3")])).await?;
     scene.until_revision(4, "Ready", false).await?;
-    scene.until_a("3").await?;
+    scene.until_text_of_a("3").await?;
 
     let history = scene.history_name().await?;
     assert!(scene.world.has_secret(&history).await?);
@@ -120,18 +120,18 @@ on_both!(an_undo_holds_until_the_owner_changes, hold);
 
 async fn release(scene: Scene) -> Result<()> {
     scene.configure(keep_history).await?;
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     scene
         .owner(
             "web",
-            json!([with(entry("a", "stuck"), json!({"readyWhen": "false"}))]),
+            json!([merged(entry("a", "stuck"), json!({"readyWhen": "false"}))]),
         )
         .await?;
     for revision in [2, 4, 6] {
         scene.until_revision(revision, "Progressing", false).await?;
-        scene.world.previewer.undo(scene.undoing(None)).await?;
+        scene.world.previewer.undo(scene.undo_request(None)).await?;
         scene.until_revision(revision, "Ready", true).await?;
-        scene.until_a("1").await?;
+        scene.until_text_of_a("1").await?;
         match revision {
             2 => drop(
                 scene
@@ -152,7 +152,7 @@ async fn release(scene: Scene) -> Result<()> {
                     .await?
             }
         }
-        scene.until_a("stuck").await?;
+        scene.until_text_of_a("stuck").await?;
     }
     scene.world.stop().await
 }
@@ -166,14 +166,14 @@ async fn refusals(scene: Scene) -> Result<()> {
         scene
             .world
             .previewer
-            .undo(scene.undoing(to))
+            .undo(scene.undo_request(to))
             .await
             .unwrap_err()
             .to_string()
             .replace(&scene.name, "NS")
     };
     scene.configure(keep_history).await?;
-    scene.ready(json!([entry("a", "1")])).await?;
+    scene.apply_until_ready(json!([entry("a", "1")])).await?;
     expect!["NS/web has no earlier revision that was ready and fits into spec.sets.undo.maxBytes"]
         .assert_eq(&refusal(None).await);
     for revision in 2..=4 {
@@ -226,7 +226,7 @@ async fn tokens(scene: Scene) -> Result<()> {
             .plan(scene.request(Subject::All))
             .await?;
         assert_eq!(
-            scene.show(&preview),
+            scene.render(&preview),
             "Plan for 1 owner: no changes.\n",
             "{annotation}"
         );
@@ -244,9 +244,9 @@ async fn tokens(scene: Scene) -> Result<()> {
         check_ignored(forged).await?;
     }
 
-    scene.world.previewer.undo(scene.undoing(None)).await?;
+    scene.world.previewer.undo(scene.undo_request(None)).await?;
     scene.until_revision(3, "Ready", true).await?;
-    scene.until_a("2").await?;
+    scene.until_text_of_a("2").await?;
     let set = scene.object_set("web").await?.unwrap();
     assert_eq!(set.spec.termination_policy, "DoNotTerminate");
 
@@ -256,7 +256,7 @@ async fn tokens(scene: Scene) -> Result<()> {
     let altered = signed.replace("3:2:", "3:1:");
     scene.annotate("web", marks::UNDO, Some(&altered)).await?;
     scene.until_revision(5, "Ready", false).await?;
-    scene.until_a("3").await?;
+    scene.until_text_of_a("3").await?;
     scene.world.stop().await
 }
 on_both!(

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::scene::{Scene, entry, on_both};
 
 /// Declares the Configurator with these options of sets.
-async fn with(scene: &Scene, options: Value) -> Result<()> {
+async fn configure_sets(scene: &Scene, options: Value) -> Result<()> {
     let change = |object: &mut Value| object["spec"]["sets"] = options;
     scene.configure(change).await
 }
@@ -17,7 +17,7 @@ on_both!(
     members_that_are_not_watched_are_listed,
     async |scene: Scene| {
         scene.define_things().await?;
-        with(&scene, json!({"maxWatches": 1, "pollInterval": "1s"})).await?;
+        configure_sets(&scene, json!({"maxWatches": 1, "pollInterval": "1s"})).await?;
         let thing = |name: &str| json!({"name": name, "readyWhen": "exists", "object": {
             "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": name}, "spec": {"size": 1},
         }});
@@ -43,7 +43,7 @@ on_both!(
     /// One watch covers the members in many namespaces.
     members_in_many_namespaces_need_one_watch,
     async |scene: Scene| {
-        with(&scene, json!({"maxWatches": 1, "pollInterval": "1h"})).await?;
+        configure_sets(&scene, json!({"maxWatches": 1, "pollInterval": "1h"})).await?;
         let namespaces: Vec<String> = (0..9).map(|number| format!("{}-{number}", scene.name)).collect();
         let mut entries = Vec::new();
         for namespace in &namespaces {

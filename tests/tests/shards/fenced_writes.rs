@@ -14,15 +14,15 @@ use crate::fleet::Fleet;
 async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     let mut recorder = None;
     let mut fleet = Fleet::open(2).await?.with_config_store(|inner| {
-        let before = RecordingConfigStore::wrap(inner);
-        let store = before.store();
-        recorder = Some(before);
+        let recording = RecordingConfigStore::wrap(inner);
+        let store = recording.store();
+        recorder = Some(recording);
         store
     });
     let recorder = recorder.unwrap();
     fleet.join("a").await?;
     fleet.join("b").await?;
-    fleet.shared_out().await?;
+    fleet.until_balanced().await?;
     let client = fleet.client();
     apply(&client, &definition("Thing")).await?;
     let machine = json!({
@@ -51,8 +51,8 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
         });
         apply(&client, &thing).await?;
     }
-    fleet.make(6).await?;
-    fleet.done().await?;
+    fleet.create_objects(6).await?;
+    fleet.until_done().await?;
     let stored = |prefix: &str, number: usize| {
         let is_put = |(write, _): &(Write, usize)| matches!(write, Write::Put(key, _) if key.starts_with(prefix));
         let keys: std::collections::BTreeSet<String> = recorder
@@ -76,17 +76,17 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
         configurator_host::objects::api(&client, "example.org/v1", "Thing", "default").await?;
     things.delete("thing-0", &DeleteParams::default()).await?;
     fleet.delete("object-0").await?;
-    fleet.gone("object-0").await?;
+    fleet.until_cleaned_up("object-0").await?;
     fleet.leave("a").await?;
     fleet.leave("b").await?;
     things.delete("thing-1", &DeleteParams::default()).await?;
     fleet.delete("object-1").await?;
     fleet.join("c").await?;
-    fleet.shared_out().await?;
-    fleet.gone("object-1").await?;
-    let left = async |prefix: &str| anyhow::Ok(recorder.kept(prefix).await?.len());
+    fleet.until_balanced().await?;
+    fleet.until_cleaned_up("object-1").await?;
+    let remaining = async |prefix: &str| anyhow::Ok(recorder.scan(prefix).await?.len());
     until("the records of deleted objects are removed", async || {
-        Ok(left("revisions/").await? == 4 && left("ledger/").await? == 4)
+        Ok(remaining("revisions/").await? == 4 && remaining("ledger/").await? == 4)
     })
     .await?;
     let configurators: Api<configurator_host::resource::ClusterConfigurator> =
@@ -95,7 +95,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
         .delete_collection(&DeleteParams::default(), &ListParams::default())
         .await?;
     until("the ledger is removed", async || {
-        Ok(left("ledger/").await? == 0)
+        Ok(remaining("ledger/").await? == 0)
     })
     .await?;
     fleet.stop().await?;

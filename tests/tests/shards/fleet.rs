@@ -18,7 +18,7 @@ use configurator_host::shards::Sharding;
 use configurator_host::sinks::configstore::ConfigStore;
 use configurator_store::Store;
 use configurator_tests::configurator::scripted;
-use configurator_tests::world::{Place, Servers, World, until};
+use configurator_tests::world::{Servers, StoreLocation, World, until};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::journal::Journal;
-use crate::partition::Way;
+use crate::partition::ApiConnection;
 
 /// Several hosts.
 pub struct Fleet {
@@ -45,7 +45,7 @@ pub struct Fleet {
 
 struct Member {
     world: World,
-    way: watch::Sender<bool>,
+    is_connected: watch::Sender<bool>,
     group: String,
 }
 
@@ -79,11 +79,11 @@ impl Fleet {
     pub async fn open(shards: u16) -> Result<Self> {
         let store = Store::memory();
         let (server, servers) = watch::channel(serve(&store).await?);
-        let (way, _) = Way::to(servers);
+        let (connection, _) = ApiConnection::new(servers);
         let servers = Servers {
-            cluster: Client::new(way, "default").into(),
+            cluster: Client::new(connection, "default").into(),
             server: None,
-            ..Place::default().open().await?
+            ..StoreLocation::default().open().await?
         };
         Ok(Self {
             journal: Journal::default(),
@@ -100,9 +100,9 @@ impl Fleet {
     /// Wraps the config store with `wrap`.
     pub fn with_config_store(
         mut self,
-        before: impl FnOnce(Arc<dyn ConfigStore>) -> Arc<dyn ConfigStore>,
+        wrap: impl FnOnce(Arc<dyn ConfigStore>) -> Arc<dyn ConfigStore>,
     ) -> Self {
-        self.servers.config = before(self.servers.config);
+        self.servers.config = wrap(self.servers.config);
         self
     }
 
@@ -121,30 +121,38 @@ impl Fleet {
 
     /// Applies the Configurator with changes.
     pub async fn configure(&self, change: impl FnOnce(&mut Value)) -> Result<()> {
-        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
+        let any_host = self
+            .hosts
+            .values()
+            .next()
+            .context("the fleet has no hosts")?;
         let mut shared = configurator();
         change(&mut shared);
-        anyone.world.apply(&shared).await
+        any_host.world.apply(&shared).await
     }
 
-    /// Waits until `holds` returns true for the Configurator's status.
+    /// Waits until `predicate` returns true for the Configurator's status.
     pub async fn until_status(
         &self,
-        what: &str,
-        holds: impl Fn(&ConfiguratorStatus) -> bool,
+        description: &str,
+        predicate: impl Fn(&ConfiguratorStatus) -> bool,
     ) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
-        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
+        let any_host = self
+            .hosts
+            .values()
+            .next()
+            .context("the fleet has no hosts")?;
         let is_met = async || {
             let status = api.get("shared").await?.status.unwrap_or_default();
-            Ok(holds(&status))
+            Ok(predicate(&status))
         };
-        anyone.world.until(what, is_met).await
+        any_host.world.until(description, is_met).await
     }
 
     /// Returns the Configurators that a host leaves to others because of its scope.
-    pub fn outside(&self, host: &str) -> BTreeSet<String> {
-        self.hosts[host].world.report().outside
+    pub fn out_of_scope(&self, host: &str) -> BTreeSet<String> {
+        self.hosts[host].world.report().out_of_scope
     }
 
     /// Adds a host.
@@ -155,9 +163,9 @@ impl Fleet {
 
     /// Adds a host to the named group, with the group's scope.
     pub async fn join_group(&mut self, group: &str, name: &str, scope: HostScope) -> Result<()> {
-        let (way, open) = Way::to(self.server.subscribe());
+        let (connection, is_connected) = ApiConnection::new(self.server.subscribe());
         let servers = Servers {
-            cluster: Client::new(way, "default").into(),
+            cluster: Client::new(connection, "default").into(),
             ..self.servers.clone()
         };
         let mut sharding = Sharding::new("default", name);
@@ -175,8 +183,8 @@ impl Fleet {
                 .sharding(sharding)
                 .scope(scope)
                 .unselected(Unselected::Allowed)
-                .observer(journal.of(name))
-                .decorate_sinks(move |sinks| journal.before(&host, sinks))
+                .observer(journal.observer(name))
+                .decorate_sinks(move |sinks| journal.wrap_sinks(&host, sinks))
                 .clock(VirtualClock::starting_at(Timestamp::from_millis(0)))
                 .call_mode(CallMode::Inline)
         })
@@ -186,7 +194,7 @@ impl Fleet {
         }
         let member = Member {
             world,
-            way: open,
+            is_connected,
             group: group.to_owned(),
         };
         self.hosts.insert(name.to_owned(), member);
@@ -210,10 +218,13 @@ impl Fleet {
                 .split(',')
                 .map(|host| host.split('-').next().unwrap_or_default())
                 .collect();
-            let of = annotation("configurator").unwrap_or_default();
+            let configurator_name = annotation("configurator").unwrap_or_default();
             let spec = lease.spec.clone().unwrap_or_default();
             let group = spec.holder_identity.unwrap_or_default();
-            lines.push(format!("{of}: {group}, hosts {}", hosts.join(" ")));
+            lines.push(format!(
+                "{configurator_name}: {group}, hosts {}",
+                hosts.join(" ")
+            ));
         }
         Ok(lines.join("\n"))
     }
@@ -250,40 +261,46 @@ impl Fleet {
 
     /// Returns the number of Lease rollbacks that the hosts have detected.
     pub fn rollbacks(&self) -> u64 {
-        let of = |member: &Member| {
+        let rollbacks_of = |member: &Member| {
             let line = member.world.metric("configurator_lease_rollbacks_total ");
             let number = line.split(' ').next_back().unwrap_or_default();
             number.parse().unwrap_or(0)
         };
-        self.hosts.values().map(of).sum()
+        self.hosts.values().map(rollbacks_of).sum()
     }
 
     /// Kills a host, as if its machine had failed.
     pub async fn kill(&mut self, name: &str) -> Result<()> {
         self.hosts
-            .remove(name).context("unknown host")?.world.kill()
+            .remove(name)
+            .context("unknown host")?
+            .world
+            .kill()
             .await
     }
 
     /// Stops a host gracefully.
     pub async fn leave(&mut self, name: &str) -> Result<()> {
         self.hosts
-            .remove(name).context("unknown host")?.world.stop()
+            .remove(name)
+            .context("unknown host")?
+            .world
+            .stop()
             .await
     }
 
     /// Disconnects a host from the API.
-    pub fn cut_off(&self, name: &str) {
-        self.hosts[name].way.send_replace(false);
+    pub fn disconnect(&self, name: &str) {
+        self.hosts[name].is_connected.send_replace(false);
     }
 
     /// Reconnects a host to the API.
     pub fn reconnect(&self, name: &str) {
-        self.hosts[name].way.send_replace(true);
+        self.hosts[name].is_connected.send_replace(true);
     }
 
     /// Overwrites the holder of one of a host's Leases.
-    pub async fn rob(&self, name: &str) -> Result<()> {
+    pub async fn steal_lease(&self, name: &str) -> Result<()> {
         let leases: Api<Lease> = Api::default_namespaced(self.servers.cluster.client.clone());
         for lease in leases.list(&ListParams::default()).await? {
             let spec = lease.spec.clone().unwrap_or_default();
@@ -306,13 +323,13 @@ impl Fleet {
         number.parse().unwrap_or_default()
     }
 
-    /// Waits until `holds` returns true.
-    pub async fn until(&self, what: &str, holds: impl Fn() -> bool) -> Result<()> {
-        until(what, async || Ok(holds())).await
+    /// Waits until `predicate` returns true.
+    pub async fn until(&self, description: &str, predicate: impl Fn() -> bool) -> Result<()> {
+        until(description, async || Ok(predicate())).await
     }
 
     /// Returns when every host has its share of the shards.
-    pub async fn shared_out(&self) -> Result<()> {
+    pub async fn until_balanced(&self) -> Result<()> {
         let all = usize::from(self.shards);
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, member) in &self.hosts {
@@ -320,17 +337,17 @@ impl Fleet {
         }
         self.until("the shards are balanced", || {
             groups.values().all(|hosts| {
-                let most = all.div_ceil(hosts.len());
+                let max_load = all.div_ceil(hosts.len());
                 let loads = hosts.iter().map(|name| self.shards_of(name));
                 let loads: Vec<usize> = loads.collect();
-                loads.iter().sum::<usize>() == all && loads.iter().all(|load| *load <= most)
+                loads.iter().sum::<usize>() == all && loads.iter().all(|load| *load <= max_load)
             })
         })
         .await
     }
 
     /// Waits until the other hosts have taken over the shards of a host.
-    pub async fn taken_over(&self, name: &str) -> Result<()> {
+    pub async fn until_taken_over(&self, name: &str) -> Result<()> {
         self.until("the shards are taken over", || {
             let others = self.hosts.keys().filter(|other| *other != name);
             let load: usize = others.map(|other| self.shards_of(other)).sum();
@@ -344,7 +361,7 @@ impl Fleet {
     }
 
     /// Creates `number` objects.
-    pub async fn make(&mut self, number: usize) -> Result<()> {
+    pub async fn create_objects(&mut self, number: usize) -> Result<()> {
         for index in 0..number {
             self.objects.insert(format!("object-{index}"), 0);
         }
@@ -377,8 +394,9 @@ impl Fleet {
     }
 
     /// Waits until the latest version of every object has had a successful run.
-    pub async fn done(&self) -> Result<()> {
-        let is_done = |(name, number): (&String, &u64)| self.journal.done(name) == Some(*number);
+    pub async fn until_done(&self) -> Result<()> {
+        let is_done =
+            |(name, number): (&String, &u64)| self.journal.last_succeeded(name) == Some(*number);
         let waited = self
             .until("every object is done", || self.objects.iter().all(is_done))
             .await;
@@ -390,13 +408,17 @@ impl Fleet {
     }
 
     /// Returns when nothing is left of an object in the config store.
-    pub async fn gone(&self, name: &str) -> Result<()> {
-        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
+    pub async fn until_cleaned_up(&self, name: &str) -> Result<()> {
+        let any_host = self
+            .hosts
+            .values()
+            .next()
+            .context("the fleet has no hosts")?;
         let key = format!("basic/first-{name}");
-        anyone
+        any_host
             .world
             .until("the object's key is deleted", async || {
-                let keys = anyone.world.keys().await?;
+                let keys = any_host.world.keys().await?;
                 Ok(keys.iter().all(|(found, _)| *found != key))
             })
             .await
@@ -405,17 +427,21 @@ impl Fleet {
     /// Returns the Configurator's status once it covers every object and host.
     pub async fn status(&self) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
-        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
+        let any_host = self
+            .hosts
+            .values()
+            .next()
+            .context("the fleet has no hosts")?;
         let read = async || anyhow::Ok(api.get("shared").await?.status.unwrap_or_default());
-        anyone
+        any_host
             .world
             .until("the status covers all objects and hosts", async || {
                 let status = read().await?;
                 let counts = status.counts.unwrap_or_default();
-                let of_hosts: u64 = status.hosts.iter().map(|host| host.counts.objects).sum();
+                let total: u64 = status.hosts.iter().map(|host| host.counts.objects).sum();
                 Ok(status.hosts.len() == self.hosts.len()
                     && counts.objects == self.objects.len() as u64
-                    && of_hosts == counts.objects)
+                    && total == counts.objects)
             })
             .await?;
         let status = read().await?;
@@ -431,7 +457,7 @@ impl Fleet {
             .collect();
         // The API lists the hosts in order of arrival.
         let mut hosts = status.hosts;
-        hosts.sort_by(|one, other| one.name.cmp(&other.name));
+        hosts.sort_by(|left, right| left.name.cmp(&right.name));
         for host in hosts {
             let name = host.name.split('-').next().unwrap_or_default();
             lines.push(format!("{name}: shards {}", host.shards));

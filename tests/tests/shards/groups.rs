@@ -18,23 +18,23 @@ const GROUPS: [(&str, [&str; 2]); 2] = [("gold", ["a", "b"]), ("silver", ["c", "
 /// The number of times that the group that runs the Configurator is killed or cut off.
 const ROUNDS: usize = 6;
 
-fn of_tier(tier: &str) -> HostScope {
+fn tier_scope(tier: &str) -> HostScope {
     HostScope::default().selector(Expression::Equal("tier".into(), tier.into()).into())
 }
 
-async fn groups(scope: impl Fn(&str) -> HostScope) -> Result<Fleet> {
+async fn start_groups(scope: impl Fn(&str) -> HostScope) -> Result<Fleet> {
     let mut fleet = Fleet::open(2).await?;
     for (group, hosts) in GROUPS {
         for host in hosts {
             fleet.join_group(group, host, scope(group)).await?;
         }
     }
-    fleet.shared_out().await?;
+    fleet.until_balanced().await?;
     Ok(fleet)
 }
 
 /// Returns the index of the group that has handled objects since `before`. Panics if both have.
-fn runner(fleet: &Fleet, before: &[usize; 2]) -> usize {
+fn active_group(fleet: &Fleet, before: &[usize; 2]) -> usize {
     let now = loads(fleet);
     let done = [now[0] - before[0], now[1] - before[1]];
     assert!(
@@ -48,8 +48,8 @@ fn runner(fleet: &Fleet, before: &[usize; 2]) -> usize {
 fn loads(fleet: &Fleet) -> [usize; 2] {
     let loads = fleet.journal.loads();
     GROUPS.map(|(_, hosts)| {
-        let of = hosts.iter().map(|host| loads.get(*host).copied());
-        of.map(Option::unwrap_or_default).sum()
+        let host_loads = hosts.iter().map(|host| loads.get(*host).copied());
+        host_loads.map(Option::unwrap_or_default).sum()
     })
 }
 
@@ -60,62 +60,62 @@ fn labels(tier: &str) -> Patch<Value> {
 /// The hosts of one group are killed or cut off in turn, while objects change.
 #[tokio::test(start_paused = true)]
 async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
-    let mut fleet = groups(|_| HostScope::default()).await?;
-    fleet.make(20).await?;
-    fleet.done().await?;
-    let mut at = runner(&fleet, &[0, 0]);
+    let mut fleet = start_groups(|_| HostScope::default()).await?;
+    fleet.create_objects(20).await?;
+    fleet.until_done().await?;
+    let mut active = active_group(&fleet, &[0, 0]);
     for round in 0..ROUNDS {
         let before = loads(&fleet);
         fleet.change_all().await?;
-        fleet.done().await?;
-        assert_eq!(runner(&fleet, &before), at, "round {round}");
-        let (group, hosts) = GROUPS[at];
+        fleet.until_done().await?;
+        assert_eq!(active_group(&fleet, &before), active, "round {round}");
+        let (group, hosts) = GROUPS[active];
         if round % 2 == 0 {
             for host in hosts {
                 fleet.kill(host).await?;
             }
             fleet.change_all().await?;
-            fleet.done().await?;
+            fleet.until_done().await?;
             for host in hosts {
                 fleet.join_group(group, host, HostScope::default()).await?;
             }
         } else {
             for host in hosts {
-                fleet.cut_off(host);
+                fleet.disconnect(host);
             }
             // Keep runs in progress, whenever the leases expire.
             for _ in 0..6 {
                 fleet.change_all().await?;
                 tokio::time::sleep(Duration::from_secs(3)).await;
             }
-            fleet.done().await?;
+            fleet.until_done().await?;
             fleet.change_all().await?;
             for host in hosts {
                 fleet.reconnect(host);
             }
         }
-        fleet.shared_out().await?;
-        fleet.done().await?;
-        at = 1 - at;
+        fleet.until_balanced().await?;
+        fleet.until_done().await?;
+        active = 1 - active;
     }
     fleet.stop().await
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_host_that_is_left_keeps_the_claim() -> Result<()> {
-    let mut fleet = groups(|_| HostScope::default()).await?;
-    fleet.make(20).await?;
-    fleet.done().await?;
-    let at = runner(&fleet, &[0, 0]);
-    let (group, [first, second]) = GROUPS[at];
+async fn the_last_host_of_a_group_keeps_the_claim() -> Result<()> {
+    let mut fleet = start_groups(|_| HostScope::default()).await?;
+    fleet.create_objects(20).await?;
+    fleet.until_done().await?;
+    let active = active_group(&fleet, &[0, 0]);
+    let (group, [first, second]) = GROUPS[active];
     fleet.leave(first).await?;
     let before = loads(&fleet);
     fleet.change_all().await?;
-    fleet.done().await?;
-    assert_eq!(runner(&fleet, &before), at);
+    fleet.until_done().await?;
+    assert_eq!(active_group(&fleet, &before), active);
     // The next host that joins removes a dead host from the claim.
     fleet.join_group(group, first, HostScope::default()).await?;
-    fleet.shared_out().await?;
+    fleet.until_balanced().await?;
     fleet
         .until_claims(&format!("shared: {group}, hosts {first} {second}"))
         .await?;
@@ -124,55 +124,63 @@ async fn one_host_that_is_left_keeps_the_claim() -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn a_cluster_configurator_moves_with_its_labels() -> Result<()> {
-    let mut fleet = groups(of_tier).await?;
+    let mut fleet = start_groups(tier_scope).await?;
     fleet
         .configure(|shared| shared["metadata"]["labels"] = json!({"tier": "gold"}))
         .await?;
-    fleet.make(20).await?;
-    fleet.done().await?;
-    assert_eq!(runner(&fleet, &[0, 0]), 0);
+    fleet.create_objects(20).await?;
+    fleet.until_done().await?;
+    assert_eq!(active_group(&fleet, &[0, 0]), 0);
     fleet.until_claims("shared: gold, hosts a b").await?;
-    let outside = |fleet: &Fleet| ["a", "c"].map(|host| fleet.outside(host).len());
+    let outside = |fleet: &Fleet| ["a", "c"].map(|host| fleet.out_of_scope(host).len());
     assert_eq!(outside(&fleet), [0, 1]);
 
     // Runs are in progress when the Configurator moves.
     fleet.change_all().await?;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    let all: Api<ClusterConfigurator> = Api::all(fleet.client());
+    let configurators: Api<ClusterConfigurator> = Api::all(fleet.client());
     let params = PatchParams::default();
-    all.patch("shared", &params, &labels("silver")).await?;
+    configurators
+        .patch("shared", &params, &labels("silver"))
+        .await?;
     fleet.until_claims("shared: silver, hosts c d").await?;
-    fleet.done().await?;
+    fleet.until_done().await?;
     let before = loads(&fleet);
     fleet.change_all().await?;
-    fleet.done().await?;
-    assert_eq!(runner(&fleet, &before), 1);
+    fleet.until_done().await?;
+    assert_eq!(active_group(&fleet, &before), 1);
     assert_eq!(outside(&fleet), [1, 0]);
     fleet
-        .until_status("the status lists only the hosts of the new group", |status| {
-            let hosts: BTreeSet<&str> = status.hosts.iter().map(|host| &host.name[..1]).collect();
-            hosts == BTreeSet::from(["c", "d"])
-        })
+        .until_status(
+            "the status lists only the hosts of the new group",
+            |status| {
+                let hosts: BTreeSet<&str> =
+                    status.hosts.iter().map(|host| &host.name[..1]).collect();
+                hosts == BTreeSet::from(["c", "d"])
+            },
+        )
         .await?;
 
     // No group selects these labels, so no group runs the Configurator.
-    all.patch("shared", &params, &labels("bronze")).await?;
+    configurators
+        .patch("shared", &params, &labels("bronze"))
+        .await?;
     fleet.until_claims("").await?;
     fleet.stop().await
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_configurator_moves_with_the_labels_of_its_namespace_alone() -> Result<()> {
-    let mut fleet = groups(of_tier).await?;
+async fn a_configurator_moves_only_with_the_labels_of_its_namespace() -> Result<()> {
+    let mut fleet = start_groups(tier_scope).await?;
     let namespaces: Api<Namespace> = Api::all(fleet.client());
     let params = PatchParams::default();
-    let of_default = |tier: &str| {
+    let label_namespace = |tier: &str| {
         let patch = labels(tier);
         let namespaces = namespaces.clone();
         let params = params.clone();
         async move { namespaces.patch("default", &params, &patch).await }
     };
-    of_default("gold").await?;
+    label_namespace("gold").await?;
     fleet
         .configure(|shared| {
             shared["kind"] = json!("Configurator");
@@ -181,24 +189,26 @@ async fn a_configurator_moves_with_the_labels_of_its_namespace_alone() -> Result
             shared["metadata"]["labels"] = json!({"tier": "silver"});
         })
         .await?;
-    fleet.make(20).await?;
-    fleet.done().await?;
-    assert_eq!(runner(&fleet, &[0, 0]), 0);
+    fleet.create_objects(20).await?;
+    fleet.until_done().await?;
+    assert_eq!(active_group(&fleet, &[0, 0]), 0);
     fleet
         .until_claims("default/shared: gold, hosts a b")
         .await?;
 
-    of_default("silver").await?;
+    label_namespace("silver").await?;
     fleet
         .until_claims("default/shared: silver, hosts c d")
         .await?;
     let before = loads(&fleet);
     fleet.change_all().await?;
-    fleet.done().await?;
-    assert_eq!(runner(&fleet, &before), 1);
+    fleet.until_done().await?;
+    assert_eq!(active_group(&fleet, &before), 1);
 
-    let all: Api<Configurator> = Api::default_namespaced(fleet.client());
-    all.delete("shared", &DeleteParams::default()).await?;
+    let configurators: Api<Configurator> = Api::default_namespaced(fleet.client());
+    configurators
+        .delete("shared", &DeleteParams::default())
+        .await?;
     fleet.until_claims("").await?;
     fleet.stop().await
 }
@@ -209,8 +219,10 @@ async fn the_claim_of_a_configurator_deleted_while_no_host_was_running_is_remove
     fleet.join("a").await?;
     fleet.until_claims("shared: configurator, hosts a").await?;
     fleet.kill("a").await?;
-    let all: Api<ClusterConfigurator> = Api::all(fleet.client());
-    all.delete("shared", &DeleteParams::default()).await?;
+    let configurators: Api<ClusterConfigurator> = Api::all(fleet.client());
+    configurators
+        .delete("shared", &DeleteParams::default())
+        .await?;
     fleet
         .join_group(
             "configurator",

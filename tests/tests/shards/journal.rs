@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::run::{Finish, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_host::sinks::configstore::Fence;
@@ -26,24 +26,24 @@ pub struct Journal {
 #[derive(Default)]
 struct JournalState {
     /// The host that has a request in flight, by object.
-    under_way: HashMap<String, String>,
+    in_flight: HashMap<String, String>,
     /// The fences of each shard, in the order in which requests first used them.
     tenures: HashMap<String, Vec<Fence>>,
     /// The fence and content of the last request, by object.
     sent: HashMap<String, (Fence, String)>,
     /// The number and the host of the last successful run, by object.
-    done: BTreeMap<String, (u64, String)>,
+    last_succeeded: BTreeMap<String, (u64, String)>,
     /// The number of successful runs of new content, by host.
     loads: BTreeMap<String, usize>,
     hand_overs: usize,
-    wrong: Vec<String>,
+    violations: Vec<String>,
 }
 
 impl Journal {
     /// Wraps a host's sinks to record its requests.
-    pub fn before(&self, host: &str, sinks: Sinks) -> Sinks {
+    pub fn wrap_sinks(&self, host: &str, sinks: Sinks) -> Sinks {
         let watch = |inner| -> Arc<dyn Sink> {
-            Arc::new(Watched {
+            Arc::new(JournaledSink {
                 journal: self.clone(),
                 host: host.to_owned(),
                 inner,
@@ -56,16 +56,19 @@ impl Journal {
     }
 
     /// Returns an observer that records how a host's runs end.
-    pub fn of(&self, host: &str) -> Ends {
-        Ends {
+    pub fn observer(&self, host: &str) -> JournalObserver {
+        JournalObserver {
             journal: self.clone(),
             host: host.to_owned(),
         }
     }
 
     /// Returns the number that the object had in its last successful run.
-    pub fn done(&self, object: &str) -> Option<u64> {
-        self.state().done.get(object).map(|(number, _)| *number)
+    pub fn last_succeeded(&self, object: &str) -> Option<u64> {
+        self.state()
+            .last_succeeded
+            .get(object)
+            .map(|(number, _)| *number)
     }
 
     /// Returns the number of successful runs of new content on each host.
@@ -80,8 +83,8 @@ impl Journal {
 
     /// Panics if a violation was recorded.
     pub fn check(&self) {
-        let wrong = &self.state().wrong;
-        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+        let violations = &self.state().violations;
+        assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
 
     fn state(&self) -> MutexGuard<'_, JournalState> {
@@ -89,39 +92,42 @@ impl Journal {
     }
 }
 
-struct Watched {
+struct JournaledSink {
     journal: Journal,
     host: String,
     inner: Arc<dyn Sink>,
 }
 
 /// Marks a request as in flight until it is dropped.
-struct UnderWay<'a> {
+struct InFlightGuard<'a> {
     journal: &'a Journal,
     object: &'a str,
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
-        self.journal.state().under_way.remove(self.object);
+        self.journal.state().in_flight.remove(self.object);
     }
 }
 
 #[async_trait]
-impl Sink for Watched {
+impl Sink for JournaledSink {
     async fn execute(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         if operation.is_mutating() {
             let mut state = self.journal.state();
             let other = state
-                .under_way
+                .in_flight
                 .insert(scope.object.clone(), self.host.clone());
             if let Some(other) = other {
-                let at_once = format!("{} and {other} sent requests concurrently: {operation}", self.host);
-                state.wrong.push(at_once);
+                let overlap = format!(
+                    "{} and {other} sent requests concurrently: {operation}",
+                    self.host
+                );
+                state.violations.push(overlap);
             }
             let [fence] = scope.fences.as_slice() else {
                 panic!("{operation} has the fences {:?}", scope.fences);
@@ -134,25 +140,26 @@ impl Sink for Watched {
                 }
                 Some(position) if position + 1 == tenures.len() => {}
                 Some(_) => {
-                    let late = format!("{} sent a request after its tenure: {operation}", self.host);
-                    state.wrong.push(late);
+                    let late =
+                        format!("{} sent a request after its tenure: {operation}", self.host);
+                    state.violations.push(late);
                 }
             }
             let sent = (fence.clone(), format!("{operation:?}"));
             if state.sent.get(&scope.object) == Some(&sent) {
-                let doubled = format!("{} sent a request twice: {operation:?}", self.host);
-                state.wrong.push(doubled);
+                let duplicate = format!("{} sent a request twice: {operation:?}", self.host);
+                state.violations.push(duplicate);
             }
             state.sent.insert(scope.object.clone(), sent);
         }
-        let _under_way = UnderWay {
+        let _in_flight = InFlightGuard {
             journal: &self.journal,
             object: &scope.object,
         };
         tokio::time::sleep(LATENCY).await;
-        let answer = self.inner.execute(operation, scope).await;
+        let response = self.inner.execute(operation, scope).await;
         tokio::time::sleep(LATENCY).await;
-        answer
+        response
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -161,13 +168,13 @@ impl Sink for Watched {
 }
 
 /// An observer that records how a host's runs end.
-pub struct Ends {
+pub struct JournalObserver {
     journal: Journal,
     host: String,
 }
 
-impl RunObserver for Ends {
-    fn ended(&self, run: &Run, end: &RunEnd) {
+impl RunObserver for JournalObserver {
+    fn on_run_end(&self, run: &Run, end: &RunEnd) {
         if !matches!(end, RunEnd::Finished(Finish::Succeeded)) {
             return;
         }
@@ -178,7 +185,7 @@ impl RunObserver for Ends {
             let Some(Ok(number)) = number else { continue };
             let done = (number, self.host.clone());
             let name = member.key.name.clone();
-            let before = state.done.insert(name, done);
+            let before = state.last_succeeded.insert(name, done);
             if before.is_none_or(|(before, _)| before != number) {
                 *state.loads.entry(self.host.clone()).or_default() += 1;
             }

@@ -33,9 +33,9 @@ async fn every_object_is_run_by_one_of_the_hosts() -> Result<()> {
     for name in ["a", "b", "c"] {
         fleet.join(name).await?;
     }
-    fleet.shared_out().await?;
-    fleet.make(60).await?;
-    fleet.done().await?;
+    fleet.until_balanced().await?;
+    fleet.create_objects(60).await?;
+    fleet.until_done().await?;
     let loads = fleet.journal.loads();
     assert_eq!(loads.values().sum::<usize>(), 60);
     assert_eq!(loads.len(), 3, "{loads:?}");
@@ -61,14 +61,14 @@ async fn with_one_shard_the_others_stand_by() -> Result<()> {
     let mut fleet = Fleet::open(1).await?;
     fleet.join("a").await?;
     fleet.join("b").await?;
-    fleet.shared_out().await?;
-    fleet.make(20).await?;
-    fleet.done().await?;
+    fleet.until_balanced().await?;
+    fleet.create_objects(20).await?;
+    fleet.until_done().await?;
     assert_eq!(fleet.journal.loads().len(), 1);
     let leader = fleet.journal.loads().into_keys().next().unwrap();
     fleet.leave(&leader).await?;
     fleet.change_all().await?;
-    fleet.done().await?;
+    fleet.until_done().await?;
     assert_eq!(fleet.journal.loads().len(), 2);
     fleet.stop().await
 }
@@ -77,14 +77,14 @@ async fn with_one_shard_the_others_stand_by() -> Result<()> {
 async fn an_object_deleted_while_its_shard_has_no_host_is_cleaned_up() -> Result<()> {
     let mut fleet = Fleet::open(2).await?;
     fleet.join("a").await?;
-    fleet.shared_out().await?;
-    fleet.make(10).await?;
-    fleet.done().await?;
+    fleet.until_balanced().await?;
+    fleet.create_objects(10).await?;
+    fleet.until_done().await?;
     fleet.kill("a").await?;
     fleet.delete("object-3").await?;
     fleet.join("b").await?;
-    fleet.done().await?;
-    fleet.gone("object-3").await?;
+    fleet.until_done().await?;
+    fleet.until_cleaned_up("object-3").await?;
     fleet.stop().await
 }
 
@@ -95,8 +95,8 @@ async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> 
     for name in ["a", "b", "c"] {
         fleet.join(name).await?;
     }
-    fleet.shared_out().await?;
-    fleet.make(40).await?;
+    fleet.until_balanced().await?;
+    fleet.create_objects(40).await?;
     let mut round = 0;
     while fleet.journal.hand_overs() < 100 {
         let victim = ["a", "b", "c"][round % 3];
@@ -107,18 +107,18 @@ async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> 
                 fleet.join(victim).await?;
             }
             1 => {
-                fleet.cut_off(victim);
+                fleet.disconnect(victim);
                 // Keep runs in progress, whenever the leases expire.
                 for _ in 0..6 {
                     fleet.change_all().await?;
                     tokio::time::sleep(Duration::from_secs(3)).await;
                 }
-                fleet.taken_over(victim).await?;
+                fleet.until_taken_over(victim).await?;
                 fleet.change_all().await?;
                 fleet.reconnect(victim);
             }
             2 => {
-                fleet.rob(victim).await?;
+                fleet.steal_lease(victim).await?;
                 fleet.change_all().await?;
             }
             _ => {
@@ -127,8 +127,8 @@ async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> 
                 fleet.join(victim).await?;
             }
         }
-        fleet.shared_out().await?;
-        fleet.done().await?;
+        fleet.until_balanced().await?;
+        fleet.until_done().await?;
         round += 1;
         assert!(round < 200, "{}", fleet.journal.hand_overs());
     }

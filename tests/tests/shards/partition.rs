@@ -16,20 +16,20 @@ use tower::Service;
 
 /// One host's connection to the API.
 #[derive(Clone)]
-pub struct Way {
+pub struct ApiConnection {
     server: watch::Receiver<ApiServer>,
     is_open: watch::Receiver<bool>,
 }
 
-impl Way {
+impl ApiConnection {
     /// Returns a connection to the current server, and the sender that opens and closes it.
-    pub fn to(server: watch::Receiver<ApiServer>) -> (Self, watch::Sender<bool>) {
+    pub fn new(server: watch::Receiver<ApiServer>) -> (Self, watch::Sender<bool>) {
         let (open, is_open) = watch::channel(true);
         (Self { server, is_open }, open)
     }
 }
 
-impl Service<Request<Body>> for Way {
+impl Service<Request<Body>> for ApiConnection {
     type Response = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
     type Error = <ApiServer as Service<Request<Body>>>::Error;
     type Future = BoxFuture<'static, Result<Self::Response, Self::Error>>;

@@ -9,7 +9,7 @@ use configurator_tests::configurator::scripted;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
-use configurator_tests::world::PATIENCE;
+use configurator_tests::world::WAIT_TIMEOUT;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, Patch, PatchParams};
@@ -20,7 +20,7 @@ const SHARDS: u16 = 4;
 const OBJECTS: usize = 24;
 
 struct Processes {
-    about: ConnectionInfo,
+    info: ConnectionInfo,
     client: Client,
     hosts: BTreeMap<&'static str, Running>,
     folder: tempfile::TempDir,
@@ -48,10 +48,10 @@ fn configurator() -> Value {
 impl Processes {
     async fn open() -> Result<Self> {
         let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-        let about = plane.about().clone();
+        let info = plane.info().clone();
         Ok(Self {
-            client: about.client().await?,
-            about,
+            client: info.client().await?,
+            info,
             hosts: BTreeMap::new(),
             folder: tempfile::tempdir()?,
             _plane: plane,
@@ -60,7 +60,7 @@ impl Processes {
 
     /// Writes a kubeconfig that identifies the host in the audit log.
     fn kubeconfig(&self, host: &str) -> Result<PathBuf> {
-        let text = std::fs::read_to_string(&self.about.kubernetes.kubeconfig)?;
+        let text = std::fs::read_to_string(&self.info.kubernetes.kubeconfig)?;
         let mut config: Value = serde_saphyr::from_str(&text)?;
         let user = config
             .pointer_mut("/users/0/user")
@@ -75,7 +75,7 @@ impl Processes {
     }
 
     fn start(&mut self, host: &'static str) -> Result<()> {
-        let store = &self.about.store;
+        let store = &self.info.store;
         let running = Program::new("run")
             .args("--shards 4 --log-format json")
             .arg("--kubeconfig")
@@ -84,10 +84,10 @@ impl Processes {
             .arg(&store.endpoints[0])
             .arg("--modules")
             .arg(guests::folder()?)
-            .env("CONFIGURATOR_ETCD__CA", &self.about.ca)
+            .env("CONFIGURATOR_ETCD__CA", &self.info.ca)
             .env("CONFIGURATOR_ETCD__CERT", &store.cert)
             .env("CONFIGURATOR_ETCD__KEY", &store.key)
-            .envs(self.about.vault_variables())
+            .envs(self.info.vault_variables())
             .env("CONFIGURATOR_SHARDING__HOST", host)
             .env("CONFIGURATOR_SHARDING__NAMESPACE", "default")
             .env("CONFIGURATOR_SHARDING__LEASE_SECONDS", "3")
@@ -100,7 +100,9 @@ impl Processes {
     where
         K: serde::de::DeserializeOwned + Clone + std::fmt::Debug,
     {
-        let name = object["metadata"]["name"].as_str().context("the object has no name")?;
+        let name = object["metadata"]["name"]
+            .as_str()
+            .context("the object has no name")?;
         let params = PatchParams::apply("test").force();
         api.patch(name, &params, &Patch::Apply(object)).await?;
         Ok(())
@@ -123,11 +125,11 @@ impl Processes {
     async fn copies(&self) -> Result<BTreeMap<String, String>> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let copies = api.list(&ListParams::default()).await?.into_iter();
-        let of = |copy: ConfigMap| {
+        let run_of = |copy: ConfigMap| {
             let run = copy.data.as_ref()?.get("run")?.clone();
             Some((copy.name_any(), run))
         };
-        Ok(copies.filter_map(of).collect())
+        Ok(copies.filter_map(run_of).collect())
     }
 
     /// Returns the holder of each shard, by the hosts' configured names.
@@ -142,27 +144,31 @@ impl Processes {
         Ok(owners)
     }
 
-    async fn until(&self, what: &str, mut holds: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
+    async fn until(
+        &self,
+        description: &str,
+        mut condition: impl AsyncFnMut() -> Result<bool>,
+    ) -> Result<()> {
         let waiting = async {
-            while !holds().await? {
+            while !condition().await? {
                 tokio::time::sleep(std::time::Duration::from_millis(50)).await;
             }
             anyhow::Ok(())
         };
-        match tokio::time::timeout(PATIENCE, waiting).await {
+        match tokio::time::timeout(WAIT_TIMEOUT, waiting).await {
             Ok(done) => done,
             Err(_) => {
                 let logs = self.hosts.iter();
                 let logs: Vec<String> = logs
                     .map(|(name, host)| format!("{name}: {}{}", host.stdout(), host.stderr()))
                     .collect();
-                anyhow::bail!("timed out waiting until {what}; {}", logs.join("\n"))
+                anyhow::bail!("timed out waiting until {description}; {}", logs.join("\n"))
             }
         }
     }
 
     /// Returns when exactly these hosts have the shards.
-    async fn shared_by(&self, hosts: &[&str]) -> Result<()> {
+    async fn until_shared_by(&self, hosts: &[&str]) -> Result<()> {
         self.until(&format!("{hosts:?} hold the shards"), async || {
             let owners = self.owners().await?;
             let are_known = owners.iter().all(|owner| hosts.contains(&owner.as_str()));
@@ -189,7 +195,7 @@ impl Processes {
             .collect();
         let mut owners: BTreeMap<u16, String> = BTreeMap::new();
         let mut hand_overs = 0;
-        let mut events: Vec<Value> = std::fs::read_to_string(&self.about.kubernetes.audit)?
+        let mut events: Vec<Value> = std::fs::read_to_string(&self.info.kubernetes.audit)?
             .lines()
             .map(serde_json::from_str)
             .collect::<Result<_, _>>()?;
@@ -202,12 +208,12 @@ impl Processes {
         });
         // Sort by completion time.
         events.sort_by_key(|event| {
-            let at = event["stageTimestamp"].as_str().unwrap_or_default();
-            at.parse::<jiff::Timestamp>().unwrap_or_default()
+            let text = event["stageTimestamp"].as_str().unwrap_or_default();
+            text.parse::<jiff::Timestamp>().unwrap_or_default()
         });
         for event in events {
             let name = ["/objectRef/name", "/requestObject/metadata/name"];
-            let name = name.iter().find_map(|at| event.pointer(at)?.as_str());
+            let name = name.iter().find_map(|text| event.pointer(text)?.as_str());
             let name = name.unwrap_or_default();
             let host = event["impersonatedUser"]["username"]
                 .as_str()
@@ -267,7 +273,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
         .await?;
     fleet.start("b")?;
     fleet.start("c")?;
-    fleet.shared_by(&["a", "b", "c"]).await?;
+    fleet.until_shared_by(&["a", "b", "c"]).await?;
     fleet.change_all(1).await?;
     let all_copied = async || anyhow::Ok(fleet.copies().await?.len() == OBJECTS);
     fleet.until("every object is copied", all_copied).await?;
@@ -276,38 +282,38 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     // Kill one host without warning.
     drop(fleet.hosts.remove("a"));
     fleet.change_all(2).await?;
-    fleet.shared_by(&["b", "c"]).await?;
+    fleet.until_shared_by(&["b", "c"]).await?;
 
     // Pause one host, and resume it later.
     fleet.hosts["b"].signal("STOP")?;
     fleet.change_all(3).await?;
-    fleet.shared_by(&["c"]).await?;
+    fleet.until_shared_by(&["c"]).await?;
     fleet.change_all(4).await?;
     fleet.hosts["b"].signal("CONT")?;
     fleet.start("a")?;
-    fleet.shared_by(&["a", "b", "c"]).await?;
+    fleet.until_shared_by(&["a", "b", "c"]).await?;
 
     // Terminate one host. It releases its shards instead of losing them.
     let mut leaving = fleet.hosts.remove("c").context("unknown host")?;
     leaving.signal("TERM")?;
-    let status = leaving.ended()?;
+    let status = leaving.wait_for_exit()?;
     ensure!(status.success(), "{status}: {}", leaving.stderr());
     ensure!(
         !leaving.stderr().contains("was lost"),
         "{}",
         leaving.stderr()
     );
-    fleet.shared_by(&["a", "b"]).await?;
+    fleet.until_shared_by(&["a", "b"]).await?;
 
     // Restoring the initial content gives every object its initial run ID.
     fleet.change_all(1).await?;
-    let as_first = async || Ok(fleet.copies().await? == first);
+    let is_restored = async || Ok(fleet.copies().await? == first);
     fleet
-        .until("every copy has its initial run ID", as_first)
+        .until("every copy has its initial run ID", is_restored)
         .await?;
     for (_, mut host) in std::mem::take(&mut fleet.hosts) {
         host.signal("TERM")?;
-        host.ended()?;
+        host.wait_for_exit()?;
     }
     let hand_overs = fleet.check().await?;
     ensure!(hand_overs >= 12, "{hand_overs} hand-overs");

@@ -6,14 +6,14 @@ use configurator_host::cluster::Cluster;
 use configurator_host::resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, World};
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::Client;
 use kube::api::DeleteParams;
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use super::scopes::{place, with_teams};
+use super::scopes::{set_scope, with_teams};
 
 /// Grants verbs on ConfigMaps to a ServiceAccount of team-a.
 async fn grant(world: &World, name: &str, account: &str, verbs: &[&str]) -> Result<()> {
@@ -38,7 +38,7 @@ fn copier(account: Option<&str>) -> Value {
     }}]});
     let rule = json!({"apiGroups": [""], "resources": ["configmaps"], "verbs": ["apply"]});
     let mut copier = configurator::scripted("copier", watch, script, json!({"kubernetes": [rule]}));
-    place(&mut copier, Some("team-a"));
+    set_scope(&mut copier, Some("team-a"));
     if let Some(account) = account {
         copier["spec"]["serviceAccountName"] = account.into();
     }
@@ -64,11 +64,11 @@ async fn status(world: &World) -> Result<ConfiguratorStatus> {
 }
 
 /// Awaits the condition Ready with this reason, and returns its message.
-async fn ready(world: &World, reason: &str) -> Result<String> {
+async fn until_ready_reason(world: &World, reason: &str) -> Result<String> {
     let found = || async {
         let conditions = status(world).await?.conditions;
-        let ready = conditions.into_iter().find(|found| found.type_ == "Ready");
-        Ok::<_, anyhow::Error>(ready.filter(|ready| ready.reason == reason))
+        let condition = conditions.into_iter().find(|found| found.type_ == "Ready");
+        Ok::<_, anyhow::Error>(condition.filter(|condition| condition.reason == reason))
     };
     world
         .until(&format!("Ready has the reason {reason}"), || async {
@@ -79,11 +79,11 @@ async fn ready(world: &World, reason: &str) -> Result<String> {
 }
 
 async fn check_ready(world: &World, reason: &str, expected: Expect) -> Result<()> {
-    expected.assert_eq(&ready(world, reason).await?);
+    expected.assert_eq(&until_ready_reason(world, reason).await?);
     Ok(())
 }
 
-async fn copied(world: &World, name: &str) -> Result<()> {
+async fn until_copied(world: &World, name: &str) -> Result<()> {
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     let name = format!("{name}-copy");
     world
@@ -94,11 +94,11 @@ async fn copied(world: &World, name: &str) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_rights_are_those_of_the_service_account() -> Result<()> {
+async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    let world = with_teams(plane.about().servers().await?).await?;
-    let own = "configurator";
-    revoke(&world, own).await?;
+    let world = with_teams(plane.info().servers().await?).await?;
+    let default_binding = "configurator";
+    revoke(&world, default_binding).await?;
     world.apply(&copier(None)).await?;
     world.apply(&object("one")).await?;
 
@@ -117,14 +117,14 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
 
     // The host notices the new permission and retries the failed object.
     grant(&world, "writes", "default", &["create", "patch"]).await?;
-    copied(&world, "one").await?;
+    until_copied(&world, "one").await?;
 
     // An open watch would continue despite the revocation.
     revoke(&world, "reads").await?;
-    ready(&world, "ServiceAccountForbidden").await?;
+    until_ready_reason(&world, "ServiceAccountForbidden").await?;
     world.apply(&object("two")).await?;
     grant(&world, "reads", "default", &["list", "watch"]).await?;
-    copied(&world, "two").await?;
+    until_copied(&world, "two").await?;
 
     // Another ServiceAccount has different permissions.
     world.apply(&copier(Some("robot"))).await?;
@@ -138,18 +138,18 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
     .await?;
     revoke(&world, "writes").await?;
     world.apply(&object("three")).await?;
-    copied(&world, "three").await?;
+    until_copied(&world, "three").await?;
     world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()> {
+async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    let world = with_teams(plane.about().servers().await?).await?;
+    let world = with_teams(plane.info().servers().await?).await?;
     let digest = format!("sha256:{:064}", 0);
-    let mut of_map = copier(Some("reader"));
-    of_map["spec"]["module"] = json!({"configMap": {"name": "module"}, "digest": digest});
-    world.apply(&of_map).await?;
+    let mut from_config_map = copier(Some("reader"));
+    from_config_map["spec"]["module"] = json!({"configMap": {"name": "module"}, "digest": digest});
+    world.apply(&from_config_map).await?;
     check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get configmaps module in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
     grant(&world, "reader", "reader", &["get"]).await?;
     check_ready(
@@ -159,11 +159,11 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
     )
     .await?;
 
-    let mut of_registry = copier(Some("reader"));
+    let mut from_registry = copier(Some("reader"));
     let secret = json!({"name": "registry"});
-    of_registry["spec"]["module"] =
+    from_registry["spec"]["module"] =
         json!({"oci": {"reference": "localhost:1/module:1", "pullSecret": secret}});
-    world.apply(&of_registry).await?;
+    world.apply(&from_registry).await?;
     check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get secrets registry in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
     world.stop().await
 }
@@ -171,14 +171,14 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
 /// A proxy between the host and the API drops the host's impersonation headers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_api_that_ignores_impersonation_is_refused() -> Result<()> {
-    let mut servers = Place::default().open().await?;
+    let mut servers = StoreLocation::default().open().await?;
     let client = servers.cluster.client.clone();
-    let forgetful = tower::service_fn(move |mut request: http::Request<Body>| {
+    let stripping_proxy = tower::service_fn(move |mut request: http::Request<Body>| {
         request.headers_mut().remove("impersonate-user");
         let client = client.clone();
         async move { client.send(request).await.map_err(tower::BoxError::from) }
     });
-    servers.cluster = Cluster::from(Client::new(forgetful, "default"));
+    servers.cluster = Cluster::from(Client::new(stripping_proxy, "default"));
     let world = with_teams(servers).await?;
     world.apply(&copier(None)).await?;
     check_ready(&world, "CannotImpersonate", expect![[r#"the host cannot act as the ServiceAccount team-a/default; it retries: the API server authenticates its requests as "kubernetes-admin" in the groups ["system:masters", "system:authenticated"]"#]]).await?;

@@ -16,15 +16,17 @@ fn steps(page: &str) -> Vec<String> {
 }
 
 /// Runs commands of the page in a folder.
-fn run(commands: &str, folder: &Path, about: &ConnectionInfo) -> Result<String> {
+fn run(commands: &str, folder: &Path, info: &ConnectionInfo) -> Result<String> {
     let program = beside_tests("configurator");
-    let programs = program.parent().context("the program has no parent folder")?;
+    let programs = program
+        .parent()
+        .context("the program has no parent folder")?;
     let path = std::env::var("PATH")?;
     let output = Command::new("sh")
         .args(["-e", "-c", commands])
         .current_dir(folder)
         .env("PATH", format!("{}:{path}", programs.display()))
-        .env("KUBECONFIG", &about.kubernetes.kubeconfig)
+        .env("KUBECONFIG", &info.kubernetes.kubeconfig)
         .env("HOME", folder)
         .stdin(Stdio::null())
         .output()?;
@@ -36,7 +38,7 @@ fn run(commands: &str, folder: &Path, about: &ConnectionInfo) -> Result<String> 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    let about = plane.about();
+    let info = plane.info();
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     let module = "disruption_budget.wasm";
@@ -46,20 +48,20 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
     let steps = steps(&page);
     ensure!(steps.len() == 10, "{steps:#?}");
     let (install, others) = steps.split_first().context("the page has no steps")?;
-    run(install, folder, about)?;
+    run(install, folder, info)?;
     let host = Program::new("run")
         .arg("--kubeconfig")
-        .arg(&about.kubernetes.kubeconfig)
+        .arg(&info.kubernetes.kubeconfig)
         .args("--data-dir data")
         .folder(folder)
         .start()?;
     for commands in others {
-        let done = run(commands, folder, about);
+        let done = run(commands, folder, info);
         done.with_context(|| format!("the host: {}{}", host.stdout(), host.stderr()))?;
     }
 
     // Check the team's limits that the page describes.
-    let refused = |commands: &str| run(commands, folder, about).unwrap_err().to_string();
+    let refused = |commands: &str| run(commands, folder, info).unwrap_err().to_string();
     let error_output = refused("kubectl label namespace team-a tenant=no --overwrite --as ann");
     ensure!(error_output.contains("Forbidden"), "{error_output}");
     let error_output = refused("kubectl get configuratorpolicies --as ann");

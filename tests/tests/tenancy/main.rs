@@ -27,16 +27,16 @@ async fn grant(
     account: &str,
     rules: Value,
 ) -> Result<()> {
-    let of = |kind: &str| {
+    let manifest = |kind: &str| {
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind,
             "metadata": {"name": name, "namespace": namespace},
         })
     };
-    let mut role = of("Role");
+    let mut role = manifest("Role");
     role["rules"] = rules;
     world.apply(&role).await?;
-    let mut binding = of("RoleBinding");
+    let mut binding = manifest("RoleBinding");
     binding["roleRef"] =
         json!({"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name});
     binding["subjects"] =
@@ -45,7 +45,7 @@ async fn grant(
 }
 
 /// Creates a labeled namespace whose ServiceAccount `default` may use ConfigMaps and Things.
-async fn team(world: &World, name: &str, labels: Value) -> Result<()> {
+async fn create_team(world: &World, name: &str, labels: Value) -> Result<()> {
     let metadata = json!({"name": name, "labels": labels});
     world
         .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}))

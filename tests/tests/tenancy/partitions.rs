@@ -11,21 +11,21 @@ use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::get;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, Servers, World, apply, until};
+use configurator_tests::world::{Servers, StoreLocation, World, apply, until};
 use expect_test::{Expect, expect};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject};
 use serde_json::{Value, json};
 
-use super::scopes::{TEAMS, place, with_teams};
+use super::scopes::{TEAMS, set_scope, with_teams};
 
 /// Returns a Configurator that stores a value and a secret under the name `shared`, which all teams use.
 fn storing_configurator(namespace: Option<&str>) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
-    let by = namespace.unwrap_or("cluster");
+    let writer = namespace.unwrap_or("cluster");
     let script = json!({"requests": [
-        {"name": "put", "put": {"key": "shared", "value": by}},
+        {"name": "put", "put": {"key": "shared", "value": writer}},
         {"name": "secret", "secret": "shared"},
     ]});
     let mut rule =
@@ -39,7 +39,7 @@ fn storing_configurator(namespace: Option<&str>) -> Value {
         "secretstore": [{"names": ["*"], "verbs": ["get", "create", "delete"]}],
     });
     let mut resource = configurator::scripted("keeper", watch, script, rules);
-    place(&mut resource, namespace);
+    set_scope(&mut resource, namespace);
     resource
 }
 
@@ -52,11 +52,15 @@ fn object(namespace: &str) -> Value {
 
 async fn uid_of(world: &World, namespace: &str) -> Result<String> {
     let namespaces = world.objects("v1", "Namespace", "").await?;
-    namespaces.get(namespace).await?.uid().context("the object has no uid")
+    namespaces
+        .get(namespace)
+        .await?
+        .uid()
+        .context("the object has no uid")
 }
 
 /// Returns the keys with their values, with uids replaced by names.
-async fn drawn(world: &World, uids: &[(String, &str)]) -> Result<String> {
+async fn render_keys(world: &World, uids: &[(String, &str)]) -> Result<String> {
     let mut lines = Vec::new();
     for (key, value) in world.keys().await? {
         let uids = uids.iter();
@@ -67,22 +71,22 @@ async fn drawn(world: &World, uids: &[(String, &str)]) -> Result<String> {
 }
 
 async fn check(world: &World, uids: &[(String, &str)], expected: Expect) -> Result<()> {
-    expected.assert_eq(&drawn(world, uids).await?);
+    expected.assert_eq(&render_keys(world, uids).await?);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_tenant_has_its_own_partition_of_the_stores() -> Result<()> {
-    each_has_its_part(Place::default().open().await?).await
+    check_separate_partitions(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_tenant_has_its_own_partition_of_real_stores() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    each_has_its_part(plane.about().servers().await?).await
+    check_separate_partitions(plane.info().servers().await?).await
 }
 
-async fn each_has_its_part(servers: Servers) -> Result<()> {
+async fn check_separate_partitions(servers: Servers) -> Result<()> {
     let world = with_teams(servers.clone()).await?;
     for namespace in [Some("team-a"), Some("team-b"), None] {
         world.apply(&storing_configurator(namespace)).await?;
@@ -171,7 +175,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Result<()> {
-    let servers = Place::default().open().await?;
+    let servers = StoreLocation::default().open().await?;
     let (client, config) = (&servers.cluster.client, &servers.config);
     let put =
         |key: &str, value: &str| config.write(vec![Write::Put(key.into(), value.into())], &[]);
@@ -179,7 +183,11 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
     let create = async || {
         let shop = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
         apply(client, &shop).await?;
-        namespaces.get("shop").await?.uid().context("the object has no uid")
+        namespaces
+            .get("shop")
+            .await?
+            .uid()
+            .context("the object has no uid")
     };
     let old = create().await?;
     let key = format!("namespaces/shop/{old}/basic/kept");
@@ -206,7 +214,10 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
         until("the obsolete marker is gone", is_removed).await?;
         world.stop().await?;
         assert_eq!(stored().await?, (true, true));
-        let found = config.get(&marker).await?.context("the marker is missing")?;
+        let found = config
+            .get(&marker)
+            .await?
+            .context("the marker is missing")?;
         anyhow::Ok(found.parse::<Timestamp>()?)
     };
     let found = scan().await?;
@@ -236,17 +247,17 @@ fn visitor(requests: Value) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_configurator_enters_a_partition_by_a_rule() -> Result<()> {
-    enters_a_partition(Place::default().open().await?).await
+async fn a_rule_lets_a_cluster_configurator_access_a_partition() -> Result<()> {
+    check_partition_access(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_configurator_enters_a_partition_of_real_stores_by_a_rule() -> Result<()> {
+async fn a_rule_lets_a_cluster_configurator_access_a_partition_of_real_stores() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    enters_a_partition(plane.about().servers().await?).await
+    check_partition_access(plane.info().servers().await?).await
 }
 
-async fn enters_a_partition(servers: Servers) -> Result<()> {
+async fn check_partition_access(servers: Servers) -> Result<()> {
     let world = with_teams(servers).await?;
     let requests = json!([
         {"name": "put", "partition": "team-a", "put": {"key": "greeting", "value": "1"}},
@@ -277,7 +288,7 @@ async fn enters_a_partition(servers: Servers) -> Result<()> {
                 Ok(namespaces.get_opt("team-a").await?.is_none() && world.keys().await?.is_empty())
             })
             .await?;
-        super::team(&world, "team-a", json!({"tenant": "yes"})).await?;
+        super::create_team(&world, "team-a", json!({"tenant": "yes"})).await?;
     }
     world.stop().await
 }
@@ -302,7 +313,7 @@ async fn failure(world: &World) -> Result<String> {
 
 /// Checks the reason an object with these requests fails permanently.
 async fn check_denied(requests: Value, expected: Expect) -> Result<()> {
-    let world = with_teams(Place::default().open().await?).await?;
+    let world = with_teams(StoreLocation::default().open().await?).await?;
     let mut visitor = visitor(requests);
     visitor["spec"]["retry"] = json!({"maxAttempts": 1});
     world.apply(&visitor).await?;
@@ -312,7 +323,7 @@ async fn check_denied(requests: Value, expected: Expect) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_configurator_enters_no_other_partition() -> Result<()> {
+async fn a_cluster_configurator_cannot_access_other_partitions() -> Result<()> {
     check_denied(
         json!([{"name": "read", "partition": "team-b", "readSecret": "given"}]),
         expect!["spec.capabilities has no rule that allows secretstore: {namespaces: [team-b], names: [given], verbs: [get]}"],
@@ -339,8 +350,8 @@ async fn a_cluster_configurator_enters_no_other_partition() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_configurator_names_no_secret_of_a_team() -> Result<()> {
-    let world = with_teams(Place::default().open().await?).await?;
+async fn a_cluster_configurator_cannot_read_a_team_secret_by_its_path() -> Result<()> {
+    let world = with_teams(StoreLocation::default().open().await?).await?;
     let uid = uid_of(&world, "team-a").await?;
     let secret = format!("namespaces/team-a/{uid}/shared");
     let mut thief = storing_configurator(None);

@@ -8,13 +8,13 @@ use configurator_host::host::Unselected;
 use configurator_host::resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
-use super::scopes::place;
-use super::team;
+use super::create_team;
+use super::scopes::set_scope;
 
 /// Returns a Configurator of team-a that runs the script for each labeled ConfigMap.
 fn worker(script: &Value) -> Value {
@@ -27,7 +27,7 @@ fn worker(script: &Value) -> Value {
     });
     let mut worker = configurator::scripted("worker", watch, script.clone(), rules);
     worker["spec"]["retry"] = json!({"maxAttempts": 1});
-    place(&mut worker, Some("team-a"));
+    set_scope(&mut worker, Some("team-a"));
     worker
 }
 
@@ -58,7 +58,7 @@ fn object(name: &str) -> Value {
 
 async fn start(servers: Servers) -> Result<World> {
     let world = World::start_on(servers, |builder| builder.unselected(Unselected::Denied)).await?;
-    team(&world, "team-a", json!({"tenant": "yes"})).await?;
+    create_team(&world, "team-a", json!({"tenant": "yes"})).await?;
     Ok(world)
 }
 
@@ -76,33 +76,33 @@ async fn status_of(world: &World, name: &str) -> Result<ConfiguratorStatus> {
     Ok(found.status.unwrap_or_default())
 }
 
-/// Waits until the message of the condition Ready contains `words`, and returns it with its reason.
-async fn until(world: &World, words: &str) -> Result<String> {
-    until_of(world, "worker", words).await
+/// Waits until the message of the condition Ready contains `part`, and returns it with its reason.
+async fn until_message(world: &World, part: &str) -> Result<String> {
+    until_message_of(world, "worker", part).await
 }
 
 /// Like [`until_message`], for the named Configurator.
-async fn until_of(world: &World, name: &str, words: &str) -> Result<String> {
+async fn until_message_of(world: &World, name: &str, part: &str) -> Result<String> {
     let found = || async {
         let conditions = status_of(world, name).await?.conditions;
         let ready = conditions.into_iter().find(|found| found.type_ == "Ready");
         let ready = ready.map(|ready| format!("{}: {}", ready.reason, ready.message));
-        Ok::<_, anyhow::Error>(ready.filter(|ready| ready.contains(words)))
+        Ok::<_, anyhow::Error>(ready.filter(|ready| ready.contains(part)))
     };
     world
-        .until(&format!("Ready contains {words}"), || async {
+        .until(&format!("Ready contains {part}"), || async {
             Ok(found().await?.is_some())
         })
         .await?;
     found().await?.context("the condition is missing")
 }
 
-async fn check(world: &World, words: &str, expected: Expect) -> Result<()> {
-    check_of(world, "worker", words, expected).await
+async fn check(world: &World, part: &str, expected: Expect) -> Result<()> {
+    check_of(world, "worker", part, expected).await
 }
 
-async fn check_of(world: &World, name: &str, words: &str, expected: Expect) -> Result<()> {
-    expected.assert_eq(&until_of(world, name, words).await?);
+async fn check_of(world: &World, name: &str, part: &str, expected: Expect) -> Result<()> {
+    expected.assert_eq(&until_message_of(world, name, part).await?);
     Ok(())
 }
 
@@ -123,16 +123,16 @@ async fn until_failed(world: &World, name: &str) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_policy_limits_what_a_team_can_do() -> Result<()> {
-    a_policy_limits(Place::default().open().await?).await
+    check_policy_limits(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_policy_limits_what_a_team_can_do_on_real_servers() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    a_policy_limits(plane.about().servers().await?).await
+    check_policy_limits(plane.info().servers().await?).await
 }
 
-async fn a_policy_limits(servers: Servers) -> Result<()> {
+async fn check_policy_limits(servers: Servers) -> Result<()> {
     let world = start(servers).await?;
     let copy = json!({"name": "copy", "apply": {
         "apiVersion": "v1", "kind": "ConfigMap",
@@ -150,7 +150,7 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
     world
         .apply(&policy("b", json!({"capabilities": rules()})))
         .await?;
-    until(&world, "Running").await?;
+    until_message(&world, "Running").await?;
     world.settled(&["team-a/worker"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     assert!(maps.get_opt("one-copy").await?.is_some());
@@ -195,27 +195,27 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
     world
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
-    until(&world, "Running").await?;
-    let unsure = json!({"capabilities": all, "limits": {"deadline": "-1s"}});
-    world.apply(&policy("a", unsure)).await?;
+    until_message(&world, "Running").await?;
+    let invalid = json!({"capabilities": all, "limits": {"deadline": "-1s"}});
+    world.apply(&policy("a", invalid)).await?;
     check(&world, "invalid", expect!["PolicyDenied: the ConfiguratorPolicy a is invalid: spec.limits.deadline: must not be negative"]).await?;
 
     // The namespace is not selected any more.
     world
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
-    until(&world, "Running").await?;
-    team(&world, "team-a", json!({"tenant": "no"})).await?;
-    until(&world, "no ConfiguratorPolicy").await?;
-    team(&world, "team-a", json!({"tenant": "yes"})).await?;
-    until(&world, "Running").await?;
+    until_message(&world, "Running").await?;
+    create_team(&world, "team-a", json!({"tenant": "no"})).await?;
+    until_message(&world, "no ConfiguratorPolicy").await?;
+    create_team(&world, "team-a", json!({"tenant": "yes"})).await?;
+    until_message(&world, "Running").await?;
     let policies = world
         .objects("configurator.dev/v1alpha1", "ConfiguratorPolicy", "")
         .await?;
     for name in ["a", "b"] {
         policies.delete(name, &DeleteParams::default()).await?;
     }
-    until(&world, "no ConfiguratorPolicy").await?;
+    until_message(&world, "no ConfiguratorPolicy").await?;
     world.stop().await
 }
 
@@ -227,58 +227,58 @@ fn named(name: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quota_lets_the_oldest_configurators_run() -> Result<()> {
-    a_quota_lets_the_oldest_run(Place::default().open().await?).await
+    check_quotas(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quota_lets_the_oldest_configurators_run_on_real_servers() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    a_quota_lets_the_oldest_run(plane.about().servers().await?).await
+    check_quotas(plane.info().servers().await?).await
 }
 
-async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
+async fn check_quotas(servers: Servers) -> Result<()> {
     let world = start(servers).await?;
-    let one = json!({"capabilities": rules(), "quotas": {"configurators": 1}});
-    world.apply(&policy("teams", one)).await?;
+    let one_configurator = json!({"capabilities": rules(), "quotas": {"configurators": 1}});
+    world.apply(&policy("teams", one_configurator)).await?;
     world.apply(&named("worker")).await?;
-    until(&world, "Running").await?;
+    until_message(&world, "Running").await?;
     // Configurators created in the same second are ordered by uid.
     until_created_later(&world).await?;
     world.apply(&named("younger")).await?;
     check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
-    until(&world, "Running").await?;
+    until_message(&world, "Running").await?;
     let kind = "configurator.dev/v1alpha1";
     let all = world.objects(kind, "Configurator", "team-a").await?;
     all.delete("worker", &DeleteParams::default()).await?;
-    until_of(&world, "younger", "Running").await?;
+    until_message_of(&world, "younger", "Running").await?;
 
     // Objects count once per Configurator, starting with the oldest.
     for name in ["one", "two", "three"] {
         world.apply(&object(name)).await?;
     }
-    let some = json!({"capabilities": rules(), "quotas": {"objects": 5}});
-    world.apply(&policy("teams", some)).await?;
-    until_of(&world, "younger", "Running").await?;
+    let five_objects = json!({"capabilities": rules(), "quotas": {"objects": 5}});
+    world.apply(&policy("teams", five_objects)).await?;
+    until_message_of(&world, "younger", "Running").await?;
     world.settled(&["team-a/younger"]).await?;
     until_created_later(&world).await?;
     world.apply(&named("youngest")).await?;
     check_of(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave 2, and spec.watch selects more"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     maps.delete("one", &DeleteParams::default()).await?;
-    until_of(&world, "youngest", "Running").await?;
+    until_message_of(&world, "youngest", "Running").await?;
 
     // Additional objects stop the newest Configurator.
     world
         .settled(&["team-a/younger", "team-a/youngest"])
         .await?;
     world.apply(&object("four")).await?;
-    until_of(&world, "youngest", "QuotaExceeded").await?;
-    until_of(&world, "younger", "Running").await?;
+    until_message_of(&world, "youngest", "QuotaExceeded").await?;
+    until_message_of(&world, "younger", "Running").await?;
 
     // The lowest quota of several policies applies, and stops running Configurators.
-    let none = json!({"capabilities": rules(), "quotas": {"configurators": 0}});
-    world.apply(&policy("none", none)).await?;
-    until_of(&world, "younger", "QuotaExceeded").await?;
+    let no_configurators = json!({"capabilities": rules(), "quotas": {"configurators": 0}});
+    world.apply(&policy("none", no_configurators)).await?;
+    until_message_of(&world, "younger", "QuotaExceeded").await?;
     world.stop().await
 }
 
@@ -305,16 +305,16 @@ async fn until_created_later(world: &World) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_quota_limits_how_often_runs_begin() -> Result<()> {
-    let world = start(Place::default().open().await?).await?;
+async fn a_quota_limits_how_often_runs_start() -> Result<()> {
+    let world = start(StoreLocation::default().open().await?).await?;
     let slow = json!({"capabilities": rules(), "quotas": {"runsPerSecond": 2}});
     world.apply(&policy("teams", slow)).await?;
     let all = ["team-a/one", "team-a/other"];
     for name in ["one", "other"] {
         world.apply(&named(name)).await?;
-        until_of(&world, name, "Running").await?;
+        until_message_of(&world, name, "Running").await?;
     }
-    let began = Instant::now();
+    let started_at = Instant::now();
     for number in 0..6 {
         world.apply(&object(&format!("object-{number}"))).await?;
     }
@@ -330,6 +330,6 @@ async fn a_quota_limits_how_often_runs_begin() -> Result<()> {
         .await?;
     world.settled(&all).await?;
     // Four of the 12 runs can start immediately: two from the second that has passed, and one reserved by each Configurator.
-    assert!(began.elapsed() >= Duration::from_secs(4));
+    assert!(started_at.elapsed() >= Duration::from_secs(4));
     world.stop().await
 }

@@ -7,13 +7,13 @@ use configurator_host::resource::{Configurator, ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::machine::definition;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, PostParams};
 use serde_json::{Value, json};
 
-use super::team;
+use super::create_team;
 
 pub const TEAMS: [&str; 2] = ["team-a", "team-b"];
 
@@ -27,11 +27,11 @@ fn greeter(namespace: Option<&str>, script: Value) -> Value {
     }
     let mut greeter =
         configurator::scripted("greeter", watch, script, json!({"kubernetes": [rule]}));
-    place(&mut greeter, namespace);
+    set_scope(&mut greeter, namespace);
     greeter
 }
 
-pub fn place(configurator: &mut Value, namespace: Option<&str>) {
+pub fn set_scope(configurator: &mut Value, namespace: Option<&str>) {
     match namespace {
         Some(namespace) => {
             configurator["kind"] = "Configurator".into();
@@ -61,7 +61,7 @@ fn config_map(namespace: &str, name: &str) -> Value {
 pub async fn with_teams(servers: Servers) -> Result<World> {
     let world = World::start_on(servers, |builder| builder).await?;
     for name in TEAMS {
-        team(&world, name, json!({"tenant": "yes"})).await?;
+        create_team(&world, name, json!({"tenant": "yes"})).await?;
     }
     let any = json!({"apiGroups": ["*"], "resources": ["*"], "verbs": ["watch", "get", "list", "patch", "delete", "create", "replace", "apply"]});
     let rules = json!({
@@ -91,7 +91,7 @@ async fn status(world: &World, namespace: &str) -> Result<ConfiguratorStatus> {
 }
 
 /// Returns a team's ConfigMaps with their managers, and the finalizers of the handled ones.
-async fn drawn(world: &World, namespace: &str) -> Result<String> {
+async fn render_config_maps(world: &World, namespace: &str) -> Result<String> {
     let maps = world.objects("v1", "ConfigMap", namespace).await?;
     let mut lines = Vec::new();
     for map in maps.list(&Default::default()).await? {
@@ -113,22 +113,22 @@ async fn drawn(world: &World, namespace: &str) -> Result<String> {
 }
 
 async fn check(world: &World, namespace: &str, expected: Expect) -> Result<()> {
-    expected.assert_eq(&drawn(world, namespace).await?);
+    expected.assert_eq(&render_config_maps(world, namespace).await?);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_configurator_handles_the_objects_of_its_scope() -> Result<()> {
-    each_has_its_scope(Place::default().open().await?).await
+    check_scopes(StoreLocation::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_configurator_handles_the_objects_of_its_scope_on_real_servers() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
-    each_has_its_scope(plane.about().servers().await?).await
+    check_scopes(plane.info().servers().await?).await
 }
 
-async fn each_has_its_scope(servers: Servers) -> Result<()> {
+async fn check_scopes(servers: Servers) -> Result<()> {
     let world = with_teams(servers).await?;
     for (namespace, suffix) in [
         (Some("team-a"), "a"),
@@ -199,7 +199,7 @@ async fn each_has_its_scope(servers: Servers) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_to_another_namespace_are_refused() -> Result<()> {
-    let world = with_teams(Place::default().open().await?).await?;
+    let world = with_teams(StoreLocation::default().open().await?).await?;
     let mut script = mark("a");
     script["apply"]["metadata"]["namespace"] = "team-b".into();
     world
@@ -219,7 +219,7 @@ async fn requests_to_another_namespace_are_refused() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_team_cannot_watch_a_cluster_scoped_kind() -> Result<()> {
-    let world = with_teams(Place::default().open().await?).await?;
+    let world = with_teams(StoreLocation::default().open().await?).await?;
     let mut nodes = greeter(Some("team-a"), json!({}));
     nodes["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "Node"});
     world.apply(&nodes).await?;
@@ -230,7 +230,9 @@ async fn a_team_cannot_watch_a_cluster_scoped_kind() -> Result<()> {
         Ok::<_, anyhow::Error>(found.filter(|condition| condition.status == "True"))
     };
     world
-        .until("the Configurator is stalled", || async { Ok(stalled().await?.is_some()) })
+        .until("the Configurator is stalled", || async {
+            Ok(stalled().await?.is_some())
+        })
         .await?;
     let condition = stalled().await?.context("the condition is missing")?;
     assert_eq!(condition.reason, "WatchNotAllowed");
@@ -253,7 +255,7 @@ fn machine(namespace: Option<&str>) -> Value {
         },
     });
     let mut machine = configurator::of("greeter", spec);
-    place(&mut machine, namespace);
+    set_scope(&mut machine, namespace);
     machine
 }
 
@@ -269,8 +271,8 @@ async fn command(world: &World, kind: &str) -> Result<CommandPhase> {
             "verb": "Approve", "requestedBy": "ann",
         },
     }))?;
-    let made = commands.create(&PostParams::default(), &command).await?;
-    let name = made.name_any();
+    let created = commands.create(&PostParams::default(), &command).await?;
+    let name = created.name_any();
     let phase = || async {
         let status = commands.get(&name).await?.status.unwrap_or_default();
         Ok::<_, anyhow::Error>(status.phase.filter(|phase| *phase != CommandPhase::Pending))
@@ -285,7 +287,7 @@ async fn command(world: &World, kind: &str) -> Result<CommandPhase> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn machines_of_one_object_keep_their_states_apart() -> Result<()> {
-    let world = with_teams(Place::default().open().await?).await?;
+    let world = with_teams(StoreLocation::default().open().await?).await?;
     world.apply(&definition("Thing")).await?;
     for namespace in [Some("team-a"), None] {
         world.apply(&machine(namespace)).await?;
@@ -294,7 +296,11 @@ async fn machines_of_one_object_keep_their_states_apart() -> Result<()> {
     world.apply(&thing).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     let things = world.objects("example.org/v1", "Thing", "team-a").await?;
-    let uid = things.get("one").await?.uid().context("the object has no uid")?;
+    let uid = things
+        .get("one")
+        .await?
+        .uid()
+        .context("the object has no uid")?;
     let phases = || async {
         let mut phases = Vec::new();
         for prefix in ["cfgr", "ccfgr"] {
@@ -311,8 +317,8 @@ async fn machines_of_one_object_keep_their_states_apart() -> Result<()> {
         Ok::<_, anyhow::Error>(phases)
     };
     let until = async |expected: [&str; 2]| {
-        let are_so = || async { Ok(phases().await? == expected) };
-        world.until(&format!("{expected:?}"), are_so).await
+        let has_phases = || async { Ok(phases().await? == expected) };
+        world.until(&format!("{expected:?}"), has_phases).await
     };
     until(["Working", "Working"]).await?;
     world.settled(&["team-a/greeter", "greeter"]).await?;

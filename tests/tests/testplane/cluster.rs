@@ -17,7 +17,7 @@ use expect_test::expect;
 use kube::Client;
 use kube::config::Kubeconfig;
 
-use crate::faults::{HttpFaults, answered, spec, stale_read};
+use crate::faults::{HttpFaults, requests_with_status, spec, stale_read};
 use crate::program::{Folder, SUBJECT, check};
 use crate::scene::parse;
 
@@ -46,7 +46,7 @@ impl Cluster {
         drop(secrets);
         let proxy = folder
             .program("proxy --output proxied --kubeconfig")
-            .arg(&plane.about().kubernetes.kubeconfig)
+            .arg(&plane.info().kubernetes.kubeconfig)
             .start()?;
         proxy.until_printed("the proxy listens")?;
         folder.write(
@@ -70,10 +70,10 @@ impl Cluster {
     }
 
     /// Points a test command at this cluster.
-    pub fn runs(&self, program: Program) -> Program {
+    pub fn target(&self, program: Program) -> Program {
         program
             .args("--on cluster --kubeconfig")
-            .arg(&self.plane.about().kubernetes.kubeconfig)
+            .arg(&self.plane.info().kubernetes.kubeconfig)
     }
 
     /// Replays the first run that the host has recorded of a test, and the first of the subject.
@@ -81,8 +81,8 @@ impl Cluster {
         let runs = self.folder.path().join("runs");
         let entries = Index::read(&runs)?.entries;
         for object in [test, "shop/w"] {
-            let is_wanted = |entry: &&IndexEntry| entry.objects[0].starts_with(object);
-            let entry = entries.iter().find(is_wanted).context("no recording")?;
+            let is_match = |entry: &&IndexEntry| entry.objects[0].starts_with(object);
+            let entry = entries.iter().find(is_match).context("no recording")?;
             let printed = Program::new("replay")
                 .arg(runs.join(&entry.file))
                 .succeeds()?;
@@ -110,7 +110,7 @@ impl Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() -> Result<()> {
+async fn the_same_files_pass_on_all_three_backends_and_the_proxy_injects_faults() -> Result<()> {
     let cluster = Cluster::start(&[]).await?;
     let folder = Folder::new();
     let examples = || {
@@ -121,7 +121,7 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     for program in [
         examples(),
         examples().args("--on embedded"),
-        cluster.runs(examples()),
+        cluster.target(examples()),
     ] {
         check(
             program,
@@ -142,7 +142,7 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     let applied = |status| {
         format!(
             "{}, {{function: RequestsMade, params: {{configurator: subject, verb: apply, value: 2}}}}",
-            answered(status, 1)
+            requests_with_status(status, 1)
         )
     };
     let mut specs = String::from_iter(
@@ -165,7 +165,10 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     );
     for (target, verb) in [("configstore", "update"), ("secretstore", "create")] {
         let fault = format!("target: {target}, match: {{verb: {verb}}}, do: conflict");
-        specs += &format!("{target}: {}\n", spec(&fault, &answered(409, 1)));
+        specs += &format!(
+            "{target}: {}\n",
+            spec(&fault, &requests_with_status(409, 1))
+        );
     }
     specs += &format!(
         "restart: {}\nwatch-cut: {}",
@@ -174,7 +177,7 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     );
     let folder = Folder::with_subject(&parse(SUBJECT)).with_tests("IntegrationTest", &specs);
     check(
-        cluster.runs(folder.test(". --allow-faults")),
+        cluster.target(folder.test(". --allow-faults")),
         expect![[r#"
             ✓ configstore TIME
             ✓ conflict TIME
@@ -194,18 +197,20 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     // The subject may still be catching up after its watch was cut.
     let folder = folder.with_tests("IntegrationTest", &format!("stale: {}", stale_read(">=")));
     cluster
-        .runs(folder.test("suite.yaml --allow-faults"))
+        .target(folder.test("suite.yaml --allow-faults"))
         .succeeds()?;
 
     let folder = Folder::new().with_tests(
         "IntegrationTest",
         "kept: {steps: [{name: a, resource: {manifest: {$Map, metadata: {name: kept}}}}]}",
     );
-    cluster.runs(folder.test("suite.yaml --keep")).succeeds()?;
+    cluster
+        .target(folder.test("suite.yaml --keep"))
+        .succeeds()?;
     let tests = objects::api(&cluster.client, API_VERSION, INTEGRATION_TEST.kind, "shop").await?;
     assert_eq!(tests.list(&Default::default()).await?.items.len(), 1);
 
-    let token = &cluster.plane.about().kubernetes.token;
+    let token = &cluster.plane.info().kubernetes.token;
     for (path, token, status) in [
         ("/api", None, 200),
         ("/api", Some(&**token), 401),
@@ -214,13 +219,13 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     ] {
         assert_eq!(cluster.status(path, token).await?, status, "{path}");
     }
-    let shown = [
+    let outputs = [
         cluster.proxy.stdout(),
         cluster.proxy.stderr(),
         cluster.host.stderr(),
         cluster.folder.read("proxied"),
     ];
-    assert!(shown.iter().all(|text| !text.contains(token)));
+    assert!(outputs.iter().all(|text| !text.contains(token)));
     Ok(())
 }
 
@@ -228,7 +233,7 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
 async fn the_host_on_a_cluster_injects_http_faults() -> Result<()> {
     let http = HttpFaults::new();
     let cluster = Cluster::start(&[&http.host]).await?;
-    http.check(|program| cluster.runs(program));
+    http.check(|program| cluster.target(program));
     Ok(())
 }
 
@@ -268,9 +273,9 @@ fn the_proxy_refuses_an_unverified_server_and_a_public_address() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_proxy_forwards_nothing_to_a_server_with_a_foreign_certificate() -> Result<()> {
-    let [own, foreign] = [served().await?, served().await?];
-    let mut crossed = own.clone();
-    crossed.clusters[0]
+    let [trusted, foreign] = [serve_api().await?, serve_api().await?];
+    let mut mismatched = trusted.clone();
+    mismatched.clusters[0]
         .cluster
         .as_mut()
         .unwrap()
@@ -279,7 +284,7 @@ async fn the_proxy_forwards_nothing_to_a_server_with_a_foreign_certificate() -> 
         .clone()
         .unwrap()
         .certificate_authority_data;
-    for (kubeconfig, is_forwarded) in [(own, true), (crossed, false)] {
+    for (kubeconfig, is_forwarded) in [(trusted, true), (mismatched, false)] {
         let folder = Folder::new();
         folder.write("in", &serde_json::to_string(&kubeconfig)?);
         let proxy = folder
@@ -293,13 +298,13 @@ async fn the_proxy_forwards_nothing_to_a_server_with_a_foreign_certificate() -> 
 }
 
 /// Serves an embedded API with a certificate of its own.
-async fn served() -> Result<Kubeconfig> {
+async fn serve_api() -> Result<Kubeconfig> {
     let api = ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
     let options = ServeOptions {
         addr: "127.0.0.1:0".parse()?,
         token: None,
     };
-    let (served, serving) = api.serve(options, std::future::pending()).await?;
+    let (endpoint, serving) = api.serve(options, std::future::pending()).await?;
     tokio::spawn(serving);
-    Ok(Kubeconfig::from_yaml(&served.kubeconfig())?)
+    Ok(Kubeconfig::from_yaml(&endpoint.kubeconfig())?)
 }

@@ -7,7 +7,7 @@ use configurator_tests::world::read;
 use configurator_tests::{endpoint, guests};
 use expect_test::expect;
 
-use crate::program::{Folder, SUBJECT, check, shown};
+use crate::program::{Folder, SUBJECT, check, masked_output};
 use crate::scene::parse;
 
 /// Tests of each verdict, by name.
@@ -79,7 +79,7 @@ fn each_verdict_has_its_mark_and_is_in_the_reports() {
 #[test]
 fn until_failure_repeats_a_test_until_it_fails() {
     static REQUESTS: AtomicUsize = AtomicUsize::new(0);
-    let url = endpoint::plain(|_| {
+    let url = endpoint::serve_raw(|_| {
         let passed = REQUESTS.fetch_add(1, Ordering::Relaxed) < 2;
         let head = "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 16";
         Some(format!("{head}\r\n\r\n{{\"passed\":{passed:5}}}").into_bytes())
@@ -90,21 +90,21 @@ fn until_failure_repeats_a_test_until_it_fails() {
     let folder = Folder::new().with_tests("IntegrationTest", &spec);
     let program =
         folder.test("suite.yaml --no-workloads --on embedded --record runs --until-failure");
-    let shown = shown(
+    let printed = masked_output(
         program
             .arg("--inner-host")
             .arg(url.trim_start_matches("http://")),
     );
     assert!(
-        shown.ends_with("2 passed, 1 failed\nexit status: 1\n"),
-        "{shown}"
+        printed.ends_with("2 passed, 1 failed\nexit status: 1\n"),
+        "{printed}"
     );
 }
 
 #[test]
 fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
     let folder = suite();
-    let mut shown = String::new();
+    let mut table = String::new();
     for arguments in [
         "--filter passes --repeat 3",
         "--selector size=5 --until-failure",
@@ -120,7 +120,7 @@ fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
             .args(arguments)
             .output()?;
         let printed = String::from_utf8(output.stdout)?;
-        shown += &format!(
+        table += &format!(
             "{arguments}: {:?} {}\n",
             printed.lines().last(),
             output.status
@@ -136,7 +136,7 @@ fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
         --on cluster: None exit status: 2
         --on embedded --explore: None exit status: 2
     "#]]
-    .assert_eq(&shown);
+    .assert_eq(&table);
     Ok(())
 }
 
@@ -201,7 +201,7 @@ fn the_first_example_of_the_documentation_tests_a_configurator() -> Result<()> {
 }
 
 #[test]
-fn validate_finds_mistakes_in_fields_and_in_steps() {
+fn validate_finds_errors_in_fields_and_in_steps() {
     let specs = r#"
 fine: {steps: [{name: a, waitSeconds: 1}]}
 field: {steps: [{name: a, waitSecnods: 1}]}
@@ -230,7 +230,7 @@ fault: {steps: [{name: a, fault: {configurators: [c], target: http, do: watch-cu
 }
 
 #[test]
-fn validate_finds_mistakes_in_a_load_test() {
+fn validate_finds_errors_in_a_load_test() {
     let specs = r#"
 fine: {TARGET, durationSeconds: 1}
 field: {TARGET, durationSecnods: 1}
@@ -255,11 +255,11 @@ metric: {TARGET, load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 1,
 }
 
 #[test]
-fn a_terminal_shows_the_step_under_way() {
+fn a_terminal_shows_the_running_step() {
     let specs = "slow: {steps: [{name: the-long-wait, waitSeconds: 1}]}";
     let folder = Folder::new().with_tests("IntegrationTest", specs);
     let arguments = "suite.yaml --on embedded --no-workloads";
-    assert!(!shown(folder.test(arguments)).contains("the-long-wait"));
+    assert!(!masked_output(folder.test(arguments)).contains("the-long-wait"));
     // `script` runs the program on a pseudo-terminal.
     let program = configurator_tests::program::beside_tests("configurator");
     let line = format!(
@@ -311,7 +311,7 @@ copies:
 }
 
 #[test]
-fn a_signal_cancels_the_test_under_way_and_starts_no_other() -> anyhow::Result<()> {
+fn a_signal_cancels_the_running_test_and_starts_no_other() -> anyhow::Result<()> {
     let specs = r#"
 a: {steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]}
 b: {steps: [{name: wait, waitSeconds: 500}], finally: [{name: last, resource: {manifest: {$Map, metadata: {name: a}}}}]}
@@ -323,7 +323,7 @@ c: {steps: [{name: wait, waitSeconds: 500}]}
         .start()?;
     program.until_printed("✓ a")?;
     program.signal("INT")?;
-    assert_eq!(program.ended()?.code(), Some(4));
+    assert_eq!(program.wait_for_exit()?.code(), Some(4));
     // The signal may arrive before the second test starts.
     for test in folder
         .json("report.json")

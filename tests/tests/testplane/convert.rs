@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 
 use crate::cluster::Cluster;
-use crate::program::{Folder, shown};
+use crate::program::{Folder, masked_output};
 use crate::scene::parse;
 
 /// The examples expect a `kind` cluster, with its DNS server and one Node.
@@ -39,7 +39,7 @@ fn examples(folder: &Folder) -> Program {
 /// Compares the lines in alphabetical order, because the tests run concurrently.
 #[track_caller]
 fn check(program: Program, expected: Expect) {
-    let printed = shown(program);
+    let printed = masked_output(program);
     let mut lines = Vec::from_iter(printed.lines().map(|line| format!("{line}\n")));
     lines.sort();
     expected.assert_eq(&lines.concat());
@@ -112,7 +112,7 @@ async fn every_example_without_a_shell_or_a_proxy_passes_on_a_cluster() -> Resul
             .delete(node, &Default::default())
             .await?;
     }
-    check(cluster.runs(examples(&Folder::new())), all_pass());
+    check(cluster.target(examples(&Folder::new())), all_pass());
     Ok(())
 }
 
@@ -177,7 +177,7 @@ fn an_assertion_that_does_not_hold_fails_after_its_conversion() {
     folder.write("widget.yaml", crate::scene::WIDGET);
     let program = folder
         .program("test convert in -o out --run --setup widget.yaml --no-workloads --parallel 1");
-    let printed = shown(program);
+    let printed = masked_output(program);
     let lines = printed.lines().filter(|line| !line.contains(" it with"));
     expect![[r#"
         ✗ absent-field TIME

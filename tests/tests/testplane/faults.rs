@@ -10,21 +10,21 @@ use configurator_tests::program::Program;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-use crate::program::{Folder, SUBJECT, check, shown};
+use crate::program::{Folder, SUBJECT, check, masked_output};
 use crate::scene::{Scene, parse};
 
 /// Returns the spec of a test that injects a fault, and then expects the copy of a Widget.
-pub fn spec(fault: &str, more: &str) -> String {
+pub fn spec(fault: &str, extra_expectation: &str) -> String {
     format!(
         "{{cleanup: {{policy: Always}}, steps: [
            {{name: inject, fault: {{configurators: [subject], {fault}}}}},
            {{name: create, resource: {{manifest: {{$Widget, metadata: {{name: w}}}}}}, timeoutSeconds: 60,
-             expectations: {{allOf: [{{function: ResourceExists, resource: {{$Map, name: w}}}}, {more}]}}}}]}}"
+             expectations: {{allOf: [{{function: ResourceExists, resource: {{$Map, name: w}}}}, {extra_expectation}]}}}}]}}"
     )
 }
 
 /// Returns an expectation that the subject has made a request that ended with a status.
-pub fn answered(status: u16, count: u32) -> String {
+pub fn requests_with_status(status: u16, count: u32) -> String {
     format!(
         "{{function: RequestsMade, params: {{configurator: subject, status: {status}, value: {count}}}}}"
     )
@@ -61,7 +61,7 @@ fn each_effect_hits_each_server_and_the_configurator_recovers() {
             );
             specs.push((
                 format!("{target}-{effect}"),
-                spec(&fault, &answered(status, 2)),
+                spec(&fault, &requests_with_status(status, 2)),
             ));
         }
         specs.push((
@@ -186,7 +186,7 @@ pub struct HttpFaults {
 
 impl HttpFaults {
     pub fn new() -> Self {
-        let url = endpoint::plain(|_| {
+        let url = endpoint::serve_raw(|_| {
             Some(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".to_vec())
         });
         let host = url.trim_start_matches("http://").to_owned();
@@ -203,16 +203,19 @@ impl HttpFaults {
         ];
         let specs = effects.map(|(effect, status)| {
             let fault = format!("target: http, match: {{verb: PUT}}, do: {effect}");
-            format!("{effect}: {}\n", spec(&fault, &answered(status, 1)))
+            format!(
+                "{effect}: {}\n",
+                spec(&fault, &requests_with_status(status, 1))
+            )
         });
         let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", &specs.concat());
         Self { host, folder }
     }
 
-    /// Runs the suite on the backend that `in_place` selects.
-    pub fn check(&self, in_place: impl FnOnce(Program) -> Program) {
+    /// Runs the suite on the backend that `select_backend` selects.
+    pub fn check(&self, select_backend: impl FnOnce(Program) -> Program) {
         check(
-            in_place(self.folder.test(". --allow-faults")),
+            select_backend(self.folder.test(". --allow-faults")),
             expect![[r#"
                 ✓ conflict TIME
                 ✓ error TIME
@@ -234,7 +237,8 @@ fn faults_hit_the_requests_of_an_http_endpoint() {
 
 #[test]
 fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
-    let own = "{steps: [{name: inject, fault: {configurators: [integration-test], do: error}}]}";
+    let self_targeting =
+        "{steps: [{name: inject, fault: {configurators: [integration-test], do: error}}]}";
     let specs = [
         (
             "after-the-last",
@@ -249,7 +253,7 @@ fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
             "other-configurator",
             spec("do: error, times: 0", "").replace("[subject]", "[other]"),
         ),
-        ("own-requests", own.to_owned()),
+        ("own-requests", self_targeting.to_owned()),
     ];
     let specs = specs.map(|(name, spec)| (name.to_owned(), spec));
     check_all(
@@ -312,15 +316,15 @@ async fn scene(mode: FaultMode) -> Scene {
 async fn a_fault_lasts_while_its_test_runs_and_ends_by_its_lease_after_a_cancellation() {
     let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
     let scene = scene(FaultMode::Embedded).await.start(spec).await;
-    scene.at(100).await;
+    scene.sleep_until(100).await;
     scene.apply("{$Widget, metadata: {name: during}}").await;
-    scene.at(120).await;
+    scene.sleep_until(120).await;
     assert_eq!(scene.list("{$Map}").await.len(), 1);
     scene.tests.command("t", "Cancel", json!({})).await.unwrap();
     assert_eq!(scene.end().await["phase"], "Aborted");
-    scene.at(155).await;
+    scene.sleep_until(155).await;
     scene.apply("{$Widget, metadata: {name: after}}").await;
-    scene.at(156).await;
+    scene.sleep_until(156).await;
     assert!(
         scene
             .list("{$Map}")
@@ -339,22 +343,22 @@ async fn a_fault_ends_while_its_test_is_paused_and_returns_at_once_when_it_resum
             .tests
             .command("t", "Signal", json!({"signal": {"name": name}}))
     };
-    scene.at(1).await;
+    scene.sleep_until(1).await;
     signal("pause").await.unwrap();
-    scene.at(100).await;
+    scene.sleep_until(100).await;
     scene.apply("{$Widget, metadata: {name: before}}").await;
-    scene.at(101).await;
+    scene.sleep_until(101).await;
     signal("resume").await.unwrap();
-    scene.at(103).await;
+    scene.sleep_until(103).await;
     scene.apply("{$Widget, metadata: {name: after}}").await;
-    scene.at(104).await;
+    scene.sleep_until(104).await;
     let maps = scene.list("{$Map}").await;
     let names = Vec::from_iter(maps.iter().map(|map| text(map, "/metadata/name")));
     assert_eq!(names, ["before", "source"]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fault_that_the_place_cannot_inject_is_an_error() {
+async fn a_fault_that_the_backend_cannot_inject_is_an_error() {
     let mut lines = String::new();
     for (mode, effect) in [
         (FaultMode::Forbidden, "error"),
@@ -411,7 +415,7 @@ async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fault_needs_a_right_in_the_policy_of_its_namespace() {
+async fn a_fault_needs_a_capability_in_the_policy_of_its_namespace() {
     let mut lines = String::new();
     let all = json!([{"extensions": ["faults"], "targets": ["*"], "verbs": ["*"]}]);
     for granted in [json!([]), all.clone()] {
@@ -470,7 +474,7 @@ copies:
         json!([{"name": "root"}, {"name": "copy", "handler": "root"}]);
     let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", specs);
     // The four single faults that are tried are harmless, so the search must reduce a longer list.
-    let printed = shown(folder.test(&format!("{arguments} 8")));
+    let printed = masked_output(folder.test(&format!("{arguments} 8")));
     expect![[r#"
         ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them
             conflict at request 1 of subject: configstore update
@@ -501,17 +505,17 @@ copies:
 async fn a_fault_ends_by_its_lease_when_its_test_stops_without_a_teardown() {
     let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
     let scene = scene(FaultMode::Embedded).await.start(spec).await;
-    scene.at(10).await;
+    scene.sleep_until(10).await;
     // The controller of the test stops like a crashed one, and the subject keeps running.
     scene
         .patch("{apiVersion: configurator.dev/v1alpha1, kind: ClusterConfigurator, metadata: {name: integration-test}, spec: {suspend: true}}")
         .await;
     for (second, name, is_copied) in [(12, "during", false), (80, "after", true)] {
-        scene.at(second).await;
+        scene.sleep_until(second).await;
         scene
             .apply(&format!("{{$Widget, metadata: {{name: {name}}}}}"))
             .await;
-        scene.at(second + 1).await;
+        scene.sleep_until(second + 1).await;
         let maps = scene.list("{$Map}").await;
         let mut names = maps.iter().map(|map| text(map, "/metadata/name"));
         assert_eq!(names.any(|copy| copy == name), is_copied, "{name}");

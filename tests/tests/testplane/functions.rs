@@ -14,12 +14,12 @@ async fn check(scene: Scene, manifest: &str, functions: &str, expected: Expect) 
     let status = scene.start(&spec.replace('\n', " ")).await.end().await;
     let results = status["steps"][0]["expectationResults"].as_array();
     let results = results.unwrap_or_else(|| panic!("{status:#}")).iter();
-    let line = |one: &Value| {
+    let line = |result: &Value| {
         format!(
             "{} {}: {}\n",
-            one["passed"],
-            text(one, "/expect"),
-            text(one, "/message")
+            result["passed"],
+            text(result, "/expect"),
+            text(result, "/message")
         )
     };
     expected.assert_eq(&String::from_iter(results.map(line)));
@@ -47,7 +47,7 @@ async fn functions_of_phases_pass_without_a_transition() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn functions_of_any_object() {
+async fn generic_functions_evaluate_any_object() {
     let manifest = r#"
 {$Widget, metadata: {name: w, labels: {app: web}, finalizers: [example.org/a]}, spec: {size: 3, image: "web:1.2"},
  status: {phase: active, transitionStatus: resizing, nodes: [{}, {}],
@@ -199,7 +199,7 @@ async fn the_values_of_a_secret_are_withheld() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn functions_of_endpoints() {
+async fn probes_and_queries_evaluate_http_responses() {
     let manifest = r#"
 {$Map, metadata: {name: a}}
 "#;
@@ -213,7 +213,7 @@ async fn functions_of_endpoints() {
  {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0, requireSamples: 2}},
  {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}}]
 "#;
-    let scene = Scene::integration().await.with_answers(&[(200, "ok"), (503, ""), (200, "ok"), (0, ""),
+    let scene = Scene::integration().await.with_responses(&[(200, "ok"), (503, ""), (200, "ok"), (0, ""),
 (200, r#"{"data": {"resultType": "scalar", "result": [0, "1"]}}"#),
 (200, r#"{"data": {"resultType": "vector", "result": [{"value": [0, "1"]}, {"value": [0, "0"]}]}}"#),
 (200, r#"{"data": {"resultType": "vector", "result": [{"value": [0, "1"]}, {"value": [0, "NaN"]}]}}"#),
@@ -241,10 +241,10 @@ async fn a_query_without_samples_is_inconclusive() {
     let spec = r#"
 steps: [{name: a, expectations: {timeoutSeconds: 1, allOf: [{function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}}]}}]
 "#;
-    let answers = [(200, r#"{"data": {"resultType": "vector", "result": []}}"#)];
+    let responses = [(200, r#"{"data": {"resultType": "vector", "result": []}}"#)];
     let scene = Scene::integration()
         .await
-        .with_answers(&answers)
+        .with_responses(&responses)
         .start(spec)
         .await;
     scene.check(expect![[r#"
@@ -255,7 +255,7 @@ steps: [{name: a, expectations: {timeoutSeconds: 1, allOf: [{function: PromQL, p
 }
 
 #[tokio::test(start_paused = true)]
-async fn expressions_and_queries() {
+async fn cel_and_json_path_evaluate_objects() {
     let manifest = "{$Widget, metadata: {name: w}, spec: {size: 3, ports: [{name: web, port: 80}, {name: admin, port: 81}]}}";
     let functions = r#"
 [{function: CEL, params: {expression: "object.spec.size + 1 == 4 && object.metadata.name.matches('^w')"}},
@@ -297,7 +297,7 @@ async fn unchanged_starts_over_at_each_change_of_its_field() {
             "steps: [{{name: a, resource: {{manifest: {{$Map, metadata: {{name: a}}}}}}, expectations: {{allOf: [{{function: Unchanged, params: {{seconds: 30{path}}}}}]}}}}]"
         );
         let scene = Scene::integration().await.start(&spec).await;
-        scene.at(20).await;
+        scene.sleep_until(20).await;
         scene
             .patch("{$Map, metadata: {name: a}, data: {noisy: x}}")
             .await;
@@ -320,7 +320,7 @@ async fn a_probe_fails_above_its_latency_limit() {
 [{function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: 0}},
  {function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: -1}}]
 "#;
-    let scene = Scene::integration().await.with_answers(&[(200, "ok")]);
+    let scene = Scene::integration().await.with_responses(&[(200, "ok")]);
     check(
         scene,
         "{$Map, metadata: {name: a}}",

@@ -18,13 +18,13 @@ workload: {resources: [{manifest: {$Map, metadata: {name: load}}}]}
 durationSeconds: 30
 "#;
     let scene = Scene::load().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     assert_eq!(scene.status().await["phase"], "Initializing");
     assert_eq!(scene.traffic().log.len(), 1);
     scene
         .patch("{$Widget, metadata: {name: w}, status: {ready: true}}")
         .await;
-    scene.at(15).await;
+    scene.sleep_until(15).await;
     assert_eq!(scene.status().await["phase"], "Running");
     let status = scene
         .check(expect![[r#"
@@ -45,7 +45,7 @@ durationSeconds: 30
 
 #[tokio::test(start_paused = true)]
 async fn a_target_is_found_by_name_label_or_annotation_or_times_out() {
-    for (by, expected) in [
+    for (criterion, expected) in [
         (
             "name: db",
             expect![[r#"
@@ -71,10 +71,11 @@ async fn a_target_is_found_by_name_label_or_annotation_or_times_out() {
             "#]],
         ),
     ] {
-        let spec =
-            format!("{{target: {{resource: {{selector: {{$Map, {by}}}}}}}, durationSeconds: 1}}");
+        let spec = format!(
+            "{{target: {{resource: {{selector: {{$Map, {criterion}}}}}}}, durationSeconds: 1}}"
+        );
         let scene = Scene::load().await.start(&spec).await;
-        scene.at(10).await;
+        scene.sleep_until(10).await;
         scene
             .apply("{$Map, metadata: {name: db, labels: {app: db}, annotations: {team: shop}}}")
             .await;
@@ -119,7 +120,7 @@ workload:
 durationSeconds: 1
 "#;
     let scene = Scene::load().await.start(spec).await;
-    let mut shown = format!("{}\n", scene.end().await["injectedValues"]);
+    let mut actual = format!("{}\n", scene.end().await["injectedValues"]);
     for (kind, template) in [
         ("{$Deployment}", "/spec/template"),
         ("{$Pod}", ""),
@@ -129,7 +130,7 @@ durationSeconds: 1
         ),
     ] {
         let object = &scene.list(kind).await[0];
-        shown += &format!(
+        actual += &format!(
             "{}\n",
             object.pointer(template).unwrap()["metadata"]["annotations"]
         );
@@ -140,7 +141,7 @@ durationSeconds: 1
         {"kept":"yes","testplane.io/inject-port":"5432","testplane.io/inject-target-host":"db.shop"}
         {"testplane.io/inject-port":"5432","testplane.io/inject-target-host":"db.shop"}
     "#]]
-    .assert_eq(&shown);
+    .assert_eq(&actual);
 }
 
 #[tokio::test(start_paused = true)]
@@ -152,7 +153,7 @@ expectations: {allOf: [{function: FieldAbsent, params: {path: status.broken}}]}
     let scene = Scene::load().await.start(spec).await;
     // The checks at 10 and 20 seconds fail, the check at 30 passes, and all later ones fail.
     for (second, broken) in [(5, "true"), (25, "null"), (35, "true")] {
-        scene.at(second).await;
+        scene.sleep_until(second).await;
         scene
             .patch(&format!(
                 "{{$Widget, metadata: {{name: w}}, status: {{broken: {broken}}}}}"
@@ -193,12 +194,12 @@ target: {resource: {manifest: {$Widget, metadata: {name: w}, spec: {host: db.sho
 durationSeconds: 60
 "#;
     let scene = Scene::load().await.start(spec).await;
-    scene.at(15).await;
+    scene.sleep_until(15).await;
     scene
         .apply_test(&spec.replace("db.shop", "db.new"))
         .await
         .unwrap();
-    scene.at(25).await;
+    scene.sleep_until(25).await;
     assert_eq!(scene.list("{$Widget}").await[0]["spec"]["host"], "db.new");
     assert!(!conditions(&scene.status().await).contains("SpecChangedIgnored"));
     scene
@@ -215,7 +216,7 @@ durationSeconds: 60
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_refused_target_or_workload_has_its_event() {
+async fn a_refused_target_or_workload_emits_an_event() {
     let spec = r#"
 target: {resource: {manifest: {$Map, metadata: {name: a, namespace: absent}}}}
 "#;
@@ -241,7 +242,7 @@ cleanup: {policy: Always}
 
 #[tokio::test(start_paused = true)]
 async fn failed_checks_fail_the_test_at_the_threshold_or_when_none_has_passed() {
-    for (more, expected) in [
+    for (settings, expected) in [
         (
             "intervalSeconds: 2, failureThreshold: 2",
             expect![[r#"
@@ -258,7 +259,7 @@ async fn failed_checks_fail_the_test_at_the_threshold_or_when_none_has_passed() 
         ),
     ] {
         let spec = format!(
-            "{{{TARGET}, durationSeconds: 15, expectations: {{{more}, allOf: [{{function: FieldExists, params: {{path: status}}}}]}}}}"
+            "{{{TARGET}, durationSeconds: 15, expectations: {{{settings}, allOf: [{{function: FieldExists, params: {{path: status}}}}]}}}}"
         );
         let scene = Scene::load().await.start(&spec).await;
         assert!(conditions(&scene.check(expected).await).contains("ExpectationsMet=False"));
@@ -267,10 +268,10 @@ async fn failed_checks_fail_the_test_at_the_threshold_or_when_none_has_passed() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cancelled_load_test_cleans_up() {
+async fn a_canceled_load_test_cleans_up() {
     let spec = format!("{{{TARGET}, cleanup: {{policy: Always}}}}");
     let scene = Scene::load().await.start(&spec).await;
-    scene.at(25).await;
+    scene.sleep_until(25).await;
     scene.tests.command("t", "Cancel", json!({})).await.unwrap();
     scene
         .check(expect![[r#"
@@ -325,13 +326,13 @@ async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() 
     ] {
         let spec = format!("{{{TARGET}, durationSeconds: 60}}");
         let scene = Scene::load().await.start(&spec).await;
-        scene.at(5).await;
+        scene.sleep_until(5).await;
         scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
-        scene.at(30).await;
+        scene.sleep_until(30).await;
         // At 10, 11, 13, 17 and 25 seconds.
         assert_eq!(scene.traffic().fault.unwrap().1, 5);
         assert!(conditions(&scene.status().await).contains("Progressing=False"));
-        scene.at(granted_at).await;
+        scene.sleep_until(granted_at).await;
         scene.traffic().fault = None;
         scene.check(expected).await;
     }

@@ -11,7 +11,7 @@ use crate::program::{Folder, SUBJECT, check};
 use crate::scene::{Scene, parse};
 
 /// Marks each Widget as ready two seconds after it appears.
-const SLOW: &str = r#"
+const SLOW_SUBJECT: &str = r#"
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: subject}
@@ -36,12 +36,12 @@ spec:
 /// Returns a folder with one LoadTest of Widgets for each name and load.
 fn folder(subject: &str, loads: &str) -> Folder {
     let spec = |(name, load): (&String, &Value)| {
-        let mut whole = parse(
+        let mut full_load = parse(
             "{manifest: {$Widget, metadata: {name: w}, spec: {revision: '${load.revision}'}}, configurators: [subject]}",
         );
-        json_patch::merge(&mut whole, load);
+        json_patch::merge(&mut full_load, load);
         let target = parse("{resource: {selector: {apiVersion: v1, kind: Namespace, name: shop}}}");
-        (name.clone(), json!({"target": target, "load": whole}))
+        (name.clone(), json!({"target": target, "load": full_load}))
     };
     let specs = Value::from_iter(parse(loads).as_object().unwrap().iter().map(spec));
     Folder::with_subject(&parse(subject)).with_tests("LoadTest", &specs.to_string())
@@ -57,7 +57,7 @@ steps:
   stages: [{qps: 2, seconds: 10}, {qps: 4, seconds: 5}]
   thresholds: [{metric: latencyMillis.p99, min: 2000, max: 2000}, {metric: requestsPerObject, max: 4}]
 "#;
-    let folder = folder(SLOW, loads);
+    let folder = folder(SLOW_SUBJECT, loads);
     check(
         folder.test(ARGUMENTS).args("--html report.html"),
         expect![[r#"
@@ -104,7 +104,7 @@ steps:
 }
 
 #[test]
-fn a_load_without_enough_data_is_void_and_a_slow_or_stuck_controller_fails() {
+fn a_load_without_enough_data_is_inconclusive_and_a_slow_or_stuck_controller_fails() {
     let loads = r#"
 few-samples: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 3}]}
 misspelt-configurator: {stages: [{qps: 1, seconds: 1}], minSamples: 1, configurators: [subjetc], thresholds: [{metric: errorPercent, max: 1}]}
@@ -116,7 +116,7 @@ too-fast: {stages: [{qps: 80, seconds: 1}], maxLagMillis: 5}
 too-little: {stages: [{qps: 1, seconds: 10}], minSamples: 1, thresholds: [{metric: throughput.p50, min: 100}]}
 too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSamples: 1, thresholds: [{metric: latencyMillis.max, max: 1000}]}
 "#;
-    let folder = folder(SLOW, loads);
+    let folder = folder(SLOW_SUBJECT, loads);
     check(
         folder.test(ARGUMENTS).args("--record runs"),
         expect![[r#"
@@ -248,7 +248,7 @@ spec:
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_load_is_void_after_a_restart_of_the_host() {
+async fn a_load_is_inconclusive_after_a_restart_of_the_host() {
     let clock = Arc::new(VirtualClock::starting_at(Default::default()));
     let scene = Scene::customized(
         LOAD_TEST,
@@ -262,7 +262,7 @@ target: {resource: {manifest: {$Map, metadata: {name: target}}}}
 load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 2, seconds: 20}]}
 "#;
     let scene = scene.await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     let status = scene.restart(1).await.end().await;
     assert_eq!(
         [&status["verdict"], &status["reason"]],

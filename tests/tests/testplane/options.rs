@@ -91,7 +91,7 @@ async fn holds_and_never_notice_a_change_that_does_not_last() {
         );
         let scene = Scene::integration().await.start(&spec).await;
         for (second, broken) in [(40, "x"), (42, "null")] {
-            scene.at(second).await;
+            scene.sleep_until(second).await;
             scene
                 .patch(&format!(
                     "{{$Map, metadata: {{name: a}}, data: {{broken: {broken}}}}}"
@@ -128,7 +128,7 @@ steps:
 "#;
     let scene = Scene::integration()
         .await
-        .with_answers(&[(201, r#"{"id": 7}"#)])
+        .with_responses(&[(201, r#"{"id": 7}"#)])
         .start(spec)
         .await;
     scene
@@ -245,7 +245,7 @@ cleanup: {policy: Always}
     )
     .await;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.tests.command("t", "Cancel", json!({})).await.unwrap();
     scene.check(expect![[r#"
         Aborted Inconclusive Aborted after 5 s: aborted; broken: patch configmaps default/absent: configmaps "absent" not found (NotFound)
@@ -291,7 +291,7 @@ async fn a_step_that_passes_after_a_retry_is_flaky() {
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}, timeoutSeconds: 10, retries: 2}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(15).await;
+    scene.sleep_until(15).await;
     scene.apply("{$Map, metadata: {name: go}}").await;
     let status = scene
         .check(expect![[r#"
@@ -307,13 +307,13 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectation
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_paused_test_does_nothing_and_keeps_its_time() {
+async fn a_paused_test_sends_nothing_and_its_timers_stop() {
     let spec = r#"
 steps: [{name: wait, waitSeconds: 10}, {name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
     for (second, name) in [(4, "pause"), (100, "resume")] {
-        scene.at(second).await;
+        scene.sleep_until(second).await;
         assert!(scene.traffic().log.is_empty());
         scene
             .tests
@@ -461,7 +461,7 @@ cleanup: {policy: Always}
 async fn a_refused_deletion_is_a_leak() {
     let spec = "{steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: wait, waitSeconds: 10}], cleanup: {policy: Always}}";
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
     let status = scene
         .check(expect![[r#"
@@ -496,7 +496,7 @@ cleanup: {policy: OnSuccess}
 #[tokio::test(start_paused = true)]
 async fn an_http_step_sends_its_body_and_fails_without_a_status_of_success() {
     let spec = "steps: [{name: a, http: {method: POST, url: 'https://example.org/', headers: {a: b}, body: text}}]";
-    let scene = Scene::integration().await.with_answers(&[(500, "")]);
+    let scene = Scene::integration().await.with_responses(&[(500, "")]);
     scene
         .start(spec)
         .await
@@ -509,7 +509,7 @@ async fn an_http_step_sends_its_body_and_fails_without_a_status_of_success() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_round_starts_after_the_longest_duration() {
+async fn no_round_starts_after_the_maximum_duration() {
     let spec = "{steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}], repeat: {maxDurationSeconds: 25, delayBetweenRounds: 20}}";
     check(
         spec,
@@ -526,7 +526,7 @@ async fn no_round_starts_after_the_longest_duration() {
 async fn expectations_must_hold_within_the_timeout() {
     let spec = "steps: [{name: a, timeoutSeconds: 30, expectations: {holdsSeconds: 20, allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}]";
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(15).await;
+    scene.sleep_until(15).await;
     scene.apply("{$Map, metadata: {name: go}}").await;
     scene
         .check(expect![[r#"
@@ -537,7 +537,7 @@ async fn expectations_must_hold_within_the_timeout() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn mistakes_in_a_step_are_found_before_the_first_write() {
+async fn errors_in_a_step_are_found_before_the_first_write() {
     let mut messages = String::new();
     for step in [
         "waitSeconds: 100, timeoutSeconds: 10",
@@ -627,7 +627,7 @@ async fn the_kinds_have_short_names() {
         let names = served
             .resources
             .into_iter()
-            .filter_map(|one| one.short_names);
+            .filter_map(|resource| resource.short_names);
         assert_eq!(Vec::from_iter(names.flatten()), [name]);
     }
 }

@@ -36,12 +36,12 @@ repeat: {count: 3}
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cancelled_test_is_aborted_and_a_load_test_with_a_duration_succeeds() {
+async fn a_canceled_test_is_aborted_and_a_load_test_with_a_duration_succeeds() {
     let spec = r#"
 steps: [{name: a, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.tests.command("t", "Cancel", json!({})).await.unwrap();
     scene
         .check(expect![[r#"
@@ -178,7 +178,7 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_match_of_a_selector_is_judged() {
+async fn every_match_of_a_selector_is_evaluated() {
     let spec = r#"
 steps:
   - name: a
@@ -217,7 +217,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a, labels: {app: 
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_webhook_that_misbehaves_is_asked_again_and_never_passes() {
+async fn a_webhook_that_misbehaves_is_retried_and_never_passes() {
     let spec = r#"
 steps: [{name: a, expectations: {timeoutSeconds: 5, allOf: [{function: F, webhook: "https://checks.example.org/"}]}}]
 "#;
@@ -256,8 +256,8 @@ steps: [{name: a, expectations: {timeoutSeconds: 5, allOf: [{function: F, webhoo
             "#]],
         ),
     ];
-    for (answers, expected) in cases {
-        let scene = Scene::integration().await.with_answers(answers);
+    for (responses, expected) in cases {
+        let scene = Scene::integration().await.with_responses(responses);
         scene.start(spec).await.check(expected).await;
     }
 }
@@ -272,7 +272,7 @@ async fn a_test_that_deletes_its_own_namespace_disappears_and_blocks_nothing() {
     scene
         .apply(&format!("{{{test}, spec: {{steps: [{step}]}}}}"))
         .await;
-    scene.at(30).await;
+    scene.sleep_until(30).await;
     assert!(scene.list(&format!("{{{test}}}")).await.is_empty());
     let scene = scene.start("steps: [{name: a, waitSeconds: 1}]").await;
     scene
@@ -325,7 +325,7 @@ async fn a_workload_that_cannot_get_ready_any_more_fails_the_step_at_once() {
         );
         let scene = Scene::integration().await.with_workloads().await;
         let scene = scene.start(&spec).await;
-        scene.at(30).await;
+        scene.sleep_until(30).await;
         let status = scene.status().await;
         lines += &format!("{} {}\n", status["reason"], status["message"]);
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use configurator_host::testplane::API_VERSION;
 use configurator_tests::guests;
-use configurator_tests::program::{Program, timeless};
+use configurator_tests::program::{Program, mask_durations};
 use configurator_tests::world::read;
 use expect_test::Expect;
 use serde_json::{Value, json};
@@ -111,18 +111,18 @@ impl Folder {
 }
 
 /// Returns the output and the exit status of a program, without times and without the paths of the cache.
-pub fn shown(program: Program) -> String {
+pub fn masked_output(program: Program) -> String {
     let output = program.output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     let cache = guests::cache().unwrap().display().to_string();
     format!(
         "{}{}\n",
-        timeless(&printed).replace(&cache, "CACHE"),
+        mask_durations(&printed).replace(&cache, "CACHE"),
         output.status
     )
 }
 
 #[track_caller]
 pub fn check(program: Program, expected: Expect) {
-    expected.assert_eq(&shown(program));
+    expected.assert_eq(&masked_output(program));
 }

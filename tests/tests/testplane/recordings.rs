@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_host::recording::{DEFAULT_RECORDINGS, Index, Recorder};
+use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Index, Recorder};
 use configurator_host::testplane::INTEGRATION_TEST;
 use configurator_tests::guests;
 use expect_test::expect;
 
-use crate::program::{Folder, SUBJECT, check, shown};
+use crate::program::{Folder, SUBJECT, check, masked_output};
 use crate::scene::{Scene, parse};
 
 /// Runs a test that fails after the subject has handled a Widget.
-fn failed(name: &str, arguments: &str) -> Folder {
+fn run_failing_test(name: &str, arguments: &str) -> Folder {
     let specs = r#"
 NAME:
   steps:
@@ -33,8 +33,8 @@ NAME:
 
 #[test]
 fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
-    for place in ["virtual", "embedded"] {
-        let folder = failed("leaves-a-recording", &format!("--on {place}"));
+    for backend in ["virtual", "embedded"] {
+        let folder = run_failing_test("leaves-a-recording", &format!("--on {backend}"));
         let recording = folder.json("report.json")[0]["recording"]
             .as_str()
             .unwrap()
@@ -48,14 +48,17 @@ fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
             "{printed}"
         );
         let entries = Index::read(recording.as_ref()).unwrap().entries;
-        let of = |name| {
+        let entry_of = |name| {
             entries
                 .iter()
                 .find(|entry| entry.configurator.name == name)
                 .unwrap()
         };
-        assert_eq!(of("integration-test").objects, ["shop/leaves-a-recording"]);
-        let entry = of("subject");
+        assert_eq!(
+            entry_of("integration-test").objects,
+            ["shop/leaves-a-recording"]
+        );
+        let entry = entry_of("subject");
         assert_eq!((entry.uids[0].len(), &*entry.outcome), (36, "succeeded"));
         assert!(
             entry.targets.contains("apply configmaps shop/w")
@@ -66,7 +69,7 @@ fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
 
 #[test]
 fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
-    let folder = failed("t", "--record runs");
+    let folder = run_failing_test("t", "--record runs");
     check(
         folder.program("recordings list runs/shop_t --filter subject --filter shop/w"),
         expect![[r#"
@@ -79,7 +82,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
     let compare = |module: &str| {
         let program = folder
             .program("load-replay runs/shop_t --configurator subject --json load.json --module");
-        let printed = shown(program.arg(guests::folder().unwrap().join(module)));
+        let printed = masked_output(program.arg(guests::folder().unwrap().join(module)));
         let comparison = folder.json("load.json");
         assert!(
             comparison["recorded"]["runMillis"]["p99"].as_f64() > Some(0.0),
@@ -147,7 +150,7 @@ async fn an_idle_host_removes_recordings_at_the_age_limit() {
     let recording = Scene::customized(
         INTEGRATION_TEST,
         Arc::new(move |builder, _| {
-            let recorder = Recorder::new(&path, DEFAULT_RECORDINGS).unwrap();
+            let recorder = Recorder::new(&path, DEFAULT_RECORDINGS_SIZE).unwrap();
             builder.recorder(recorder.max_age(Duration::from_hours(1)))
         }),
     );
@@ -155,7 +158,7 @@ async fn an_idle_host_removes_recordings_at_the_age_limit() {
         .start("steps: [{name: a, waitSeconds: 1}]")
         .await;
     for (minute, is_kept) in [(55, true), (75, false)] {
-        scene.at(minute * 60).await;
+        scene.sleep_until(minute * 60).await;
         let entries = Index::read(folder.path()).unwrap().entries;
         assert_eq!(!entries.is_empty(), is_kept, "at minute {minute}");
     }

@@ -33,7 +33,7 @@ struct Killer {
 }
 
 impl Killer {
-    async fn pass(
+    async fn forward(
         self: Arc<Self>,
         api: Client,
         request: http::Request<Body>,
@@ -41,15 +41,15 @@ impl Killer {
         let url = request.uri().to_string();
         let is_state = url.contains("/integrationtests/t/status") && url.contains("%2Fstate");
         let body = request.body().try_clone().unwrap().collect_bytes().await?;
-        let answer = api.send(request).await;
-        let is_stored = answer
+        let response = api.send(request).await;
+        let is_stored = response
             .as_ref()
-            .is_ok_and(|answer| answer.status().is_success());
+            .is_ok_and(|response| response.status().is_success());
         if is_state && is_stored && self.is_new(&serde_json::from_slice(&body).unwrap()) {
             self.stored.notify_one();
             std::future::pending::<()>().await;
         }
-        answer
+        response
     }
 
     fn is_new(&self, test: &Value) -> bool {
@@ -57,7 +57,7 @@ impl Killer {
         let state = memento.chars().skip_while(|c| *c != '{');
         let state = state.filter(|c| !c.is_ascii_digit()).collect();
         let round = memento.split(r#""totalRounds":"#).last();
-        let round = round.and_then(|rest| rest.split(',').next()?.parse().ok());
+        let round = round.and_then(|remainder| remainder.split(',').next()?.parse().ok());
         self.seen.lock().unwrap().insert((round, state))
     }
 }
@@ -81,7 +81,7 @@ cleanup: {policy: Always}
         Arc::new(move |builder, api| {
             let killer = shared.clone();
             builder.client(Client::new(
-                tower::service_fn(move |request| killer.clone().pass(api.clone(), request)),
+                tower::service_fn(move |request| killer.clone().forward(api.clone(), request)),
                 "default",
             ))
         }),
@@ -92,7 +92,11 @@ cleanup: {policy: Always}
             .await
             .unwrap();
         (scene, kills) = (scene.restart(1).await, kills + 1);
-        assert!(kills < 2 * MIN_KILLS, "the test did not finish: {:#}", scene.status().await);
+        assert!(
+            kills < 2 * MIN_KILLS,
+            "the test did not finish: {:#}",
+            scene.status().await
+        );
     }
     println!("{kills} kills");
     assert!(kills >= MIN_KILLS, "only {kills} kills");
@@ -217,9 +221,9 @@ async fn a_jump_of_the_clock_neither_ends_a_hold_nor_a_deadline() {
         );
         let spec = "steps: [{name: a, timeoutSeconds: 90, expectations: {holdsSeconds: 60, allOf: [{function: ResourceNotExists, resource: {$Map, name: a}}]}}]";
         let scene = scene.await.start(spec).await;
-        scene.at(10).await;
+        scene.sleep_until(10).await;
         offset.store(hours * 3_600_000, Ordering::Relaxed);
-        scene.at(50).await;
+        scene.sleep_until(50).await;
         assert_eq!(scene.status().await["phase"], "Running");
         let status = scene.end().await;
         assert_eq!(
@@ -233,8 +237,8 @@ async fn a_jump_of_the_clock_neither_ends_a_hold_nor_a_deadline() {
 }
 
 #[test]
-fn a_webhook_that_hangs_or_answers_html_or_ten_megabytes_is_an_error() {
-    let url = endpoint::plain(|path| {
+fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
+    let url = endpoint::serve_raw(|path| {
         let body = match path {
             "/html" => "<html>It works!</html>".to_owned(),
             "/large" => format!("{{\"passed\": true}}{}", " ".repeat(10 << 20)),
@@ -275,7 +279,7 @@ fn a_webhook_that_hangs_or_answers_html_or_ten_megabytes_is_an_error() {
         0 passed, 3 error
         exit status: 3
     "#]]
-    .assert_eq(&crate::program::shown(program).replace(host, "HOST"));
+    .assert_eq(&crate::program::masked_output(program).replace(host, "HOST"));
     assert!(folder.read("report.json").contains("no answer within 10s"));
 }
 
@@ -285,9 +289,9 @@ fn a_test_can_have_a_thousand_steps_and_a_matrix_has_a_limit() {
         0 => format!(
             "{{name: s{number}, resource: {{manifest: {{$Map, metadata: {{name: a}}, data: {{n: '{number}'}}}}}}}}"
         ),
-        rest => format!(
+        remainder => format!(
             "{{name: s{number}, expectations: {{allOf: [{{function: FieldEquals, params: {{path: data.n, value: '{}'}}, resource: {{$Map, name: a}}}}]}}}}",
-            number - rest
+            number - remainder
         ),
     };
     let steps = |count| Vec::from_iter((0..count).map(step)).join(", ");

@@ -29,12 +29,12 @@ const MUTATION_SEED: u64 = 1;
 
 /// The tests move the instances 10 to 12, and 99.
 async fn cloud(latency: Duration) -> Result<Cloud> {
-    let manners = CloudOptions {
+    let options = CloudOptions {
         quota: 200,
         latency,
         ..CloudOptions::default()
     };
-    Cloud::start(99, manners).await
+    Cloud::start(99, options).await
 }
 
 /// Writes the Configurator `move-to-vpc` for this cloud, and the access key. Returns the files that its tests need.
@@ -56,13 +56,13 @@ fn key_option(folder: &Folder) -> String {
     format!("--secret cloud-key={}/key", folder.path().display())
 }
 
-async fn check(cloud: &Cloud, place: impl Fn(Program, &Folder) -> Program) -> Result<()> {
+async fn check(cloud: &Cloud, select_backend: impl Fn(Program, &Folder) -> Program) -> Result<()> {
     let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
     let mover = write_mover(&folder, cloud)? + " move-to-vpc/tests";
     // The garbage collector of a cluster takes 30 s to learn of a new kind.
     let kinds = ["shared-storage-cluster/crd.yaml", "cluster/crd.yaml"].join(" ");
     for files in [&*format!("{mover} {kinds}")].into_iter().chain(SAMPLES) {
-        let program = place(
+        let program = select_backend(
             folder
                 .program(&format!(
                     "test {files} --parallel 2 --inner-host {}",
@@ -85,28 +85,28 @@ async fn check(cloud: &Cloud, place: impl Fn(Program, &Folder) -> Program) -> Re
     Ok(())
 }
 
-async fn check_embedded(place: &str) -> Result<()> {
+async fn check_embedded(backend: &str) -> Result<()> {
     check(&cloud(LATENCY).await?, |program, folder| {
-        program.args(&format!("--on {place} {}", key_option(folder)))
+        program.args(&format!("--on {backend} {}", key_option(folder)))
     })
     .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_virtual_time() -> Result<()> {
+async fn samples_pass_in_virtual_time() -> Result<()> {
     check_embedded("virtual").await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn on_the_embedded_api() -> Result<()> {
+async fn samples_pass_on_the_embedded_api() -> Result<()> {
     check_embedded("embedded").await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn on_a_cluster() -> Result<()> {
+async fn samples_pass_on_a_cluster() -> Result<()> {
     let cloud = cloud(LATENCY).await?;
     let cluster = Cluster::start(&[&cloud.host]).await?;
-    check(&cloud, |program, _| cluster.runs(program)).await
+    check(&cloud, |program, _| cluster.target(program)).await
 }
 
 #[test]
@@ -139,13 +139,13 @@ fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
     // Each configurator runs alone, because `pod-config` would handle the Pods of the others.
     let requests = suites.iter().map(|files| Ok(mutate(files, 1)?.1));
     let requests: Vec<usize> = requests.collect::<Result<_>>()?;
-    let (mut noticed, mut drawn) = (0, 0);
-    for (files, share) in suites.iter().zip(&requests) {
-        let count = (MUTATIONS * share).div_ceil(requests.iter().sum());
+    let (mut noticed, mut total) = (0, 0);
+    for (files, request_count) in suites.iter().zip(&requests) {
+        let count = (MUTATIONS * request_count).div_ceil(requests.iter().sum());
         noticed += mutate(files, count)?.0;
-        drawn += count;
+        total += count;
     }
-    println!("{noticed} of {drawn} mutations were noticed");
-    assert!(noticed * 100 >= drawn * 95);
+    println!("{noticed} of {total} mutations were noticed");
+    assert!(noticed * 100 >= total * 95);
     Ok(())
 }

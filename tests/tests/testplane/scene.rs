@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
-use configurator_core::result::{Answer, HttpResponse};
+use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::host::HostBuilder;
 use configurator_host::objects::{self, text};
 use configurator_host::sinks::{Scope, Sink};
@@ -61,7 +61,7 @@ pub struct Traffic {
     /// The fault for all requests to Kubernetes, and the number of requests it has hit.
     pub fault: Option<(FaultKind, usize)>,
     /// The next HTTP responses. The last one repeats. Status 0 means no response.
-    pub answers: Vec<(u16, String)>,
+    pub responses: Vec<(u16, String)>,
 }
 
 /// Changes the builder of each host of a scene. It gets a client of the API.
@@ -78,7 +78,7 @@ impl Sink for Tap {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         if scope.configurator.name.ends_with("-test") {
             let mut traffic = self.traffic.lock().unwrap();
             if let Operation::Http(request) = operation.operation() {
@@ -88,7 +88,7 @@ impl Sink for Tap {
                         .trim_end()
                         .to_owned(),
                 );
-                return traffic.answer();
+                return traffic.next_response();
             }
             if let Some((kind, count)) = &mut traffic.fault {
                 *count += 1;
@@ -109,22 +109,22 @@ impl Sink for Tap {
 }
 
 impl Traffic {
-    fn answer(&mut self) -> Result<Answer, Fault> {
-        let (status, body) = match self.answers.len() {
-            1 => self.answers[0].clone(),
-            _ => self.answers.remove(0),
+    fn next_response(&mut self) -> Result<SinkResponse, Fault> {
+        let (status, body) = match self.responses.len() {
+            1 => self.responses[0].clone(),
+            _ => self.responses.remove(0),
         };
         if status == 0 {
             return Err(Fault::new(FaultKind::HttpUnavailable, "no answer in time"));
         }
         let (headers, body) = (Vec::new(), body.into_bytes());
-        Ok(Answer {
+        Ok(SinkResponse {
             http_response: Some(HttpResponse {
                 status,
                 headers,
                 body,
             }),
-            ..Answer::default()
+            ..SinkResponse::default()
         })
     }
 }
@@ -136,7 +136,7 @@ pub struct Scene {
     kind: TestKind,
     pub tests: Machine,
     traffic: Arc<Mutex<Traffic>>,
-    since: Instant,
+    started_at: Instant,
 }
 
 impl Scene {
@@ -166,7 +166,7 @@ impl Scene {
             customize,
             kind,
             traffic,
-            since: Instant::now(),
+            started_at: Instant::now(),
         }
     }
 
@@ -194,11 +194,11 @@ impl Scene {
             .unwrap();
     }
 
-    pub fn with_answers(self, answers: &[(u16, &str)]) -> Self {
-        let answers = answers
+    pub fn with_responses(self, responses: &[(u16, &str)]) -> Self {
+        let responses = responses
             .iter()
             .map(|(status, body)| (*status, (*body).to_owned()));
-        self.traffic().answers = answers.collect();
+        self.traffic().responses = responses.collect();
         self
     }
 
@@ -223,13 +223,13 @@ impl Scene {
 
     pub async fn start(mut self, spec: &str) -> Self {
         self.apply_test(spec).await.unwrap();
-        self.since = Instant::now();
+        self.started_at = Instant::now();
         self
     }
 
     /// Waits until this many seconds after the start of the test.
-    pub async fn at(&self, seconds: u64) {
-        tokio::time::sleep_until(self.since + Duration::from_secs(seconds)).await;
+    pub async fn sleep_until(&self, seconds: u64) {
+        tokio::time::sleep_until(self.started_at + Duration::from_secs(seconds)).await;
     }
 
     pub async fn apply(&self, object: &str) {
@@ -258,7 +258,7 @@ impl Scene {
 
     async fn api(&self, object: &Value) -> kube::Api<kube::api::DynamicObject> {
         let [api_version, kind, namespace] =
-            ["/apiVersion", "/kind", "/metadata/namespace"].map(|at| text(object, at));
+            ["/apiVersion", "/kind", "/metadata/namespace"].map(|pointer| text(object, pointer));
         objects::api(&self.world.client, api_version, kind, namespace)
             .await
             .unwrap()
@@ -270,10 +270,10 @@ impl Scene {
 
     /// Waits until a field of the status has a value.
     pub async fn until(&self, pointer: &str, value: &str) {
-        let since = Instant::now();
+        let started_at = Instant::now();
         while text(&self.status().await, pointer) != value {
             assert!(
-                since.elapsed().as_secs() < 600,
+                started_at.elapsed().as_secs() < 600,
                 "{pointer} is not {value}: {:#}",
                 self.status().await
             );
@@ -317,10 +317,10 @@ impl Scene {
                 return status;
             }
             assert!(
-                self.since.elapsed().as_secs() < 10_000,
+                self.started_at.elapsed().as_secs() < 10_000,
                 "the test did not finish: {status:#}"
             );
-            sleep((self.since.elapsed() / 200).max(Duration::from_millis(50))).await;
+            sleep((self.started_at.elapsed() / 200).max(Duration::from_millis(50))).await;
         }
     }
 
@@ -329,25 +329,25 @@ impl Scene {
         let status = self.end().await;
         let field = |name: &str| status[name].as_str().unwrap_or_default();
         let second = |name: &str| field(name).parse().map_or(0, jiff::Timestamp::as_second);
-        let took = (second("completionTime") - second("startTime"))
+        let elapsed = (second("completionTime") - second("startTime"))
             * i64::from(status["startTime"].is_string());
         let [phase, verdict, reason, message] =
             ["phase", "verdict", "reason", "message"].map(field);
-        let mut shown = format!("{phase} {verdict} {reason} after {took} s: {message}\n");
+        let mut actual = format!("{phase} {verdict} {reason} after {elapsed} s: {message}\n");
         for list in ["steps", "catch", "finally"] {
             let steps = status[list].as_array().into_iter().flatten();
             let steps = Vec::from_iter(
                 steps.map(|step| format!("{}={}", text(step, "/name"), text(step, "/state"))),
             );
             if !steps.is_empty() {
-                writeln!(shown, "{list}: {}", steps.join(" ")).unwrap();
+                writeln!(actual, "{list}: {}", steps.join(" ")).unwrap();
             }
         }
         for lines in self.traffic().log.chunk_by(|a, b| a == b) {
             let times = (lines.len() > 1).then(|| format!(" ({} times)", lines.len()));
-            writeln!(shown, "{}{}", lines[0], times.unwrap_or_default()).unwrap();
+            writeln!(actual, "{}{}", lines[0], times.unwrap_or_default()).unwrap();
         }
-        expected.assert_eq(&without_digests(&shown));
+        expected.assert_eq(&without_digests(&actual));
         status
     }
 }
@@ -396,6 +396,12 @@ pub async fn check(spec: &str, expected: Expect) -> Value {
 /// Returns the conditions of a status as one line.
 pub fn conditions(status: &Value) -> String {
     let conditions = status["conditions"].as_array().unwrap().iter();
-    Vec::from_iter(conditions.map(|one| format!("{}={}", text(one, "/type"), text(one, "/status"))))
-        .join(" ")
+    Vec::from_iter(conditions.map(|condition| {
+        format!(
+            "{}={}",
+            text(condition, "/type"),
+            text(condition, "/status")
+        )
+    }))
+    .join(" ")
 }

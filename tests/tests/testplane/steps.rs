@@ -27,7 +27,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
         .await
         .unwrap();
     let scene = scene.restart(1).await;
-    scene.at(600).await;
+    scene.sleep_until(600).await;
     assert_eq!(scene.status().await, before);
     scene
         .check(expect![[r#"
@@ -46,10 +46,10 @@ steps:
   - {name: b, resource: {manifest: {$Map, metadata: {name: b}}}}
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(3).await;
+    scene.sleep_until(3).await;
     let mut status = scene.status().await;
     status["steps"][0]["expectationResults"].take();
-    let shown = [
+    let fields = [
         "phase",
         "startTime",
         "currentStepIndex",
@@ -63,7 +63,7 @@ steps:
         currentStepIndex: 0
         currentRound: 1
         steps: [{"applied":true,"deadline":"2026-01-01T00:10:00Z","expectationResults":null,"index":0,"message":"ResourceExists: ConfigMap go does not exist","name":"a","startedAt":"2026-01-01T00:00:00Z","state":"Running"},{"applied":false,"index":1,"name":"b","state":"Pending"}]
-    "#]].assert_eq(&shown.concat());
+    "#]].assert_eq(&fields.concat());
 }
 
 #[tokio::test(start_paused = true)]
@@ -83,7 +83,7 @@ steps:
         (15, "ready: true"),
         (25, "size: 3"),
     ] {
-        scene.at(second).await;
+        scene.sleep_until(second).await;
         waits += &format!("{}\n", scene.status().await["steps"][0]["message"]);
         assert_eq!(scene.traffic().log.len(), 1);
         scene
@@ -151,10 +151,10 @@ async fn an_applied_step_is_not_applied_again_after_a_restart() {
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(3).await;
+    scene.sleep_until(3).await;
     assert_eq!(scene.status().await["steps"][0]["applied"], true);
     let scene = scene.restart(1).await;
-    scene.at(10).await;
+    scene.sleep_until(10).await;
     scene.apply("{$Map, metadata: {name: go}}").await;
     scene
         .check(expect![[r#"
@@ -192,7 +192,7 @@ steps:
   - {name: delete, resource: {action: Delete, manifest: [{$Map, metadata: {name: a}}, {$Map, metadata: {name: absent}}]}}
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(10).await;
+    scene.sleep_until(10).await;
     scene
         .patch("{$Map, metadata: {name: a, finalizers: null}}")
         .await;
@@ -404,11 +404,11 @@ steps:
     .assert_eq(&String::from_iter(objects.iter().map(line)));
     let test = scene.tests.get("t").await.unwrap();
     let entries = test["metadata"]["managedFields"].as_array().unwrap().iter();
-    let own = entries.filter(|entry| entry["manager"] != "test");
-    let own = BTreeSet::from_iter(
-        own.map(|entry| ["/manager", "/operation", "/subresource"].map(|at| text(entry, at))),
-    );
-    expect![[r#"{["ccfgr/integration-test/state", "Apply", "status"], ["ccfgr/integration-test/status", "Apply", "status"]}"#]].assert_eq(&format!("{own:?}"));
+    let host_entries = entries.filter(|entry| entry["manager"] != "test");
+    let host_entries = BTreeSet::from_iter(host_entries.map(|entry| {
+        ["/manager", "/operation", "/subresource"].map(|pointer| text(entry, pointer))
+    }));
+    expect![[r#"{["ccfgr/integration-test/state", "Apply", "status"], ["ccfgr/integration-test/status", "Apply", "status"]}"#]].assert_eq(&format!("{host_entries:?}"));
 }
 
 #[tokio::test(start_paused = true)]
@@ -446,12 +446,12 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_check_reads_at_the_server() {
+async fn every_check_reads_from_the_server() {
     let spec = r#"
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {holdsSeconds: 10, allOf: [{function: ResourceExists}]}}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.traffic().fault = Some((FaultKind::ResourceNotFound, 0));
     scene
         .check(expect![[r#"
@@ -470,13 +470,13 @@ steps:
     resource: {manifest: [{$Map, metadata: {name: a}, data: {size: "3"}}, {apiVersion: v1, kind: Secret, metadata: {name: key}, stringData: {key: hunter22}}]}
     expectations: {allOf: [{function: IsLarge, params: {min: 2}, webhook: "https://checks.example.org/"}]}
 "#;
-    let answers = [
+    let responses = [
         (200, r#"{"passed": false}"#),
         (200, r#"{"passed": true, "message": "large"}"#),
     ];
     let scene = Scene::integration()
         .await
-        .with_answers(&answers)
+        .with_responses(&responses)
         .start(spec)
         .await;
     let status = scene.end().await;
@@ -540,7 +540,7 @@ steps:
   - {name: b, resource: {action: Delete, manifest: {$Map, metadata: {name: a}}}}
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.traffic().fault = Some((FaultKind::ResourceMutation, 0));
     let status = scene
         .check(expect![[r#"
@@ -617,13 +617,13 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, timeoutSeco
         let scene = Scene::integration().await;
         scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
         let scene = scene.start(spec).await;
-        scene.at(20).await;
+        scene.sleep_until(20).await;
         // At 0, 1, 3, 7 and 15 seconds.
         assert_eq!(
             scene.traffic().fault,
             Some((FaultKind::ResourcePermission, 5))
         );
-        scene.at(granted_at).await;
+        scene.sleep_until(granted_at).await;
         scene.traffic().fault = None;
         scene.check(expected).await;
     }
@@ -635,12 +635,12 @@ async fn an_outage_of_the_api_or_the_host_does_not_use_up_a_deadline() {
 steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}, timeoutSeconds: 30}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(5).await;
+    scene.sleep_until(5).await;
     scene.traffic().fault = Some((FaultKind::ApiServerUnavailable, 0));
-    scene.at(1000).await;
+    scene.sleep_until(1000).await;
     scene.traffic().fault = None;
     let scene = scene.restart(1000).await;
-    scene.at(2010).await;
+    scene.sleep_until(2010).await;
     assert_eq!(scene.status().await["phase"], "Running");
     scene.apply("{$Map, metadata: {name: go}}").await;
     assert_eq!(scene.end().await["verdict"], "Passed");
@@ -673,7 +673,7 @@ async fn a_change_of_the_spec_during_the_run_is_ignored() {
 steps: [{name: a, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}, {name: b, resource: {manifest: {$Map, metadata: {name: b}}}}]
 "#;
     let scene = Scene::integration().await.start(spec).await;
-    scene.at(2).await;
+    scene.sleep_until(2).await;
     scene
         .apply_test("steps: [{name: other, resource: {manifest: {$Map, metadata: {name: a}}}}]")
         .await

@@ -39,7 +39,11 @@ fn anchors(text: &str) -> BTreeSet<String> {
                 anchor.retain(|character| character.is_alphanumeric() || "-_".contains(character));
                 let numbered = (1..).map(|number| format!("{anchor}-{number}"));
                 let mut candidates = std::iter::once(anchor.clone()).chain(numbered);
-                anchors.insert(candidates.find(|one| !anchors.contains(one)).unwrap());
+                anchors.insert(
+                    candidates
+                        .find(|candidate| !anchors.contains(candidate))
+                        .unwrap(),
+                );
             }
             _ => {}
         }

@@ -28,7 +28,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path());
-    let below = |path: PathBuf| {
+    let expand = |path: PathBuf| {
         let name = path.file_name().unwrap().to_string_lossy();
         let is_skipped = name.starts_with('.')
             || matches!(&*name, "target" | "node_modules")
@@ -40,7 +40,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
             _ => Vec::new(),
         }
     };
-    paths.flat_map(below).collect()
+    paths.flat_map(expand).collect()
 }
 
 /// Returns the comment marker and the prose of each line. The prose is empty for code.

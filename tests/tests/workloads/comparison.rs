@@ -20,7 +20,7 @@ use crate::mirror::{self, Mirror, Namespace};
 use crate::precedence::{self, Precedences};
 
 /// The time for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
-const STEP: Duration = Duration::from_secs(100);
+const STEP_TIMEOUT: Duration = Duration::from_secs(100);
 /// The time for which the real disruption controller may count the replacement of an evicted Pod as evicted.
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(120);
 /// The cases that run at the same time on the real cluster.
@@ -53,7 +53,7 @@ fn keeps_order(step: &Step, changes: &[String]) -> bool {
     let mut changes = changes.iter();
     step.order
         .iter()
-        .all(|wanted| changes.any(|change| change == wanted))
+        .all(|expected| changes.any(|change| change == expected))
 }
 
 async fn simulate(steps: &[Step], precedences: &[Precedences]) -> Result<Vec<Vec<String>>> {
@@ -70,7 +70,7 @@ async fn simulate(steps: &[Step], precedences: &[Precedences]) -> Result<Vec<Vec
         step.perform(&world.client, "case")
             .await
             .context(step.action.clone())?;
-        tokio::time::sleep(STEP).await;
+        tokio::time::sleep(STEP_TIMEOUT).await;
         let changes = inspect(&mirror, "case", |found| found.changes[before..].to_vec());
         ensure!(keeps_order(step, &changes), "{}: {changes:?}", step.action);
         let violated = precedence::violated(precedences, &precedence::of(&changes));
@@ -150,7 +150,7 @@ async fn play(
             }
             anyhow::Ok(())
         };
-        tokio::time::timeout(STEP + EVICTION_TIMEOUT, reached)
+        tokio::time::timeout(STEP_TIMEOUT + EVICTION_TIMEOUT, reached)
             .await
             .with_context(|| {
                 let (summary, changes) = current();
@@ -168,10 +168,10 @@ async fn play(
 async fn the_real_controllers_reach_the_states() -> Result<()> {
     let states: States =
         serde_json::from_str(&read(&workspace().join("tests/workloads/states.json"))?)?;
-    let records = std::env::var_os("RECORD_PRECEDENCES").is_some();
+    let is_recording = std::env::var_os("RECORD_PRECEDENCES").is_some();
     let (_plane, world) = workloads::real().await?;
     let (cases, mirror) = (cases()?, mirror::start(&world.client).await?);
-    let all = (0..if records { ROUNDS } else { 1 }).flat_map(|_| &cases);
+    let all = (0..if is_recording { ROUNDS } else { 1 }).flat_map(|_| &cases);
     let plays = stream::iter(all.enumerate()).map(async |(number, (name, steps))| {
         (
             name,
@@ -196,7 +196,7 @@ async fn the_real_controllers_reach_the_states() -> Result<()> {
             Err(error) => failures += &format!("{name}: {error:#}\n"),
         }
     }
-    if records {
+    if is_recording {
         record(&runs)?;
     }
     ensure!(failures.is_empty(), failures);

@@ -51,7 +51,7 @@ async fn check(step: Value, kind: &str, seconds: &[u64], expected: Expect) -> Re
 /// Performs each step, lets its seconds of virtual time pass, and shows the Pod `web`.
 async fn check_steps(
     steps: &[(Value, u64)],
-    show: fn(&Value) -> String,
+    render: fn(&Value) -> String,
     expected: &[&str],
 ) -> Result<()> {
     let world = workloads::simulated().await?;
@@ -62,7 +62,7 @@ async fn check_steps(
             .perform(&world.client, "default")
             .await?;
         tokio::time::sleep(Duration::from_secs(*seconds)).await;
-        lines.push(show(&serde_json::to_value(pods.get("web").await?)?));
+        lines.push(render(&serde_json::to_value(pods.get("web").await?)?));
     }
     assert_eq!(lines, expected);
     Ok(())
@@ -325,7 +325,7 @@ async fn a_job_backs_off_after_a_pod_that_was_never_ready() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn restarts_count_towards_the_limit_of_a_job() -> Result<()> {
+async fn restarts_count_toward_the_limit_of_a_job() -> Result<()> {
     let step = json!({
         "do": "create Job", "pod": {"restartPolicy": "OnFailure"},
         "spec": {"backoffLimit": 2, "template": annotated(&[("behavior", "fail")])},

@@ -28,24 +28,24 @@ pub fn of(changes: &[String]) -> Precedences {
     precedences
 }
 
-fn shows(precedences: &Precedences, earlier: &str, later: &str) -> bool {
+fn precedes(precedences: &Precedences, earlier: &str, later: &str) -> bool {
     precedences
         .get(earlier)
-        .is_some_and(|all| all.contains(later))
+        .is_some_and(|successors| successors.contains(later))
 }
 
 /// Returns the precedences that all runs show, without those that follow from two others.
 pub fn common(runs: &[Precedences]) -> Precedences {
-    let holds = |earlier: &str, later: &str| runs.iter().all(|run| shows(run, earlier, later));
+    let holds = |earlier: &str, later: &str| runs.iter().all(|run| precedes(run, earlier, later));
     let mut common = runs[0].clone();
-    common.retain(|earlier, all| {
+    common.retain(|earlier, successors| {
         let follows = |later: &str| {
             runs[0]
                 .keys()
                 .any(|middle| holds(earlier, middle) && holds(middle, later))
         };
-        all.retain(|later| holds(earlier, later) && !follows(later));
-        !all.is_empty()
+        successors.retain(|later| holds(earlier, later) && !follows(later));
+        !successors.is_empty()
     });
     common
 }
@@ -54,9 +54,9 @@ pub fn common(runs: &[Precedences]) -> Precedences {
 pub fn violated(expected: &Precedences, run: &Precedences) -> Vec<String> {
     let pairs = expected
         .iter()
-        .flat_map(|(earlier, all)| all.iter().map(move |later| (earlier, later)));
+        .flat_map(|(earlier, successors)| successors.iter().map(move |later| (earlier, later)));
     pairs
-        .filter(|(earlier, later)| !shows(run, earlier, later))
+        .filter(|(earlier, later)| !precedes(run, earlier, later))
         .map(|(earlier, later)| format!("{earlier} < {later}"))
         .collect()
 }

@@ -99,7 +99,13 @@ pub fn line(kind: &str, object: &Value) -> String {
         "EndpointSlice" => {
             let endpoints = items(&object["endpoints"]);
             let mut endpoints: Vec<_> = endpoints
-                .map(|one| format!("{}({})", text(one, "/hostname"), one["conditions"]["ready"]))
+                .map(|endpoint| {
+                    format!(
+                        "{}({})",
+                        text(endpoint, "/hostname"),
+                        endpoint["conditions"]["ready"]
+                    )
+                })
                 .collect();
             endpoints.sort();
             words.extend(endpoints);

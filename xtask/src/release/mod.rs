@@ -51,7 +51,7 @@ impl Release {
             cfg!(target_os = "linux"),
             "releases need Linux; use `cargo xtask install` on this system"
         );
-        let since = Instant::now();
+        let started_at = Instant::now();
         let staging = Staging::new(self.output.as_deref(), self.rehearse)?;
         let program = match self.program {
             Some(file) => std::path::absolute(file)?,
@@ -84,7 +84,7 @@ impl Release {
         for file in staging.shell.read_dir(&staging.output)? {
             println!("{:>10} bytes  {}", file.metadata()?.len(), file.display());
         }
-        eprintln!("xtask: release: {:.0?}", since.elapsed());
+        eprintln!("xtask: release: {:.0?}", started_at.elapsed());
         Ok(())
     }
 }

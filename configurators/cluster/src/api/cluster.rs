@@ -26,8 +26,8 @@ impl Cluster {
 
     /// Returns a request that merges labels or annotations into the Cluster.
     pub fn patch_metadata(&self, request_name: &str, metadata: &Value) -> Request {
-        let at = (&self.metadata.namespace, &self.metadata.name);
-        let patch = CLUSTER.patch(at, json!({"metadata": metadata}));
+        let key = (&self.metadata.namespace, &self.metadata.name);
+        let patch = CLUSTER.patch(key, json!({"metadata": metadata}));
         Request::new(request_name, patch.uid(&self.metadata.uid))
     }
 

@@ -6,9 +6,9 @@ use serde_json::json;
 use crate::api::backup::{BackupPolicyTemplate, Schedule};
 use crate::api::cluster::{Cluster, ClusterBackup};
 use crate::api::{BACKUP_POLICY, BACKUP_POLICY_TEMPLATE, BACKUP_SCHEDULE, Object, manifest};
-use crate::context::{GROUPS, Group, PlannedComponent, answer, is_first_call};
+use crate::context::{GROUPS, Group, PlannedComponent, is_first_call, read_result};
 use crate::pattern::any_matches;
-use crate::refusal::{invalid, missing, reported};
+use crate::refusal::{invalid, missing, run_and_report};
 
 type Template = Object<BackupPolicyTemplate>;
 
@@ -18,16 +18,16 @@ type Template = Object<BackupPolicyTemplate>;
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` fits none.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     if is_first_call(input) {
         return Ok(Output::new().read(Request::new("templates", BACKUP_POLICY_TEMPLATE.list(""))));
     }
-    let templates: Vec<Template> = answer(input, "templates")?.objects()?;
+    let templates: Vec<Template> = read_result(input, "templates")?.objects()?;
     let mut set = DesiredSet::new();
-    let mut unused = cluster.spec.backup.as_ref();
+    let mut unmatched_backup = cluster.spec.backup.as_ref();
     for group in &input.arg::<Vec<Group>>(GROUPS)? {
         let fits = |template: &&Template| {
             any_matches(&template.spec.component_defs, &group.spec.component_def)
@@ -46,13 +46,13 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
             && default.spec.methods.contains(&backup.method)
         {
             override_schedule(&mut schedules, backup)?;
-            unused = None;
+            unmatched_backup = None;
         }
         if !schedules.is_empty() {
             set.push(schedule(&name_of(cluster, group, default), &schedules));
         }
     }
-    match unused {
+    match unmatched_backup {
         Some(backup) => Err(missing(format!(
             "no BackupPolicyTemplate of this Cluster has the method {:?}",
             backup.method

@@ -8,14 +8,14 @@ use crate::api::definition::{Definitions, Topology};
 use crate::api::{COMPONENT, GROUP};
 use crate::context::{DEFINITIONS, GROUPS, Group, PlannedComponent};
 use crate::phase::Phase;
-use crate::refusal::{invalid, reported};
+use crate::refusal::{invalid, run_and_report};
 
 /// Plans every Component. The host creates, updates and prunes them, and skips those that are up to date.
 ///
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when an order of the topology names an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, _: &Cluster) -> Result<Output, HandlerError> {
@@ -48,14 +48,14 @@ fn entry(group: &Group, component: &PlannedComponent) -> DesiredEntry {
         "spec": group.spec,
     });
     let mut entry = DesiredEntry::new(component.entry(), object)
-        .ready_when(Readiness::Expression(is_in(group.spec.goal())))
-        .failed_when(is_in(Phase::Failed));
+        .ready_when(Readiness::Expression(phase_expression(group.spec.goal())))
+        .failed_when(phase_expression(Phase::Failed));
     entry.depends_on.clone_from(&group.depends_on);
     entry
 }
 
 /// Returns a CEL expression that is true while the current generation of a Component is in this phase.
-fn is_in(phase: Phase) -> String {
+fn phase_expression(phase: Phase) -> String {
     format!(
         "object.status.observedGeneration == object.metadata.generation && object.status.phase == '{phase:?}'"
     )

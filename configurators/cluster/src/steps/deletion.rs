@@ -5,7 +5,7 @@ use configurator_sdk::{DesiredSet, HandlerError, Input, Json, Output, Request, W
 use crate::api::backup::Backup;
 use crate::api::cluster::{Cluster, ClusterStatus};
 use crate::api::{BACKUP, CLUSTER_UID};
-use crate::context::{answer, is_first_call};
+use crate::context::{is_first_call, read_result};
 use crate::phase::Phase;
 
 /// Tells the host where the termination policy is. For a deleted Cluster, sets the phase and deletes the Backups, which are not members.
@@ -23,7 +23,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         });
     }
     let output = match cluster.spec.termination_policy.as_str() {
-        _ if is_held(&cluster) => return Ok(Output::new()),
+        _ if is_suspended_or_abandoned(&cluster) => return Ok(Output::new()),
         "Delete" => Output::new(),
         "WipeOut" if is_first_call(input) => {
             // A name is not enough: an earlier Cluster of the same name may have left Backups.
@@ -32,7 +32,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             return Ok(Output::new().read(Request::new("backups", backups)));
         }
         "WipeOut" => {
-            let backups: Vec<Backup> = answer(input, "backups")?.objects()?;
+            let backups: Vec<Backup> = read_result(input, "backups")?.objects()?;
             Output::new().with_requests(backups.iter().filter_map(deletion_of))
         }
         _ => return Ok(Output::new()),
@@ -56,7 +56,7 @@ fn deletion_of(backup: &Backup) -> Option<Request> {
 }
 
 /// Returns whether an operator has suspended or abandoned the set. The host then leaves the members alone, and the Backups stay too.
-fn is_held(cluster: &Cluster) -> bool {
+fn is_suspended_or_abandoned(cluster: &Cluster) -> bool {
     let annotation = |name: &str| cluster.metadata.annotations.get(name);
     annotation("configurator.dev/abandon-set").is_some()
         || annotation("configurator.dev/suspend-set").is_some_and(|value| value == "true")

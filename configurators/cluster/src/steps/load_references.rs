@@ -10,8 +10,8 @@ use crate::api::{
     CLUSTER_DEFINITION, CLUSTER_UID, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE,
     SHARDING_DEFINITION,
 };
-use crate::context::{DEFINITIONS, EXISTING, Existing, answer, is_first_call};
-use crate::refusal::{invalid, missing, reported};
+use crate::context::{DEFINITIONS, EXISTING, Existing, is_first_call, read_result};
+use crate::refusal::{invalid, missing, run_and_report};
 use crate::resolution::check_available;
 
 /// Pins the default topology. Otherwise a new default would replace the Components of a running Cluster.
@@ -22,7 +22,7 @@ const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the topology.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
@@ -34,11 +34,11 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         topology: definition
             .map(|name| topology(input, cluster, name))
             .transpose()?,
-        components: answer(input, COMPONENT_DEFINITION.plural)?.objects()?,
-        versions: answer(input, COMPONENT_VERSION.plural)?.objects()?,
-        shardings: answer(input, SHARDING_DEFINITION.plural)?.objects()?,
+        components: read_result(input, COMPONENT_DEFINITION.plural)?.objects()?,
+        versions: read_result(input, COMPONENT_VERSION.plural)?.objects()?,
+        shardings: read_result(input, SHARDING_DEFINITION.plural)?.objects()?,
     };
-    let components: Vec<Component> = answer(input, COMPONENT.plural)?.objects()?;
+    let components: Vec<Component> = read_result(input, COMPONENT.plural)?.objects()?;
     let by_name = |component: Component| (component.metadata.name.clone(), component);
     let existing: Existing = components.into_iter().map(by_name).collect();
     let mut output = Output::new();
@@ -55,11 +55,11 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 
 fn reads(cluster: &Cluster) -> Output {
     // A name is not enough: an earlier Cluster of the same name may have left Components.
-    let own = format!(
+    let selector = format!(
         "{INSTANCE}={},{CLUSTER_UID}={}",
         cluster.metadata.name, cluster.metadata.uid
     );
-    let components = COMPONENT.list(&cluster.metadata.namespace).labels(own);
+    let components = COMPONENT.list(&cluster.metadata.namespace).labels(selector);
     let mut output = Output::new().read(Request::new(COMPONENT.plural, components));
     for kind in [
         CLUSTER_DEFINITION,
@@ -74,7 +74,7 @@ fn reads(cluster: &Cluster) -> Output {
 
 fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, HandlerError> {
     let all: Vec<Definition<ClusterDefinition>> =
-        answer(input, CLUSTER_DEFINITION.plural)?.objects()?;
+        read_result(input, CLUSTER_DEFINITION.plural)?.objects()?;
     let Some(definition) = all.into_iter().find(|one| one.metadata.name == name) else {
         return Err(missing(format!(
             "the ClusterDefinition {name} does not exist"
@@ -83,11 +83,11 @@ fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, Ha
     check_available(&CLUSTER_DEFINITION, &definition)?;
     let mut topologies = definition.spec.topologies.into_iter();
     match chosen_topology(cluster) {
-        Some(wanted) => topologies
-            .find(|topology| topology.name == *wanted)
+        Some(chosen) => topologies
+            .find(|topology| topology.name == *chosen)
             .ok_or_else(|| {
                 invalid(format!(
-                    "the ClusterDefinition {name} has no topology {wanted:?}"
+                    "the ClusterDefinition {name} has no topology {chosen:?}"
                 ))
             }),
         None => topologies.find(|topology| topology.default).ok_or_else(|| {

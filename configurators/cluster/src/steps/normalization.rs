@@ -7,7 +7,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 use crate::api::cluster::{Cluster, NamedComponent, Sharding};
 use crate::api::definition::{Definitions, Limit, ShardingDefinition, TopologyPart};
 use crate::context::{DEFINITIONS, EXISTING, Existing, GROUPS, Group, PlannedComponent};
-use crate::refusal::{invalid, reported};
+use crate::refusal::{invalid, run_and_report};
 
 /// The longest name of a Component. A StatefulSet with a longer name cannot create Pods.
 const MAX_NAME: usize = 52;
@@ -19,7 +19,7 @@ const MAX_SHARDS: u32 = 256;
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when a definition is missing or unavailable, names collide, or a limit is exceeded.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
@@ -31,10 +31,10 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     let mut components = cluster.spec.component_specs.clone();
     let mut shardings = cluster.spec.shardings.clone();
     if let Some(topology) = &resolver.definitions.topology {
-        complete(&mut components, &topology.components, |one| {
+        add_topology_defaults(&mut components, &topology.components, |one| {
             (&mut one.name, &mut one.spec.component_def)
         })?;
-        complete(&mut shardings, &topology.shardings, |one| {
+        add_topology_defaults(&mut shardings, &topology.shardings, |one| {
             (&mut one.name, &mut one.sharding_def)
         })?;
     }
@@ -46,7 +46,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 }
 
 /// Adds the parts and definitions of the topology that the Cluster leaves out. `fields` returns the name and the definition of a part.
-fn complete<T: Default>(
+fn add_topology_defaults<T: Default>(
     declared: &mut Vec<T>,
     parts: &[TopologyPart],
     fields: fn(&mut T) -> (&mut String, &mut String),

@@ -9,7 +9,7 @@ use twox_hash::XxHash3_128;
 
 use crate::api::cluster::Cluster;
 use crate::context::{GROUPS, Group};
-use crate::refusal::{invalid, reported};
+use crate::refusal::{invalid, run_and_report};
 
 /// The contexts, separated by commas.
 const ANNOTATION: &str = "clusters.configurator.dev/placement";
@@ -25,7 +25,7 @@ struct Parameters {
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when the list of contexts to choose from is empty.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {

@@ -9,9 +9,9 @@ use serde_json::json;
 use crate::api::BACKUP;
 use crate::api::backup::Backup;
 use crate::api::cluster::Cluster;
-use crate::context::{EXISTING, Existing, GROUPS, Group, answer, is_first_call};
+use crate::context::{EXISTING, Existing, GROUPS, Group, is_first_call, read_result};
 use crate::phase::Phase;
-use crate::refusal::{invalid, missing, reported};
+use crate::refusal::{invalid, missing, run_and_report};
 
 /// On a Cluster: a JSON object with a [`Source`] for each component or sharding to restore.
 const RESTORE_FROM: &str = "clusters.configurator.dev/restore-from-backup";
@@ -63,7 +63,7 @@ impl Source {
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there are shards.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
@@ -138,7 +138,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 
 /// Returns the targets of a group's Backup, in the order of the shards.
 fn targets(input: &Input, group: &Group, name: &str) -> Result<Vec<String>, HandlerError> {
-    let Some(found) = answer(input, &group.name)?.found()? else {
+    let Some(found) = read_result(input, &group.name)?.found()? else {
         return Err(missing(format!(
             "the Backup {name} does not exist in the namespace of the Cluster"
         )));

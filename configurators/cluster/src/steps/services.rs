@@ -7,14 +7,14 @@ use serde_json::json;
 use crate::api::cluster::Cluster;
 use crate::api::{GROUP, INSTANCE, manifest};
 use crate::context::{GROUPS, Group};
-use crate::refusal::{invalid, reported};
+use crate::refusal::{invalid, run_and_report};
 
 /// Plans one Service for each item of `spec.services`. The host prunes those that are no longer listed.
 ///
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when a Service selects an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {

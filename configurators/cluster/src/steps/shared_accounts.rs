@@ -11,8 +11,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::api::cluster::Cluster;
-use crate::context::{GROUPS, Group, answer, is_first_call};
-use crate::refusal::reported;
+use crate::context::{GROUPS, Group, is_first_call, read_result};
+use crate::refusal::run_and_report;
 
 /// Plans a generated password in the secret store and a Secret with it, for each shared account without a user-provided Secret.
 ///
@@ -21,7 +21,7 @@ use crate::refusal::reported;
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when the secret store refuses a read.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    reported(input, plan)
+    run_and_report(input, plan)
 }
 
 fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
@@ -49,7 +49,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     }
     let mut set = DesiredSet::new();
     for account in &accounts {
-        let found = answer(input, &account.secret)?.found()?;
+        let found = read_result(input, &account.secret)?.found()?;
         let password: Option<Password> = found.map(serde_json::from_str).transpose()?;
         if password.is_none() {
             output = output.again_after(Duration::from_secs(1));

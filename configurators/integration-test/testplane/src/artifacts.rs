@@ -4,7 +4,7 @@ use std::task::Poll;
 
 use serde_json::{Value, json};
 
-use crate::conclusion::{Stall, cut};
+use crate::conclusion::{Stall, truncate_message};
 use crate::context::Context;
 use crate::field_path::text;
 use crate::resource::without_secret;
@@ -30,14 +30,14 @@ impl Context<'_> {
         events.retain(|event| event["involvedObject"]["uid"] != self.uid());
         events.sort_by_key(|event| std::cmp::Reverse(time_of(event).to_owned()));
         let mut objects = Vec::new();
-        for object in found.into_iter().flatten().map(reduced) {
+        for object in found.into_iter().flatten().map(strip_fields) {
             if !objects.contains(&object) {
                 objects.push(object);
             }
         }
-        let (objects, omitted_objects) = fitting(objects, MAX_OBJECTS_SIZE);
+        let (objects, omitted_objects) = take_within_size(objects, MAX_OBJECTS_SIZE);
         let (events, omitted_events) =
-            fitting(events.iter().map(summary).collect(), MAX_EVENTS_SIZE);
+            take_within_size(events.iter().map(summary).collect(), MAX_EVENTS_SIZE);
         let omitted = omitted_objects + omitted_events;
         self.set_status(
             "artifacts",
@@ -48,7 +48,7 @@ impl Context<'_> {
 }
 
 /// Removes the fields that are only for machines, and all content of a Secret.
-fn reduced(object: Value) -> Value {
+fn strip_fields(object: Value) -> Value {
     let mut object = without_secret(object);
     for (parent, field) in [("metadata", "managedFields"), ("status", "memento")] {
         if let Some(Value::Object(fields)) = object.get_mut(parent) {
@@ -74,16 +74,16 @@ fn summary(event: &Value) -> Value {
         "type": event["type"],
         "object": format!("{kind} {name}"),
         "reason": event["reason"],
-        "message": cut(text(event, "/message")),
+        "message": truncate_message(text(event, "/message")),
     })
 }
 
 /// Returns the values that fit into a size, and the number of the others.
-fn fitting(mut values: Vec<Value>, mut room: usize) -> (Vec<Value>, usize) {
+fn take_within_size(mut values: Vec<Value>, mut remaining: usize) -> (Vec<Value>, usize) {
     let total = values.len();
     values.retain(|value| {
-        let left = room.checked_sub(value.to_string().len());
-        room = left.unwrap_or(room);
+        let left = remaining.checked_sub(value.to_string().len());
+        remaining = left.unwrap_or(remaining);
         left.is_some()
     });
     let omitted = total - values.len();

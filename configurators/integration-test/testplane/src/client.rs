@@ -13,10 +13,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::answer::{Answer, Problem};
 use crate::clock::{Millis, seconds};
 use crate::conclusion::{Conclusion, Stall, Verdict};
 use crate::kind::Kind;
+use crate::response::{Problem, Response};
 use crate::selector::Selector;
 use crate::store_entry;
 
@@ -32,7 +32,7 @@ pub(crate) struct ClientState {
     kinds: BTreeMap<String, Kind>,
     /// The names of the requests of the last entry. True for a request to an extension.
     awaited: BTreeMap<String, bool>,
-    answers: BTreeMap<String, Answer>,
+    answers: BTreeMap<String, Response>,
     /// The earlier observations that functions compare with, by `scope/name`.
     pub(crate) baselines: BTreeMap<String, Value>,
     /// The rounds of reads in the current entry.
@@ -46,7 +46,7 @@ pub(crate) struct Client<'a> {
     pub(crate) state: ClientState,
     /// All reads of this call, including those that have a result. The next round replaces all results.
     reads: BTreeMap<String, Request>,
-    lacks_read: bool,
+    has_missing_read: bool,
     requests: Vec<Request>,
     /// True if the requests of this call may be sent in parallel.
     pub(crate) is_parallel: bool,
@@ -57,7 +57,9 @@ impl<'a> Client<'a> {
         // After a restart of the host the results are gone, and the requests are sent again.
         for (name, is_extension) in std::mem::take(&mut state.awaited) {
             if let Some(result) = input.answer(&name) {
-                state.answers.insert(name, Answer::of(result, is_extension));
+                state
+                    .answers
+                    .insert(name, Response::of(result, is_extension));
             }
         }
         Self {
@@ -65,7 +67,7 @@ impl<'a> Client<'a> {
             namespace,
             state,
             reads: BTreeMap::new(),
-            lacks_read: false,
+            has_missing_read: false,
             requests: Vec::new(),
             is_parallel: false,
         }
@@ -135,15 +137,15 @@ impl<'a> Client<'a> {
 
     fn read(&mut self, key: &impl Hash, operation: Operation) -> Result<Vec<Value>, Stall> {
         let name = format!("read-{:016x}", digest(key));
-        let answer = self.input.answer(&name).filter(|_| self.state.rounds > 0);
+        let result = self.input.answer(&name).filter(|_| self.state.rounds > 0);
         let request = Request::new(&name, operation);
         self.reads.insert(name, request.catch_error());
-        let Some(answer) = answer else {
-            self.lacks_read = true;
+        let Some(result) = result else {
+            self.has_missing_read = true;
             return Err(Stall::Pending);
         };
-        let objects = answer.query_objects.iter();
-        match &answer.error {
+        let objects = result.query_objects.iter();
+        match &result.error {
             None => Ok(objects
                 .filter_map(|o| serde_json::from_str(o).ok())
                 .collect()),
@@ -159,7 +161,7 @@ impl<'a> Client<'a> {
     }
 
     /// Returns the response to the request with this name, until [`forget`](Self::forget) drops it.
-    pub(crate) fn answer(&self, name: &str) -> Option<&Answer> {
+    pub(crate) fn response(&self, name: &str) -> Option<&Response> {
         self.state.answers.get(name)
     }
 
@@ -176,17 +178,17 @@ impl<'a> Client<'a> {
     }
 
     /// Returns the response of an HTTP endpoint, with any status.
-    pub(crate) fn http(&mut self, name: &str, http: Http) -> Result<Answer, Stall> {
-        let Some(answer) = self.answer(name) else {
+    pub(crate) fn http(&mut self, name: &str, http: Http) -> Result<Response, Stall> {
+        let Some(response) = self.response(name) else {
             let request =
                 Request::new(name, http).timeout(Duration::from_secs(HTTP_TIMEOUT.into()));
             self.requests.push(request.catch_error());
             return Err(Stall::Pending);
         };
-        let conclusion = || Conclusion::new(Verdict::Error, "HttpFailed", &answer.text);
-        match answer.problem {
-            None => Ok(answer.clone()),
-            Some(Problem::Forbidden) => Err(Stall::Refused(answer.text.clone())),
+        let conclusion = || Conclusion::new(Verdict::Error, "HttpFailed", &response.text);
+        match response.problem {
+            None => Ok(response.clone()),
+            Some(Problem::Forbidden) => Err(Stall::Refused(response.text.clone())),
             Some(Problem::Unavailable) => Err(Stall::Unmet(conclusion())),
             Some(Problem::Unsupported | Problem::Other) => Err(Stall::Final(conclusion())),
         }
@@ -200,12 +202,12 @@ impl<'a> Client<'a> {
     }
 
     /// Returns the response of a host extension. The response stays until [`forget`](Self::forget) drops it.
-    pub(crate) fn ask<T: DeserializeOwned>(
+    pub(crate) fn call_extension<T: DeserializeOwned>(
         &mut self,
         name: &str,
         request: ExtensionRequest,
     ) -> Result<T, Stall> {
-        let Some(Answer { problem, text, .. }) = self.answer(name) else {
+        let Some(Response { problem, text, .. }) = self.response(name) else {
             self.requests
                 .push(Request::new(name, request).catch_error());
             return Err(Stall::Pending);
@@ -214,8 +216,8 @@ impl<'a> Client<'a> {
         let flag = format!("start the host with --allow-{}", request.extension);
         Err(match problem {
             None => match serde_json::from_str(text) {
-                Ok(answer) => return Ok(answer),
-                Err(mistake) => Stall::Final(error("HostFailed", &mistake.to_string())),
+                Ok(response) => return Ok(response),
+                Err(parse_error) => Stall::Final(error("HostFailed", &parse_error.to_string())),
             },
             Some(Problem::Unavailable) => Stall::Unmet(error("HostFailed", text)),
             Some(Problem::Forbidden) => Stall::Final(error("Forbidden", text)),
@@ -229,8 +231,8 @@ impl<'a> Client<'a> {
     /// Drops the responses whose names start with `scope/`, so that their requests can be sent again.
     pub(crate) fn forget(&mut self, scope: &str) {
         let prefix = format!("{scope}/");
-        let answers = &mut self.state.answers;
-        answers.retain(|name, _| !name.starts_with(&prefix));
+        let responses = &mut self.state.answers;
+        responses.retain(|name, _| !name.starts_with(&prefix));
     }
 
     /// Drops the baselines of a finished step.
@@ -241,14 +243,14 @@ impl<'a> Client<'a> {
     }
 
     /// Returns whether this call ends with reads, so that another one follows in the same entry.
-    pub(crate) const fn reads_again(&self) -> bool {
-        self.lacks_read && self.state.rounds < MAX_ROUNDS
+    pub(crate) const fn needs_another_read_round(&self) -> bool {
+        self.has_missing_read && self.state.rounds < MAX_ROUNDS
     }
 
     /// Returns an output with the missing reads. If no read is missing, the output has the other requests. Returns `None` if the test needs
     /// nothing.
     pub(crate) fn take_output(&mut self) -> Option<Output> {
-        if self.reads_again() {
+        if self.needs_another_read_round() {
             self.state.rounds += 1;
             let reads = std::mem::take(&mut self.reads).into_values();
             return Some(reads.fold(Output::new(), Output::read));
@@ -260,7 +262,7 @@ impl<'a> Client<'a> {
             (request.request_name.clone(), is_extension)
         });
         self.state.awaited = awaited.collect();
-        let output = (self.lacks_read || !requests.is_empty())
+        let output = (self.has_missing_read || !requests.is_empty())
             .then(|| Output::new().with_requests(requests).again())?;
         Some(if self.is_parallel {
             output.parallel()

@@ -9,7 +9,7 @@ pub type Millis = i64;
 /// The maximum lateness of a call. A later call indicates an outage.
 const TOLERANCE: Millis = 15_000;
 /// The time that an outage counts for. Even a test whose calls are all late reaches its deadlines.
-const OUTAGE: Millis = 1_000;
+const OUTAGE_DURATION: Millis = 1_000;
 
 /// Converts a duration of the spec.
 #[must_use]
@@ -40,7 +40,7 @@ impl Clock {
     /// Advances to the time of a call.
     pub(crate) fn advance_to(&mut self, wall: i64) {
         self.elapsed += match wall - self.wall {
-            gap if gap > self.wait + self.requests + TOLERANCE => self.wait + OUTAGE,
+            gap if gap > self.wait + self.requests + TOLERANCE => self.wait + OUTAGE_DURATION,
             gap => gap.max(0),
         };
         self.wall = wall;
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn endpoints_that_hang_until_their_timeouts_are_no_outage() {
+    fn endpoints_that_hang_until_their_timeouts_do_not_count_as_an_outage() {
         let mut clock = Clock::default();
         clock.expect_requests(30_000);
         clock.advance_to(30_000);

@@ -37,7 +37,7 @@ impl Conclusion {
         Self {
             verdict,
             reason: reason.to_owned(),
-            message: cut(message.as_ref()),
+            message: truncate_message(message.as_ref()),
         }
     }
 
@@ -48,8 +48,8 @@ impl Conclusion {
 
     /// Prefixes the message with the location of the problem.
     #[must_use]
-    pub fn at(self, place: &str) -> Self {
-        let message = format!("{place}: {}", self.message);
+    pub fn at(self, location: &str) -> Self {
+        let message = format!("{location}: {}", self.message);
         Self::new(self.verdict, &self.reason, message)
     }
 }
@@ -88,7 +88,7 @@ pub fn all<T>(results: impl IntoIterator<Item = Result<T, Stall>>) -> Result<Vec
 }
 
 /// Truncates a text to the maximum length of a message.
-pub(crate) fn cut(text: &str) -> String {
+pub(crate) fn truncate_message(text: &str) -> String {
     match text.chars().nth(MAX_MESSAGE) {
         None => text.to_owned(),
         Some(_) => text.chars().take(MAX_MESSAGE - 1).chain(['…']).collect(),

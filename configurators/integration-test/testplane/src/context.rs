@@ -5,13 +5,13 @@ use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::answer::{Problem, Timing};
 use crate::client::{Client, digest};
 use crate::clock::Clock;
-use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::conclusion::{Conclusion, Stall, Verdict, all, truncate_message};
 use crate::fault::Faults;
 use crate::field_path::{items, text};
 use crate::resource::Action;
+use crate::response::{Problem, Timing};
 use crate::selector::Selector;
 use crate::step::Step;
 use crate::test::Test;
@@ -94,7 +94,7 @@ impl Context<'_> {
     }
 
     /// Adds the test to the owners of an object.
-    pub(crate) fn own(&self, object: &mut Value) {
+    pub(crate) fn add_owner_reference(&self, object: &mut Value) {
         let mut owners = items(object, "/metadata/ownerReferences").to_vec();
         owners.push(json!({
             "apiVersion": self.test.api_version,
@@ -118,18 +118,18 @@ impl Context<'_> {
         mut object: Value,
         deletes: bool,
     ) -> Result<Timing, Stall> {
-        if let Some(answer) = self.client.answer(name) {
+        if let Some(response) = self.client.response(name) {
             let refusal =
-                |verdict, reason| Stall::Final(Conclusion::new(verdict, reason, &answer.text));
-            return match answer.problem {
-                None => Ok(answer.timing),
+                |verdict, reason| Stall::Final(Conclusion::new(verdict, reason, &response.text));
+            return match response.problem {
+                None => Ok(response.timing),
                 Some(Problem::Forbidden) => Err(refusal(Verdict::Error, "Forbidden")),
                 Some(_) => Err(refusal(Verdict::Failed, "ApplyFailed")),
             };
         }
         let mut request = (self.client).request(&Selector::of(&object), KubernetesVerb::Delete)?;
         if !deletes {
-            self.own(&mut object);
+            self.add_owner_reference(&mut object);
             (request.verb, request.force) = (KubernetesVerb::Apply, Some(true));
             request.resource_body = Some(object.to_string());
         }
@@ -154,7 +154,7 @@ impl Context<'_> {
             kind: kind.to_owned(),
             status: if holds { "True" } else { "False" }.to_owned(),
             reason: reason.to_owned(),
-            message: cut(message),
+            message: truncate_message(message),
             last_transition_time: self.shared.clock.timestamp(),
         };
         let conditions = &mut self.shared.conditions;
@@ -169,13 +169,21 @@ impl Context<'_> {
 
     /// Publishes a normal Event.
     pub fn event(&mut self, reason: &str, message: &str) {
-        let event = (EventType::Normal, reason.to_owned(), cut(message));
+        let event = (
+            EventType::Normal,
+            reason.to_owned(),
+            truncate_message(message),
+        );
         self.events.push(event);
     }
 
     /// Publishes a warning Event.
     pub fn warning(&mut self, reason: &str, message: &str) {
-        let event = (EventType::Warning, reason.to_owned(), cut(message));
+        let event = (
+            EventType::Warning,
+            reason.to_owned(),
+            truncate_message(message),
+        );
         self.events.push(event);
     }
 
@@ -234,15 +242,15 @@ impl Context<'_> {
         let accepted = steps.iter().filter(|step| step.expect_error.is_none());
         let resources =
             accepted.filter_map(|step| self.shared.variables.render(step.resource.as_ref()?).ok());
-        let mut left = Vec::new();
+        let mut remaining = Vec::new();
         for resource in resources {
             for subject in resource.subjects() {
                 let subject = subject.relative_to(&self.client.namespace);
-                left.retain(|other| *other != subject);
-                left.extend((resource.action != Action::Delete).then_some(subject));
+                remaining.retain(|other| *other != subject);
+                remaining.extend((resource.action != Action::Delete).then_some(subject));
             }
         }
-        left
+        remaining
     }
 
     /// Returns the objects that the selectors match.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::conclusion::{Conclusion, Stall, Verdict, all, truncate_message};
 use crate::context::Context;
 use crate::function::{Finding, Function, Quantifier, State};
 use crate::resource::without_secret;
@@ -96,7 +96,7 @@ impl Expectations {
     }
 
     /// Returns whether a short-lived state can decide the outcome.
-    pub(crate) const fn watches(&self) -> bool {
+    pub(crate) const fn needs_frequent_checks(&self) -> bool {
         self.holds_seconds > 0 || !self.never.is_empty()
     }
 
@@ -120,14 +120,16 @@ impl Expectations {
             context.client.forget(scope);
         }
         let mut findings = findings?;
-        let (wanted, never) = findings.split_at_mut(self.all_of.len() + self.any_of.len());
+        let (expected, never) = findings.split_at_mut(self.all_of.len() + self.any_of.len());
         never.iter_mut().for_each(|(_, finding)| finding.forbid());
-        let (all_of, any_of) = wanted.split_at(self.all_of.len());
+        let (all_of, any_of) = expected.split_at(self.all_of.len());
         // The outcome is the worst finding among the required expectations and the best alternative.
         let best = any_of.iter().min_by_key(|(_, finding)| finding.state);
         let deciding = all_of.iter().chain(best).chain(&*never).rev();
         let worst = deciding.max_by_key(|(_, finding)| finding.state);
-        let outcome = worst.map_or(Ok(()), |(expectation, finding)| expectation.judge(finding));
+        let outcome = worst.map_or(Ok(()), |(expectation, finding)| {
+            expectation.outcome_of(finding)
+        });
         *results = findings.into_iter().map(ExpectationResult::of).collect();
         outcome
     }
@@ -179,7 +181,7 @@ impl Expectation {
             .as_ref()
             .map_or(subjects, std::slice::from_ref);
         let found = match &self.webhook {
-            Some(url) => self.ask_webhook(name, url, subjects, &mut context.client),
+            Some(url) => self.call_webhook(name, url, subjects, &mut context.client),
             None => Function::parse(&self.function, self.params.as_ref())
                 .map_err(Stall::invalid)?
                 .evaluate((scope, name), subjects, self.quantifier, context),
@@ -191,7 +193,7 @@ impl Expectation {
     }
 
     /// Posts the function, its parameters and the objects, by `Kind/name`.
-    fn ask_webhook(
+    fn call_webhook(
         &self,
         name: &str,
         url: &str,
@@ -199,12 +201,12 @@ impl Expectation {
         client: &mut Client<'_>,
     ) -> Result<Finding, Stall> {
         #[derive(Deserialize)]
-        struct Reply {
+        struct WebhookResponse {
             passed: bool,
             #[serde(default)]
             message: String,
         }
-        let objects = match client.answer(name) {
+        let objects = match client.response(name) {
             Some(_) => Vec::new(),
             None => all(subjects.iter().map(|subject| client.objects(subject)))?.concat(),
         };
@@ -214,21 +216,23 @@ impl Expectation {
         }));
         let body = json!({"function": self.function, "params": self.params, "state": state});
         let post = Http::post(url).header("content-type", "application/json");
-        let answer = client.http(name, post.body(body.to_string()))?;
-        Ok(match (answer.status, serde_json::from_str(&answer.text)) {
-            (200, Ok(Reply { passed, message })) => Finding::of(passed, message),
-            (200, Err(error)) => Finding::new(
-                State::Unknown,
-                format!("the webhook's answer is not {{passed, message}} in JSON: {error}"),
-            ),
-            (status, _) => Finding::new(
-                State::Unknown,
-                format!("the webhook answered with the status {status}"),
-            ),
-        })
+        let response = client.http(name, post.body(body.to_string()))?;
+        Ok(
+            match (response.status, serde_json::from_str(&response.text)) {
+                (200, Ok(WebhookResponse { passed, message })) => Finding::of(passed, message),
+                (200, Err(error)) => Finding::new(
+                    State::Unknown,
+                    format!("the webhook's answer is not {{passed, message}} in JSON: {error}"),
+                ),
+                (status, _) => Finding::new(
+                    State::Unknown,
+                    format!("the webhook answered with the status {status}"),
+                ),
+            },
+        )
     }
 
-    fn judge(&self, finding: &Finding) -> Result<(), Stall> {
+    fn outcome_of(&self, finding: &Finding) -> Result<(), Stall> {
         let message = format!("{}: {}", self.function, finding.message);
         let conclude = |verdict, reason| Conclusion::new(verdict, reason, &message);
         Err(match finding.state {
@@ -247,8 +251,8 @@ impl ExpectationResult {
             expect: expectation.function.clone(),
             params: expectation.params.clone(),
             passed: finding.state == State::Passed,
-            actual: cut(&finding.actual),
-            message: cut(&finding.message),
+            actual: truncate_message(&finding.actual),
+            message: truncate_message(&finding.message),
             diff: finding.diff,
         }
     }

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::sequence::Failure;
 
 /// The wait between two renewals. A lease lasts three times as long.
-const RENEWAL: Millis = 10_000;
+const RENEWAL_INTERVAL: Millis = 10_000;
 /// The scope of the requests that renew and clear faults.
 const SCOPE: &str = "faults";
 
@@ -29,7 +29,7 @@ pub struct FaultSpec {
 /// The faults of the current round.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Faults {
-    injected: Vec<Injected>,
+    injected: Vec<InjectedFault>,
     next_renewal: Millis,
     are_cleared: bool,
 }
@@ -43,7 +43,7 @@ impl Faults {
 
 /// A fault for one Configurator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Injected {
+struct InjectedFault {
     step: String,
     configurator: String,
     id: String,
@@ -52,16 +52,19 @@ struct Injected {
 }
 
 #[derive(Deserialize)]
-struct Reply {
+struct FaultResponse {
     hits: u64,
 }
 
-impl Injected {
+impl InjectedFault {
     fn send(&self, scope: &str, verb: &str, context: &mut Context<'_>) -> Result<u64, Stall> {
         let body = json!({"id": self.id, "rule": self.rule});
         let request = Extension::new("faults").request_with(verb, &self.configurator, body);
         let name = format!("{scope}/{verb}-{}", self.id);
-        Ok(context.client.ask::<Reply>(&name, request)?.hits)
+        Ok(context
+            .client
+            .call_extension::<FaultResponse>(&name, request)?
+            .hits)
     }
 }
 
@@ -73,7 +76,7 @@ impl Context<'_> {
         step: &str,
         spec: &FaultSpec,
     ) -> Result<(), Stall> {
-        let faults = Vec::from_iter(spec.configurators.iter().map(|configurator| Injected {
+        let faults = Vec::from_iter(spec.configurators.iter().map(|configurator| InjectedFault {
             step: step.to_owned(),
             configurator: configurator.clone(),
             id: format!("{:016x}", digest(&(self.step_digest(scope), configurator))),
@@ -88,7 +91,7 @@ impl Context<'_> {
             ..
         } = &mut self.shared.faults;
         if injected.is_empty() {
-            *next_renewal = self.shared.clock.now() + RENEWAL;
+            *next_renewal = self.shared.clock.now() + RENEWAL_INTERVAL;
         }
         // A retry of the step injects the same fault.
         injected.retain(|fault| fault.step != step);
@@ -104,7 +107,7 @@ impl Context<'_> {
             && self.shared.clock.has_reached(faults.next_renewal)
             && self.send_for_faults("inject").is_ready()
         {
-            let next = self.shared.clock.now() + RENEWAL;
+            let next = self.shared.clock.now() + RENEWAL_INTERVAL;
             self.shared.faults.next_renewal = next;
             self.shared.clock.has_reached(next);
         }
@@ -137,18 +140,18 @@ impl Context<'_> {
     /// Sends one request for each fault, and reports the hits. After a failed request the lease ends the fault.
     fn send_for_faults(&mut self, verb: &str) -> Poll<()> {
         let mut faults = self.shared.faults.injected.clone();
-        let answers = Vec::from_iter(faults.iter().map(|fault| fault.send(SCOPE, verb, self)));
-        if answers.contains(&Err(Stall::Pending)) {
+        let responses = Vec::from_iter(faults.iter().map(|fault| fault.send(SCOPE, verb, self)));
+        if responses.contains(&Err(Stall::Pending)) {
             return Poll::Pending;
         }
         self.client.forget(SCOPE);
-        for (fault, hits) in faults.iter_mut().zip(answers) {
+        for (fault, hits) in faults.iter_mut().zip(responses) {
             fault.hits = fault.hits.max(hits.unwrap_or_default());
         }
-        let shown = faults.iter().map(|fault| {
+        let statuses = faults.iter().map(|fault| {
             json!({"step": fault.step, "configurator": fault.configurator, "hits": fault.hits})
         });
-        self.set_status("faults", Vec::from_iter(shown));
+        self.set_status("faults", Vec::from_iter(statuses));
         self.shared.faults.injected = faults;
         Poll::Ready(())
     }

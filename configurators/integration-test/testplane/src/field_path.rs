@@ -70,7 +70,7 @@ impl fmt::Display for FieldPath {
 }
 
 /// Returns a string as it is, and any other value as JSON.
-pub(crate) fn plain(value: &Value) -> String {
+pub(crate) fn to_plain_string(value: &Value) -> String {
     value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned)

@@ -91,18 +91,21 @@ pub(crate) enum Operator {
 }
 
 impl Operator {
-    /// Compares two numbers. `what` names the actual number in the message.
-    fn compare(self, what: &str, actual: f64, wanted: f64) -> Finding {
+    /// Compares two numbers. `subject` names the actual number in the message.
+    fn compare(self, subject: &str, actual: f64, expected: f64) -> Finding {
         let passed = match self {
-            Self::Equal => actual == wanted,
-            Self::NotEqual => actual != wanted,
-            Self::Less => actual < wanted,
-            Self::AtMost => actual <= wanted,
-            Self::Greater => actual > wanted,
-            Self::AtLeast => actual >= wanted,
+            Self::Equal => actual == expected,
+            Self::NotEqual => actual != expected,
+            Self::Less => actual < expected,
+            Self::AtMost => actual <= expected,
+            Self::Greater => actual > expected,
+            Self::AtLeast => actual >= expected,
         };
         let sign = json!(self);
-        let message = format!("{what} is {actual}, expected {} {wanted}", text(&sign, ""));
+        let message = format!(
+            "{subject} is {actual}, expected {} {expected}",
+            text(&sign, "")
+        );
         Finding::of(passed, message).with_actual(actual)
     }
 }
@@ -166,7 +169,7 @@ impl Function {
             }
             Self::Cel(CelFunction::Cel { expression }) if expression.uses("object") => {
                 let matches = read(subjects, None, client)?;
-                Ok(quantifier.apply(&matches, |object| expression.judge("object", object)))
+                Ok(quantifier.apply(&matches, |object| expression.evaluate("object", object)))
             }
             Self::Cel(CelFunction::Cel { expression }) if expression.uses("objects") => {
                 let matches = read(subjects, None, client)?.into_iter();
@@ -175,21 +178,21 @@ impl Function {
                     .iter()
                     .find(|object| object["kind"] == "Secret")
                     .cloned();
-                let finding = expression.judge("objects", &objects.into());
-                Ok(secret.iter().fold(finding, Finding::about))
+                let finding = expression.evaluate("objects", &objects.into());
+                Ok(secret.iter().fold(finding, Finding::for_object))
             }
             Self::Cel(CelFunction::Cel { expression }) => {
-                Ok(expression.judge("objects", &Value::Null))
+                Ok(expression.evaluate("objects", &Value::Null))
             }
             Self::Endpoint(function) => function.evaluate(name, client),
             Self::Set(function) => function.evaluate(&read(subjects, None, client)?, client),
             Self::Object(function) => {
                 let matches = read(subjects, None, client)?;
-                Ok(quantifier.apply(&matches, |object| function.judge(object)))
+                Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }
             Self::Workload(function) => {
                 let matches = read(subjects, Some(function.kind()), client)?;
-                Ok(quantifier.apply(&matches, |object| function.judge(object)))
+                Ok(quantifier.apply(&matches, |object| function.evaluate(object)))
             }
         }
     }
@@ -204,13 +207,13 @@ fn read<'s>(
     kind: Option<&str>,
     client: &mut Client<'_>,
 ) -> Result<Box<Matches<'s>>, Stall> {
-    let is_wanted = |subject: &&Selector| kind.is_none_or(|kind| subject.kind == kind);
-    let subjects = subjects.iter().filter(is_wanted);
+    let is_match = |subject: &&Selector| kind.is_none_or(|kind| subject.kind == kind);
+    let subjects = subjects.iter().filter(is_match);
     let matches = all(subjects.map(|subject| Ok((subject, client.objects(subject)?))))?;
     if matches.is_empty() {
-        let what = kind.unwrap_or("object");
+        let kind_name = kind.unwrap_or("object");
         return Err(Stall::invalid(format!(
-            "the expectation has no {what} to look at; set its `resource`"
+            "the expectation has no {kind_name} to look at; set its `resource`"
         )));
     }
     Ok(matches.into())
@@ -221,10 +224,14 @@ fn absent(subject: &Selector) -> Finding {
 }
 
 impl Quantifier {
-    fn apply(self, matches: &Matches<'_>, judge: impl Fn(&Value) -> Finding) -> Finding {
+    fn apply(self, matches: &Matches<'_>, evaluate: impl Fn(&Value) -> Finding) -> Finding {
         let mut findings = Vec::new();
         for (subject, objects) in matches {
-            findings.extend(objects.iter().map(|object| judge(object).about(object)));
+            findings.extend(
+                objects
+                    .iter()
+                    .map(|object| evaluate(object).for_object(object)),
+            );
             findings.extend(objects.is_empty().then(|| absent(subject)));
         }
         let findings = findings.into_iter();
@@ -255,7 +262,7 @@ impl SetFunction {
                 None => Finding::of(true, "the objects exist"),
             },
             Self::ResourceNotExists {} => match objects.next() {
-                Some(object) => Finding::of(false, "it exists").about(object),
+                Some(object) => Finding::of(false, "it exists").for_object(object),
                 None => Finding::of(true, "no object matches"),
             },
             Self::Count { operator, value } => {
@@ -263,18 +270,18 @@ impl SetFunction {
             }
             Self::PodsReady { count } => {
                 let ready = objects.filter(|object| workload::is_ready_pod(object));
-                let (ready, wanted) = (ready.count() as f64, f64::from(*count));
-                Operator::AtLeast.compare("the number of ready Pods", ready, wanted)
+                let (ready, expected) = (ready.count() as f64, f64::from(*count));
+                Operator::AtLeast.compare("the number of ready Pods", ready, expected)
             }
             Self::EventSeen { reason, message } => {
                 let events = all(objects.map(|object| events_about(object, client)))?.concat();
-                let is_wanted = |event: &Value| {
+                let is_match = |event: &Value| {
                     event["reason"] == **reason && text(event, "/message").contains(message)
                 };
                 let reasons = events.iter().map(|event| text(event, "/reason"));
                 let reasons = Vec::from_iter(std::collections::BTreeSet::from_iter(reasons));
                 let message = format!("the Events have the reasons {reasons:?}, expected {reason}");
-                Finding::of(events.iter().any(is_wanted), message)
+                Finding::of(events.iter().any(is_match), message)
             }
         })
     }

@@ -31,10 +31,10 @@ impl Kind {
     /// Returns the kind of a selector if it is known without discovery.
     pub(crate) fn built_in(selector: &Selector) -> Option<Self> {
         let (group, version) = selector.group_version();
-        let is_it = |one: &&Resource| {
-            (one.group, one.version, one.kind) == (group, version, &selector.kind)
+        let matches = |resource: &&Resource| {
+            (resource.group, resource.version, resource.kind) == (group, version, &selector.kind)
         };
-        BUILT_IN.iter().find(is_it).map(|found| Self {
+        BUILT_IN.iter().find(matches).map(|found| Self {
             plural: found.plural.to_owned(),
             namespaced: true,
         })

@@ -8,7 +8,6 @@
     reason = "only JSON values are indexed, and a missing field reads as null"
 )]
 
-mod answer;
 mod artifacts;
 mod backoff;
 mod client;
@@ -23,6 +22,7 @@ mod kind;
 mod measurement;
 mod phase;
 mod resource;
+mod response;
 mod selector;
 mod sequence;
 mod signal;
@@ -33,7 +33,6 @@ mod teardown;
 mod test;
 mod variables;
 
-pub use answer::Timing;
 pub use backoff::backoff;
 pub use client::digest;
 pub use clock::{Clock, Millis, seconds};
@@ -45,6 +44,7 @@ pub use field_path::FieldPath;
 pub use measurement::{Measurement, ReadyEvent, ReadyEvents, RequestClass, RequestCount};
 pub use phase::{Phase, enter};
 pub use resource::Resource;
+pub use response::Timing;
 pub use selector::Selector;
 pub use sequence::{Failure, Order, Sequence};
 pub use signal::Signal;

@@ -95,7 +95,7 @@ impl Context<'_> {
     /// Stalls until the response arrives. Fails if the host takes no measurements.
     pub fn measure(&mut self, name: &str, configurator: &str) -> Result<Measurement, Stall> {
         let request = Extension::new(EXTENSION).request("get", configurator);
-        self.client.ask(name, request)
+        self.client.call_extension(name, request)
     }
 
     /// Asks the host which objects of this test's load have become ready. `cursor` is the number of events that are already known.
@@ -125,7 +125,7 @@ impl Context<'_> {
             "cursor": cursor,
         });
         let request = Extension::new(EXTENSION).request_with("watch", list.namespace, body);
-        self.client.ask(name, request)
+        self.client.call_extension(name, request)
     }
 
     /// Returns the measurement that `scope` counts requests from. The first call takes it.

@@ -121,7 +121,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         Ok(spec) => notes.phase.advance(&spec, &mut context),
         Err(error) => Poll::Ready(context.report_end(&Conclusion::invalid(error.to_string()))),
     };
-    let is_last_call = next.is_ready() || !context.client.reads_again();
+    let is_last_call = next.is_ready() || !context.client.needs_another_read_round();
     let mut output = match next {
         Poll::Ready(phase) => Output::new().next_phase(phase),
         Poll::Pending => wait(&mut context, notes.is_paused),

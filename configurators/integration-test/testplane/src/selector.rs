@@ -63,7 +63,7 @@ impl Selector {
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
-        let ways = [
+        let criteria = [
             !self.name.is_empty(),
             self.label_selector.is_some(),
             self.annotation_selector.is_some(),
@@ -71,7 +71,7 @@ impl Selector {
         if self.api_version.is_empty() || self.kind.is_empty() {
             return Err("a selector needs apiVersion and kind".to_owned());
         }
-        match ways.iter().filter(|is_given| **is_given).count() {
+        match criteria.iter().filter(|is_given| **is_given).count() {
             1 => Ok(()),
             _ => Err(
                 "a selector needs exactly one of name, labelSelector and annotationSelector".into(),
@@ -86,8 +86,8 @@ impl Selector {
 
     /// Returns whether an object has the annotations. The API cannot select by them.
     pub(crate) fn has_annotations_of(&self, object: &Value) -> bool {
-        let mut wanted = self.annotation_selector.iter().flatten();
-        wanted.all(|(name, value)| object["metadata"]["annotations"][name] == **value)
+        let mut required = self.annotation_selector.iter().flatten();
+        required.all(|(name, value)| object["metadata"]["annotations"][name] == **value)
     }
 }
 

@@ -12,7 +12,7 @@ use crate::step::Step;
 use crate::step_run::StepRun;
 
 /// The maximum size of one list of steps in the status, in bytes. By default, the host allows 64 KiB for the whole status.
-const MAX_SHOWN: usize = 14 << 10;
+const MAX_STATUS_SIZE: usize = 14 << 10;
 /// The maximum number of passed steps whose state is kept. The status has no room for more.
 const MAX_PASSED: usize = 64;
 
@@ -76,7 +76,7 @@ impl Sequence {
         let is_parallel = order == Order::Parallel;
         if is_parallel {
             for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
-                announcing(run, step, context, |run, context| {
+                with_step_events(run, step, context, |run, context| {
                     run.act(&id(index), step, context)
                 });
             }
@@ -84,7 +84,7 @@ impl Sequence {
         let has_acted = |run: &StepRun| run.is_applied() || run.verdict().is_some();
         if !is_parallel || self.runs.iter().all(has_acted) {
             for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
-                announcing(run, step, context, |run, context| {
+                with_step_events(run, step, context, |run, context| {
                     let _ = run.advance(&id(index), step, context);
                 });
                 match (order, run.verdict()) {
@@ -104,14 +104,14 @@ impl Sequence {
         let passed = self.runs.iter().take_while(|run| has_passed(run)).count();
         self.current = first + passed.min(steps.len().saturating_sub(1));
         self.is_flaky |= self.runs.iter().any(StepRun::is_flaky);
-        let is_over = self.runs.iter().all(|run| run.verdict().is_some());
-        if is_over || !context.client.reads_again() {
+        let is_finished = self.runs.iter().all(|run| run.verdict().is_some());
+        if is_finished || !context.client.needs_another_read_round() {
             self.report(field, steps, context);
         }
-        let begun = self.runs.iter().rposition(StepRun::has_started);
-        self.runs.truncate(begun.map_or(0, |last| last + 1));
+        let last_started = self.runs.iter().rposition(StepRun::has_started);
+        self.runs.truncate(last_started.map_or(0, |last| last + 1));
         self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED)).count();
-        if is_over {
+        if is_finished {
             Poll::Ready(failure)
         } else {
             Poll::Pending
@@ -123,7 +123,7 @@ impl Sequence {
         let mut order = Vec::from_iter((self.dropped..).zip(self.runs.iter().zip(steps)));
         let current = self.current;
         order.sort_by_key(|(index, (run, _))| (run.failure().is_none(), index.abs_diff(current)));
-        let (mut shown, mut size) = (BTreeMap::new(), 0);
+        let (mut included, mut size) = (BTreeMap::new(), 0);
         for (index, (run, step)) in order {
             let mut status = run.status(context);
             if let Value::Object(fields) = &mut status {
@@ -132,12 +132,12 @@ impl Sequence {
                 fields.insert("index".to_owned(), json!(index));
             }
             size += status.to_string().len();
-            if size > MAX_SHOWN {
+            if size > MAX_STATUS_SIZE {
                 break;
             }
-            shown.insert(index, status);
+            included.insert(index, status);
         }
-        let statuses = Vec::from_iter(shown.into_values());
+        let statuses = Vec::from_iter(included.into_values());
         context.set_status(field, (!statuses.is_empty()).then_some(statuses));
     }
 
@@ -165,7 +165,7 @@ fn has_passed(run: &StepRun) -> bool {
 }
 
 /// Publishes an Event if `advance` starts or finishes the step.
-fn announcing(
+fn with_step_events(
     run: &mut StepRun,
     step: &Step,
     context: &mut Context<'_>,

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::backoff::backoff;
 use crate::clock::{Millis, seconds};
-use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::conclusion::{Conclusion, Stall, Verdict, all, truncate_message};
 use crate::context::Context;
 use crate::expectation::{ExpectationResult, Expectations};
 use crate::field_path::{FieldPath, integer};
@@ -23,7 +23,7 @@ const MAX_POLL: Millis = 5_000;
 /// The longest wait between two checks of `never` and `holdsSeconds`.
 const MAX_WATCH_POLL: Millis = 1_000;
 /// The time that the API gets to serve a kind whose definition was just applied.
-const KIND_PATIENCE: Millis = 10_000;
+const KIND_TIMEOUT: Millis = 10_000;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Stage {
@@ -123,7 +123,7 @@ impl StepRun {
     fn advance_to(&mut self, end: Stage, id: &str, step: &Step, context: &mut Context<'_>) {
         if self.stage == Stage::Pending {
             self.started_at = Some(context.clock().timestamp());
-            self.begin(step, context.clock().now());
+            self.start_attempt(step, context.clock().now());
         }
         if self.stage < end && context.clock().has_reached(self.next_poll) {
             self.run_stages(end, id, step, context);
@@ -136,7 +136,7 @@ impl StepRun {
     fn run_stages(&mut self, end: Stage, id: &str, step: &Step, context: &mut Context<'_>) {
         let step = match context.prepare(step, &format!("{id}/{}", self.retries)) {
             Ok(step) => step,
-            Err(mistake) => return self.finish(Conclusion::invalid(mistake), context),
+            Err(error) => return self.finish(Conclusion::invalid(error), context),
         };
         while self.stage < end {
             match self.try_stage(id, &step, context) {
@@ -150,7 +150,7 @@ impl StepRun {
     }
 
     /// Starts an attempt.
-    fn begin(&mut self, step: &Step, now: Millis) {
+    fn start_attempt(&mut self, step: &Step, now: Millis) {
         self.deadline = now + seconds(step.timeout());
         (self.written, self.is_applied) = (0, false);
         self.enter(Stage::Act, now);
@@ -311,7 +311,7 @@ impl StepRun {
             Stall::Pending => return,
             Stall::Final(conclusion) => (conclusion, None),
             Stall::Unmet(conclusion) => {
-                let max = match expectations.is_some_and(Expectations::watches) {
+                let max = match expectations.is_some_and(Expectations::needs_frequent_checks) {
                     true => MAX_WATCH_POLL,
                     false => MAX_POLL,
                 };
@@ -328,11 +328,12 @@ impl StepRun {
             }
         };
         context.client.forget(id);
-        let patience = match (self.stage, conclusion.reason.as_str()) {
-            (Stage::Act, "UnknownKind") => Some(KIND_PATIENCE),
+        let stage_timeout = match (self.stage, conclusion.reason.as_str()) {
+            (Stage::Act, "UnknownKind") => Some(KIND_TIMEOUT),
             _ => expectations.and_then(|e| e.timeout_seconds).map(seconds),
         };
-        let deadline = patience.map_or(self.deadline, |p| self.deadline.min(self.stage_since + p));
+        let deadline =
+            stage_timeout.map_or(self.deadline, |p| self.deadline.min(self.stage_since + p));
         match wait {
             Some(wait) if now < deadline => {
                 self.next_poll = deadline.min(now + wait);
@@ -340,7 +341,7 @@ impl StepRun {
             }
             _ if conclusion.verdict == Verdict::Failed && self.retries < step.retries => {
                 self.retries += 1;
-                self.begin(step, now);
+                self.start_attempt(step, now);
                 self.next_poll = now + MIN_POLL;
             }
             _ => return self.finish(conclusion, context),
@@ -418,7 +419,7 @@ impl StepRun {
             "state": state,
             "applied": self.is_applied,
             "reason": conclusion.map(|conclusion| &conclusion.reason),
-            "message": (!message.is_empty()).then(|| cut(message)),
+            "message": (!message.is_empty()).then(|| truncate_message(message)),
             "startedAt": self.started_at,
             "deadline": deadline,
             "finishedAt": self.finished_at,

@@ -111,7 +111,7 @@ impl Phase for Aborting {
 
     fn advance(&mut self, spec: &AbortSpec, context: &mut Context<'_>) -> Poll<&'static str> {
         if !std::mem::replace(&mut self.has_begun, true) {
-            take_over(context);
+            restore_from_status(context);
         }
         ready!(
             self.catch
@@ -134,7 +134,7 @@ impl Phase for Aborting {
 }
 
 /// Continues from the status, because an interrupted phase passes nothing on. Its unfinished steps become skipped.
-fn take_over(context: &mut Context<'_>) {
+fn restore_from_status(context: &mut Context<'_>) {
     let status = context.test.status();
     context.shared.conditions = Vec::deserialize(&status["conditions"]).unwrap_or_default();
     context.shared.created = Vec::deserialize(&status["createdObjects"]).unwrap_or_default();

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::field_path::plain;
+use crate::field_path::to_plain_string;
 
 /// The prefixes that start a reference. A shell script in a manifest therefore keeps its `${HOME}`.
 const SCOPES: [&str; 5] = ["${bindings.", "${load.", "${matrix.", "${steps.", "${test."];
@@ -77,7 +77,7 @@ impl Variables {
             if before.is_empty() && after.is_empty() && rest == template {
                 return Ok(value.clone());
             }
-            text.extend([before, &plain(value)]);
+            text.extend([before, &to_plain_string(value)]);
             rest = after;
         }
         Ok(Value::String(text + rest))

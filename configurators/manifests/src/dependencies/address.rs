@@ -50,7 +50,7 @@ pub(super) fn variables<'a>(pod_spec: &'a Value, patterns: &[String]) -> Vec<(&'
         for variable in items(container, "/env") {
             let text = |field: &str| variable.get(field).and_then(Value::as_str);
             if let (Some(name), Some(value)) = (text("name"), text("value"))
-                && patterns.iter().any(|of| pattern::matches(of, name))
+                && patterns.iter().any(|glob| pattern::matches(glob, name))
             {
                 found.push((name, value));
             }
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn other_addresses_name_none() {
+    fn other_addresses_name_no_service() {
         for text in [
             "",
             ":80",

@@ -37,8 +37,8 @@ pub(super) fn containers(pod_spec: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Returns the items of a list, or nothing if the list is absent.
-pub(super) fn items<'a>(of: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
-    let list = of.pointer(pointer).and_then(Value::as_array);
+pub(super) fn items<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
+    let list = value.pointer(pointer).and_then(Value::as_array);
     list.into_iter().flatten()
 }
 
@@ -46,8 +46,8 @@ pub(super) fn items<'a>(of: &'a Value, pointer: &str) -> impl Iterator<Item = &'
 struct References<'a>(Vec<(&'static str, &'a str)>);
 
 impl<'a> References<'a> {
-    fn add(&mut self, kind: &'static str, of: &'a Value, pointer: &str) {
-        if let Some(name) = of.pointer(pointer).and_then(Value::as_str) {
+    fn add(&mut self, kind: &'static str, value: &'a Value, pointer: &str) {
+        if let Some(name) = value.pointer(pointer).and_then(Value::as_str) {
             self.0.push((kind, name));
         }
     }

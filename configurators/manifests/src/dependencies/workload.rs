@@ -31,8 +31,9 @@ impl<'a> Workload<'a> {
     }
 
     /// Returns whether its Pods have all these labels. An empty selector matches none.
-    pub(super) fn has(&self, labels: &Map<String, Value>) -> bool {
-        let has = |(name, value)| self.labels.and_then(|labels| labels.get(name)) == Some(value);
-        !labels.is_empty() && labels.iter().all(has)
+    pub(super) fn has_labels(&self, labels: &Map<String, Value>) -> bool {
+        let has_labels =
+            |(name, value)| self.labels.and_then(|labels| labels.get(name)) == Some(value);
+        !labels.is_empty() && labels.iter().all(has_labels)
     }
 }

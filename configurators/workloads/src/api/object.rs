@@ -51,7 +51,7 @@ pub struct OwnerReference {
 
 impl Metadata {
     /// Returns the namespace and the name.
-    pub fn at(&self) -> (&str, &str) {
+    pub fn key(&self) -> (&str, &str) {
         (&self.namespace, &self.name)
     }
 

@@ -79,9 +79,9 @@ impl Selector {
     }
 }
 
-/// Returns whether `labels` has all entries of `wanted`.
-pub fn contains(labels: &Labels, wanted: &Labels) -> bool {
-    wanted
+/// Returns whether `labels` has all entries of `required`.
+pub fn contains(labels: &Labels, required: &Labels) -> bool {
+    required
         .iter()
         .all(|(key, value)| labels.get(key) == Some(value))
 }

@@ -1,6 +1,6 @@
 //! Decides the next sizes of a Deployment's ReplicaSets.
 
-use super::{DESIRED_REPLICAS, MAX_REPLICAS, Spec, number};
+use super::{DESIRED_REPLICAS, MAX_REPLICAS, Spec, annotation_number};
 use crate::replica_set::ReplicaSet;
 
 pub(super) struct Rollout<'a> {
@@ -25,7 +25,7 @@ impl Rollout<'_> {
         let was_scaled = self.sets().any(|set| {
             set.spec.replicas > 0
                 && set.metadata.annotations.contains_key(DESIRED_REPLICAS)
-                && number(set, DESIRED_REPLICAS) != self.spec.replicas
+                && annotation_number(set, DESIRED_REPLICAS) != self.spec.replicas
         });
         if self.spec.paused || was_scaled {
             self.scale();
@@ -85,23 +85,23 @@ impl Rollout<'_> {
         } else {
             0
         };
-        let mut left = allowed - total;
+        let mut remaining = allowed - total;
         // Among sets of equal size, the newer one grows first and the older one shrinks first.
-        if left > 0 {
+        if remaining > 0 {
             sets.reverse();
         }
         sets.sort_by_key(|set| -set.spec.replicas);
         for set in &mut sets {
-            let before = Some(number(set, MAX_REPLICAS))
+            let before = Some(annotation_number(set, MAX_REPLICAS))
                 .filter(|max| *max > 0)
                 .unwrap_or(total);
             let share = (set.spec.replicas * allowed + before / 2) / before;
-            let change = (share - set.spec.replicas).clamp(left.min(0), left.max(0));
-            left -= change;
+            let change = (share - set.spec.replicas).clamp(remaining.min(0), remaining.max(0));
+            remaining -= change;
             resize(spec, set, set.spec.replicas + change);
         }
         if let Some(largest) = sets.first_mut() {
-            resize(spec, largest, (largest.spec.replicas + left).max(0));
+            resize(spec, largest, (largest.spec.replicas + remaining).max(0));
         }
     }
 }
@@ -118,9 +118,9 @@ fn available(set: &ReplicaSet) -> i64 {
     set.status.available_replicas.min(set.spec.replicas)
 }
 
-/// Removes up to `most` replicas, and returns their number.
-fn shrink(spec: &Spec, set: &mut ReplicaSet, most: i64) -> i64 {
-    let removed = most.min(set.spec.replicas).max(0);
+/// Removes up to `max_removed` replicas, and returns their number.
+fn shrink(spec: &Spec, set: &mut ReplicaSet, max_removed: i64) -> i64 {
+    let removed = max_removed.min(set.spec.replicas).max(0);
     if removed > 0 {
         resize(spec, set, set.spec.replicas - removed);
     }

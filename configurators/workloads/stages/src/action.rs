@@ -114,17 +114,18 @@ impl Finalizers {
         let old = object
             .pointer("/metadata/finalizers")
             .and_then(Value::as_array);
-        let mut all = old.cloned().unwrap_or_default();
-        all.retain(|name| !self.empty && self.remove.iter().all(|removed| removed.value != *name));
+        let mut finalizers = old.cloned().unwrap_or_default();
+        finalizers
+            .retain(|name| !self.empty && self.remove.iter().all(|removed| removed.value != *name));
         for Finalizer { value } in &self.add {
-            if !all.contains(value) {
-                all.push(value.clone());
+            if !finalizers.contains(value) {
+                finalizers.push(value.clone());
             }
         }
         Write {
             method: Method::Merge,
             subresource: String::new(),
-            body: json!({"metadata": {"finalizers": all}}),
+            body: json!({"metadata": {"finalizers": finalizers}}),
         }
     }
 }

@@ -53,7 +53,7 @@ pub fn handle(input: &Input) -> std::result::Result<Output, HandlerError> {
 }
 
 /// Adds the name of a Stage to an error.
-fn within<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
+fn with_stage_name<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
     work().map_err(|error| format!("Stage {name}: {error}").into())
 }
 
@@ -67,7 +67,7 @@ impl Player {
             .filter(|stage| stage.pointer("/spec/resourceRef") == Some(&reference))
         {
             let name = field(resource, "/metadata/name");
-            within(name, || {
+            with_stage_name(name, || {
                 let stage = Stage::deserialize(resource.get("spec").unwrap_or_default())?;
                 if stage.matches(&self.object)? {
                     matching.push((name, u64::from(stage.weight(&self.object)?), stage));
@@ -89,13 +89,13 @@ impl Player {
         {
             return match due > self.now {
                 true => Ok(Output::new().again_after(self.now.duration_until(due).unsigned_abs())),
-                false => within(name, || self.play(stage, output)),
+                false => with_stage_name(name, || self.play(stage, output)),
             };
         }
         let Some((name, _, stage)) = self.choose(&matching) else {
             return Ok(output);
         };
-        within(name, || {
+        with_stage_name(name, || {
             let [shortest, longest] = stage.delay(&self.object, self.now)?;
             let delay =
                 shortest + (longest - shortest).mul_f64((self.random >> 48) as f64 / 65536.0);
@@ -110,13 +110,16 @@ impl Player {
 
     /// Chooses at random by weight. If no Stage has a weight, all are equally likely.
     fn choose<'a>(&self, stages: &'a [(&'a str, u64, Stage)]) -> Option<&'a (&'a str, u64, Stage)> {
-        let least = u64::from(stages.iter().all(|(_, weight, _)| *weight == 0));
-        let ticket = self
-            .random
-            .checked_rem(stages.iter().map(|(_, weight, _)| weight + least).sum())?;
+        let base_weight = u64::from(stages.iter().all(|(_, weight, _)| *weight == 0));
+        let ticket = self.random.checked_rem(
+            stages
+                .iter()
+                .map(|(_, weight, _)| weight + base_weight)
+                .sum(),
+        )?;
         let mut sum = 0;
         stages.iter().find(|(_, weight, _)| {
-            sum += weight + least;
+            sum += weight + base_weight;
             ticket < sum
         })
     }
@@ -139,7 +142,7 @@ impl Player {
                 }
                 Action::Delete => self
                     .resource_of(&self.object)
-                    .delete(at(&self.object))
+                    .delete(key_of(&self.object))
                     .uid(field(&self.object, "/metadata/uid"))
                     .into(),
                 Action::Patch(write) => self.write(&self.object, &write),
@@ -155,7 +158,7 @@ impl Player {
         Request::new(
             "annotate",
             self.resource_of(&self.object)
-                .patch(at(&self.object), patch),
+                .patch(key_of(&self.object), patch),
         )
     }
 
@@ -163,7 +166,7 @@ impl Player {
         let resource = self.resource_of(target);
         let patch = |kind| {
             resource
-                .patch(at(target), &write.body)
+                .patch(key_of(target), &write.body)
                 .patch_type(kind)
                 .into()
         };
@@ -171,7 +174,7 @@ impl Player {
             Method::Json => patch(PatchType::JsonPatch),
             Method::Merge => patch(PatchType::Merge),
             Method::Strategic => patch(PatchType::Strategic),
-            Method::Apply => resource.apply(at(target), &write.body).force().into(),
+            Method::Apply => resource.apply(key_of(target), &write.body).force().into(),
         };
         if let Operation::Kubernetes(request) = &mut operation {
             request.subresource = Some(write.subresource.clone()).filter(|name| !name.is_empty());
@@ -191,7 +194,7 @@ impl Player {
     }
 }
 
-fn at(object: &Value) -> (&str, &str) {
+fn key_of(object: &Value) -> (&str, &str) {
     (
         field(object, "/metadata/namespace"),
         field(object, "/metadata/name"),

@@ -52,8 +52,8 @@ impl Stage {
         let Some(selector) = &self.selector else {
             return Ok(false);
         };
-        let has = |pointer: &str, wanted: &BTreeMap<String, Value>| {
-            wanted.iter().all(|(key, value)| {
+        let has = |pointer: &str, required: &BTreeMap<String, Value>| {
+            required.iter().all(|(key, value)| {
                 object.pointer(pointer).and_then(|all| all.get(key)) == Some(value)
             })
         };
@@ -66,7 +66,7 @@ impl Stage {
     }
 
     pub fn weight(&self, object: &Value) -> Result<u32> {
-        Ok(first(&self.weight_from, object)?
+        Ok(first_result(&self.weight_from, object)?
             .and_then(|text| text.parse().ok())
             .unwrap_or(self.weight))
     }
@@ -79,7 +79,7 @@ impl Stage {
                     .or_else(|_| text.parse().map(|end| now.duration_until(end)))
                     .ok()
             };
-            Ok(first(query, object)?
+            Ok(first_result(query, object)?
                 .and_then(parse)
                 .or(milliseconds.map(SignedDuration::from_millis)))
         };
@@ -102,7 +102,7 @@ impl Stage {
     }
 }
 
-fn first(query: &Option<Expression>, object: &Value) -> Result<Option<String>> {
+fn first_result(query: &Option<Expression>, object: &Value) -> Result<Option<String>> {
     let results = query
         .as_ref()
         .map(|query| query.evaluate(object))

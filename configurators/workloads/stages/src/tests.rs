@@ -60,7 +60,7 @@ fn placeholder(name: &str, arguments: &[Value]) -> Value {
     }
 }
 
-fn show(action: Action) -> Value {
+fn to_kwok_output(action: Action) -> Value {
     let write = |kind: &str,
                  Write {
                      method,
@@ -70,11 +70,11 @@ fn show(action: Action) -> Value {
         let method = format!("application/{method:?}-patch+json")
             .to_lowercase()
             .replace("apply-patch+json", "apply-patch+yaml");
-        let mut shown = json!({"kind": kind, "data": body, "type": method.replace("strategic", "strategic-merge")});
+        let mut output = json!({"kind": kind, "data": body, "type": method.replace("strategic", "strategic-merge")});
         if !subresource.is_empty() {
-            shown["subresource"] = json!(subresource);
+            output["subresource"] = json!(subresource);
         }
-        shown
+        output
     };
     match action {
         Action::Event(event) => {
@@ -93,14 +93,14 @@ fn play(resource: &Value, object: &Value) -> Option<Value> {
     let stage = Stage::deserialize(&resource["spec"]).unwrap();
     stage.matches(object).unwrap().then(|| {
         let actions = stage.actions(&Renderer { object, facts: Arc::new(placeholder) }).unwrap();
-        let next = Vec::from_iter(actions.into_iter().map(show));
-        let mut shown = json!({"stage": resource["metadata"]["name"], "weight": stage.weight(object).unwrap(), "next": next});
+        let next = Vec::from_iter(actions.into_iter().map(to_kwok_output));
+        let mut output = json!({"stage": resource["metadata"]["name"], "weight": stage.weight(object).unwrap(), "next": next});
         if resource["spec"].get("delay").is_some() {
             let mut delays = Vec::from(stage.delay(object, "2026-01-01T00:00:00Z".parse().unwrap()).unwrap().map(|delay| delay.as_nanos()));
             delays.dedup();
-            shown["delay"] = json!(delays);
+            output["delay"] = json!(delays);
         }
-        shown
+        output
     })
 }
 

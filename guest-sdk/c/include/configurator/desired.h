@@ -87,7 +87,7 @@ typedef struct cfgr_desired_entries {
     size_t count, capacity;
 } cfgr_desired_entries;
 
-/* What happens to the members when the owner is deleted. */
+/* The policy for the members when the owner is deleted. */
 typedef enum cfgr_termination_policy {
     /* Same as CFGR_TERMINATION_DELETE. */
     CFGR_TERMINATION_UNSAID,

@@ -17,7 +17,7 @@ typedef enum cfgr_view {
     CFGR_VIEW_OBJECT_DETAIL,
 } cfgr_view;
 
-/* Whether the handler accepts one object, a batch, or both. */
+/* Declares if the handler accepts one object, a batch, or both. */
 typedef enum cfgr_accepts {
     CFGR_ACCEPTS_ONE,
     CFGR_ACCEPTS_BATCH,

@@ -117,7 +117,7 @@ typedef enum cfgr_patch_type {
     CFGR_PATCH_STRATEGIC,
 } cfgr_patch_type;
 
-/* What happens to the dependents of a deleted object. Default: deleted in the background. */
+/* The policy for the dependents of a deleted object. Default: deleted in the background. */
 typedef enum cfgr_propagation {
     CFGR_PROPAGATION_UNSAID,
     CFGR_PROPAGATION_BACKGROUND,

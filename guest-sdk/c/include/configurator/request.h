@@ -25,7 +25,7 @@ typedef struct cfgr_names {
 #define CFGR_NAMES(...) \
     ((cfgr_names){(const char *const[]){__VA_ARGS__}, sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *)})
 
-/* What happens to a failed request. */
+/* The policy for a failed request. */
 typedef enum cfgr_on_error {
     /* Like CFGR_FAIL. With `group_by`, the output's `batch_error_strategy` applies. */
     CFGR_ON_ERROR_UNSAID,

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{BATCH, drop_finalizer, ignore_absence, remove};
+use super::{BATCH_SIZE, drop_finalizer, ignore_not_found, remove};
 use crate::object::{self, timestamp};
 use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::target::{Target, target_at};
-use crate::update::settle;
+use crate::update::put_or_finish;
 use crate::write::WriteAction;
 use crate::{crd, keys};
 
@@ -30,17 +30,27 @@ pub(super) async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<(
         .filter(|resource| resource.namespaced && !resource.review)
         .map(|resource| Arc::clone(&resource.storage))
         .collect();
-    let mut left = RemainingObjects::default();
+    let mut remaining = RemainingObjects::default();
     // As in a cluster, everything else stays until the Pods are gone.
-    empty(server, &keys::namespace_prefix("/pods", name), &mut left).await?;
-    if left.objects.is_empty() {
+    delete_all(
+        server,
+        &keys::namespace_prefix("/pods", name),
+        &mut remaining,
+    )
+    .await?;
+    if remaining.objects.is_empty() {
         for storage in storages {
-            empty(server, &keys::namespace_prefix(&storage, name), &mut left).await?;
+            delete_all(
+                server,
+                &keys::namespace_prefix(&storage, name),
+                &mut remaining,
+            )
+            .await?;
         }
     }
-    if !left.objects.is_empty() {
+    if !remaining.objects.is_empty() {
         // The deletion of each remaining object queues this task again.
-        return report_remaining_content(server, &namespace, &left).await;
+        return report_remaining_content(server, &namespace, &remaining).await;
     }
     let result = server
         .commit(&namespace, false, |live| {
@@ -64,10 +74,10 @@ pub(super) async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<(
             if emptied == live.value {
                 return Ok(WriteAction::Keep);
             }
-            Ok(settle(&namespace.resource, emptied))
+            Ok(put_or_finish(&namespace.resource, emptied))
         })
         .await;
-    ignore_absence(result.map(|_| ()))
+    ignore_not_found(result.map(|_| ()))
 }
 
 /// Counts of the objects that still wait for their finalizers.
@@ -93,7 +103,7 @@ impl RemainingObjects {
 async fn report_remaining_content(
     server: &Arc<Inner>,
     namespace: &Target,
-    left: &RemainingObjects,
+    content: &RemainingObjects,
 ) -> Result<()> {
     let list = |counts: &BTreeMap<String, usize>, verb: &str| {
         let parts: Vec<String> = counts
@@ -104,11 +114,11 @@ async fn report_remaining_content(
     };
     let remaining = format!(
         "Some resources are remaining: {}",
-        list(&left.objects, "has")
+        list(&content.objects, "has")
     );
     let finalizers = format!(
         "Some content in the namespace has finalizers remaining: {}",
-        list(&left.finalizers, "in")
+        list(&content.finalizers, "in")
     );
     let conditions = [
         (
@@ -151,13 +161,13 @@ async fn report_remaining_content(
                 .iter()
                 .map(|(kind, status, reason, message)| {
                     let before = live.value.pointer("/status/conditions").and_then(Value::as_array);
-                    let since = before
+                    let transition_time = before
                         .into_iter()
                         .flatten()
                         .find(|old| old.get("type") == Some(&json!(kind)) && old.get("status") == Some(&json!(status)))
                         .and_then(|old| old.get("lastTransitionTime").cloned())
                         .unwrap_or_else(|| json!(now));
-                    json!({"type": kind, "status": status, "lastTransitionTime": since, "reason": reason, "message": message})
+                    json!({"type": kind, "status": status, "lastTransitionTime": transition_time, "reason": reason, "message": message})
                 })
                 .collect();
             let mut object = live.value.clone();
@@ -165,11 +175,15 @@ async fn report_remaining_content(
             Ok(if object == live.value { WriteAction::Keep } else { WriteAction::Put(object) })
         })
         .await;
-    ignore_absence(result.map(|_| ()))
+    ignore_not_found(result.map(|_| ()))
 }
 
 /// Deletes all objects under a prefix, and counts those that still wait for their finalizers.
-async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut RemainingObjects) -> Result<()> {
+async fn delete_all(
+    server: &Arc<Inner>,
+    prefix: &str,
+    remaining: &mut RemainingObjects,
+) -> Result<()> {
     let mut after: Option<String> = None;
     loop {
         let mut batch = Vec::new();
@@ -179,7 +193,7 @@ async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut RemainingObjects) -
                 after.as_deref().map(str::as_bytes),
                 &mut |key, _| {
                     batch.extend(std::str::from_utf8(key).ok().map(str::to_owned));
-                    if batch.len() < BATCH {
+                    if batch.len() < BATCH_SIZE {
                         std::ops::ControlFlow::Continue(())
                     } else {
                         std::ops::ControlFlow::Break(())
@@ -197,7 +211,7 @@ async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut RemainingObjects) -
             };
             remove(server, &target).await?;
             if let Some(live) = server.live(&target)? {
-                left.add(&target.resource, &live.value);
+                remaining.add(&target.resource, &live.value);
             }
         }
     }
@@ -216,12 +230,12 @@ pub(super) async fn empty_definition(server: &Arc<Inner>, name: &str) -> Result<
         return Ok(());
     };
     let storage = format!("{group}/{plural}");
-    let mut left = RemainingObjects::default();
-    empty(server, &keys::resource_prefix(&storage), &mut left).await?;
-    if !left.objects.is_empty() {
+    let mut remaining = RemainingObjects::default();
+    delete_all(server, &keys::resource_prefix(&storage), &mut remaining).await?;
+    if !remaining.objects.is_empty() {
         return Ok(());
     }
-    drop_finalizer(server, &target, crd::CLEANUP).await?;
+    drop_finalizer(server, &target, crd::CLEANUP_FINALIZER).await?;
     if server.live(&target)?.is_none() {
         server.history.close(&storage);
     }

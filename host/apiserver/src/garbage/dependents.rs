@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{BATCH, drop_finalizer, ignore_absence};
+use super::{BATCH_SIZE, drop_finalizer, ignore_not_found};
 use crate::delete::deletion;
 use crate::keys;
 use crate::object::{self, FOREGROUND, ORPHAN, OwnerReference};
@@ -30,7 +30,7 @@ fn dependents(server: &Inner, uid: &str, after: Option<&str>) -> Result<Vec<Stri
                 {
                     found.push(dependent.to_owned());
                 }
-                if found.len() < BATCH {
+                if found.len() < BATCH_SIZE {
                     std::ops::ControlFlow::Continue(())
                 } else {
                     std::ops::ControlFlow::Break(())
@@ -54,13 +54,13 @@ pub(super) async fn collect_dependents(server: &Arc<Inner>, uid: &str) -> Result
             let Some(target) = target_at(server, key) else {
                 continue;
             };
-            release_from(server, &target, uid, true).await?;
+            remove_owner(server, &target, uid, true).await?;
         }
     }
 }
 
 /// Removes one owner from an object. If `collect` is true and no other owner exists, deletes the object instead.
-async fn release_from(
+async fn remove_owner(
     server: &Arc<Inner>,
     target: &Target,
     uid: &str,
@@ -75,9 +75,9 @@ async fn release_from(
             if owners.iter().all(|owner| owner.uid != uid) {
                 return Ok(WriteAction::Keep);
             }
-            let mut kept = false;
+            let mut has_other_owner = false;
             for owner in owners.iter().filter(|owner| owner.uid != uid) {
-                kept |= match owner_key(&registry, &target.namespace, owner) {
+                has_other_owner |= match owner_key(&registry, &target.namespace, owner) {
                     Some(key) => server
                         .store
                         .get(key.as_bytes())?
@@ -86,7 +86,7 @@ async fn release_from(
                     None => true,
                 };
             }
-            if collect && !kept {
+            if collect && !has_other_owner {
                 return Ok(deletion(&target.resource, &live.value, now));
             }
             let mut released = live.value.clone();
@@ -103,11 +103,11 @@ async fn release_from(
             Ok(WriteAction::Put(released))
         })
         .await;
-    ignore_absence(result.map(|_| ()))
+    ignore_not_found(result.map(|_| ()))
 }
 
 /// Deletes or orphans the dependents that a terminating object waits for.
-pub(super) async fn release_held(server: &Arc<Inner>, key: &str) -> Result<()> {
+pub(super) async fn finalize_dependents(server: &Arc<Inner>, key: &str) -> Result<()> {
     let Some(target) = target_at(server, key) else {
         return Ok(());
     };
@@ -130,12 +130,12 @@ pub(super) async fn release_held(server: &Arc<Inner>, key: &str) -> Result<()> {
                 continue;
             };
             if orphans {
-                release_from(server, &dependent, &uid, false).await?;
+                remove_owner(server, &dependent, &uid, false).await?;
                 continue;
             }
-            release_from(server, &dependent, &uid, true).await?;
-            if let Some(left) = server.live(&dependent)? {
-                blocked |= object::owners(&left.value)
+            remove_owner(server, &dependent, &uid, true).await?;
+            if let Some(remaining) = server.live(&dependent)? {
+                blocked |= object::owners(&remaining.value)
                     .iter()
                     .any(|owner| owner.uid == uid && owner.block_owner_deletion);
             }
@@ -157,12 +157,12 @@ pub(super) async fn collect_ownerless(server: &Arc<Inner>, key: &str) -> Result<
         return Ok(());
     };
     for owner in object::owners(&live.value) {
-        release_from_absent(server, &target, &owner).await?;
+        remove_absent_owner(server, &target, &owner).await?;
     }
     Ok(())
 }
 
-async fn release_from_absent(
+async fn remove_absent_owner(
     server: &Arc<Inner>,
     target: &Target,
     owner: &OwnerReference,
@@ -178,5 +178,5 @@ async fn release_from_absent(
     {
         return Ok(());
     }
-    release_from(server, target, &owner.uid, true).await
+    remove_owner(server, target, &owner.uid, true).await
 }

@@ -18,9 +18,9 @@ pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
         .strip_prefix(MAGIC)
         .ok_or("the body does not start with the protobuf prefix of Kubernetes")?;
     let (mut api_version, mut kind, mut raw) = (String::new(), String::new(), &[][..]);
-    each(envelope, |number, value| {
+    for_each_field(envelope, |number, value| {
         match (number, value) {
-            (1, Wire::Bytes(type_meta)) => each(type_meta, |number, value| {
+            (1, Wire::Bytes(type_meta)) => for_each_field(type_meta, |number, value| {
                 match (number, value) {
                     (1, Wire::Bytes(text)) => api_version = utf8(text)?,
                     (2, Wire::Bytes(text)) => kind = utf8(text)?,
@@ -41,7 +41,7 @@ pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
         ));
     }
     let mut object = Map::new();
-    fill(table, &name, raw, depth, &mut object)?;
+    decode_message(table, &name, raw, depth, &mut object)?;
     object.insert("apiVersion".to_owned(), json!(api_version));
     object.insert("kind".to_owned(), json!(kind));
     Ok(Value::Object(object))
@@ -55,7 +55,7 @@ enum Wire<'a> {
 }
 
 /// Visits the fields of a message.
-fn each<'a>(
+fn for_each_field<'a>(
     mut bytes: &'a [u8],
     mut visit: impl FnMut(u64, Wire<'a>) -> Result<(), String>,
 ) -> Result<(), String> {
@@ -114,7 +114,7 @@ fn utf8(bytes: &[u8]) -> Result<String, String> {
 }
 
 /// Adds the fields of a message to an object.
-fn fill(
+fn decode_message(
     table: &Table,
     name: &str,
     bytes: &[u8],
@@ -127,7 +127,7 @@ fn fill(
     let fields = table
         .fields(name)
         .ok_or_else(|| format!("the message {name} is not known"))?;
-    each(bytes, |number, wire| {
+    for_each_field(bytes, |number, wire| {
         // Skip fields from newer clients that are not in the table, like any other unknown field.
         let Some(field) = fields
             .iter()
@@ -138,13 +138,13 @@ fn fill(
         let Field {
             name,
             shape,
-            counts_when_zero,
+            keeps_zero: counts_when_zero,
             scalar,
             ..
         } = field;
         if name == "." {
             if let (Scalar::Message(inner), Wire::Bytes(bytes)) = (scalar, wire) {
-                fill(table, inner, bytes, depth + 1, object)?;
+                decode_message(table, inner, bytes, depth + 1, object)?;
             }
             return Ok(());
         }
@@ -167,7 +167,7 @@ fn fill(
                     return Err(format!("the field {name} is not a map"));
                 };
                 let (mut key, mut entry_value) = (String::new(), None);
-                each(entry, |number, wire| {
+                for_each_field(entry, |number, wire| {
                     match (number, wire) {
                         (1, Wire::Bytes(text)) => key = utf8(text)?,
                         (2, wire) => entry_value = Some(value(table, scalar, wire, depth)?),
@@ -219,7 +219,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
         Scalar::Bytes => Ok(json!(STANDARD.encode(bytes))),
         Scalar::Message(name) => {
             let mut object = Map::new();
-            fill(table, name, bytes, depth, &mut object)?;
+            decode_message(table, name, bytes, depth, &mut object)?;
             Ok(Value::Object(object))
         }
         Scalar::Time => time(bytes, 0),
@@ -231,7 +231,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
         },
         Scalar::Raw => {
             let mut inner: &[u8] = &[];
-            each(bytes, |number, wire| {
+            for_each_field(bytes, |number, wire| {
                 if let (1, Wire::Bytes(bytes)) = (number, wire) {
                     inner = bytes;
                 }
@@ -246,7 +246,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
         }
         Scalar::Texts => {
             let mut items = Vec::new();
-            each(bytes, |number, wire| {
+            for_each_field(bytes, |number, wire| {
                 if let (1, Wire::Bytes(text)) = (number, wire) {
                     items.push(Value::from(utf8(text)?));
                 }
@@ -275,22 +275,22 @@ fn schema_or_other(
 ) -> Result<Value, String> {
     let schema = |bytes: &[u8]| {
         let mut object = Map::new();
-        fill(table, message::SCHEMA, bytes, depth, &mut object)?;
+        decode_message(table, message::SCHEMA, bytes, depth, &mut object)?;
         Ok::<Value, String>(Value::Object(object))
     };
-    let (mut one, mut many, mut allows) = (None, Vec::new(), false);
-    each(bytes, |number, wire| {
+    let (mut single, mut many, mut allows) = (None, Vec::new(), false);
+    for_each_field(bytes, |number, wire| {
         match (scalar, number, wire) {
             (Scalar::Schemas, 2, Wire::Bytes(bytes)) => many.push(schema(bytes)?),
             (Scalar::SchemaOrTexts, 2, Wire::Bytes(text)) => many.push(utf8(text)?.into()),
             (Scalar::SchemaOrBoolean, 1, Wire::Integer(value)) => allows = value != 0,
             (Scalar::Schemas | Scalar::SchemaOrTexts, 1, Wire::Bytes(bytes))
-            | (Scalar::SchemaOrBoolean, 2, Wire::Bytes(bytes)) => one = Some(schema(bytes)?),
+            | (Scalar::SchemaOrBoolean, 2, Wire::Bytes(bytes)) => single = Some(schema(bytes)?),
             _ => {}
         }
         Ok(())
     })?;
-    Ok(match (one, scalar) {
+    Ok(match (single, scalar) {
         (Some(schema), _) => schema,
         (None, Scalar::SchemaOrBoolean) => Value::Bool(allows),
         (None, _) => Value::Array(many),
@@ -315,11 +315,11 @@ fn time(bytes: &[u8], precision: u8) -> Result<Value, String> {
     }))
 }
 
-fn integer_of(bytes: &[u8], wanted: u64) -> Result<i64, String> {
+fn integer_of(bytes: &[u8], field_number: u64) -> Result<i64, String> {
     let mut found = 0;
-    each(bytes, |number, wire| {
+    for_each_field(bytes, |number, wire| {
         if let Wire::Integer(value) = wire
-            && number == wanted
+            && number == field_number
         {
             found = value.cast_signed();
         }
@@ -328,11 +328,11 @@ fn integer_of(bytes: &[u8], wanted: u64) -> Result<i64, String> {
     Ok(found)
 }
 
-fn text_of(bytes: &[u8], wanted: u64) -> Result<String, String> {
+fn text_of(bytes: &[u8], field_number: u64) -> Result<String, String> {
     let mut found = String::new();
-    each(bytes, |number, wire| {
+    for_each_field(bytes, |number, wire| {
         if let Wire::Bytes(text) = wire
-            && number == wanted
+            && number == field_number
         {
             found = utf8(text)?;
         }
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deployment_is_read() {
+    fn a_deployment_is_decoded() {
         let meta = [
             field(1, b"web"),
             field(3, b""),
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_their_own_are_read() {
+    fn times_and_bytes_are_decoded() {
         let seconds = [0x08, 0x80, 0xe2, 0xcf, 0xaa, 0x06];
         let event = [
             field(7, &seconds),

@@ -4,7 +4,7 @@ use std::fmt;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use configurator_background::rest::pause_if_due;
+use configurator_background::pause::pause_if_due;
 use jiff::Timestamp;
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -370,8 +370,10 @@ fn put_parameter(table: &Table, parameter: &Map<String, Value>, number: u32, out
 
 /// Returns a whole number as an integer, even if it is written like `1.0`.
 fn integer(value: &Value) -> Option<i64> {
-    let whole = |value: f64| (value.fract() == 0.0).then_some(value as i64);
-    value.as_i64().or_else(|| value.as_f64().and_then(whole))
+    let to_integer = |value: f64| (value.fract() == 0.0).then_some(value as i64);
+    value
+        .as_i64()
+        .or_else(|| value.as_f64().and_then(to_integer))
 }
 
 /// Returns the strings in a list.
@@ -394,9 +396,9 @@ fn put_texts<'a>(
 }
 
 /// Writes an integer or a string, preceded by the tag that indicates which it is.
-fn put_int_or_string(number: u32, which: i64, integer: i64, text: &str, out: &mut Vec<u8>) {
+fn put_int_or_string(number: u32, type_tag: i64, integer: i64, text: &str, out: &mut Vec<u8>) {
     put_nested(number, out, |message| {
-        put_integer(1, which, message);
+        put_integer(1, type_tag, message);
         put_integer(2, integer, message);
         put_bytes(3, text.as_bytes(), message);
     });

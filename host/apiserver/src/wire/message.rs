@@ -15,7 +15,7 @@ pub(super) struct Field {
     pub(super) name: String,
     pub(super) shape: Shape,
     /// True if a zero value differs from an absent one.
-    pub(super) counts_when_zero: bool,
+    pub(super) keeps_zero: bool,
     pub(super) scalar: Scalar,
 }
 
@@ -100,14 +100,14 @@ fn read_field(line: &str) -> Option<Field> {
     let mut words = line.split(' ');
     let (number, name, mut kind) = (words.next()?, words.next()?, words.next()?);
     let mut shape = Shape::One;
-    let mut counts_when_zero = false;
+    let mut keeps_zero = false;
     loop {
         if let Some(rest) = kind.strip_prefix("[]") {
             (shape, kind) = (Shape::List, rest);
         } else if let Some(rest) = kind.strip_prefix("{}") {
             (shape, kind) = (Shape::Map, rest);
         } else if let Some(rest) = kind.strip_prefix('*') {
-            (counts_when_zero, kind) = (true, rest);
+            (keeps_zero, kind) = (true, rest);
         } else {
             break;
         }
@@ -135,7 +135,7 @@ fn read_field(line: &str) -> Option<Field> {
         number: number.parse().ok()?,
         name: name.to_owned(),
         shape,
-        counts_when_zero,
+        keeps_zero,
         scalar,
     })
 }
@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_is_read_and_every_message_is_there() {
+    fn every_line_parses_and_every_referenced_message_exists() {
         let lines = FILES.iter().flat_map(|text| text.lines());
         let lines = lines.filter(|line| line.starts_with(' ')).count();
         assert_eq!(table().0.values().map(Vec::len).sum::<usize>(), lines);

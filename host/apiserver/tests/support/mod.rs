@@ -19,13 +19,13 @@ pub struct Api {
 
 /// A response with its status code, warnings and body.
 #[derive(Debug)]
-pub struct Answer {
+pub struct ApiResponse {
     pub code: u16,
     pub warnings: Vec<String>,
     pub body: Value,
 }
 
-impl Answer {
+impl ApiResponse {
     #[track_caller]
     pub fn ok(self) -> Value {
         assert!(self.code < 300, "{} {}", self.code, self.body);
@@ -53,10 +53,10 @@ pub fn options() -> ApiServerOptions {
 
 impl Api {
     pub async fn new() -> Self {
-        Self::on(Store::memory()).await
+        Self::with_store(Store::memory()).await
     }
 
-    pub async fn on(store: Store) -> Self {
+    pub async fn with_store(store: Store) -> Self {
         Self {
             server: ApiServer::open(store, options()).await.unwrap(),
         }
@@ -90,7 +90,7 @@ impl Api {
         path: &str,
         headers: &[(&str, &str)],
         body: impl Into<Bytes>,
-    ) -> Answer {
+    ) -> ApiResponse {
         let response = self.send(method, path, headers, body).await;
         let code = response.status().as_u16();
         let warnings = response
@@ -102,18 +102,18 @@ impl Api {
         let bytes = response.into_body().collect().await.unwrap().to_bytes();
         let body = serde_json::from_slice(&bytes)
             .unwrap_or_else(|_| Value::from(String::from_utf8_lossy(&bytes)));
-        Answer {
+        ApiResponse {
             code,
             warnings,
             body,
         }
     }
 
-    pub async fn get(&self, path: &str) -> Answer {
+    pub async fn get(&self, path: &str) -> ApiResponse {
         self.request("GET", path, &[], "").await
     }
 
-    pub async fn post(&self, path: &str, body: Value) -> Answer {
+    pub async fn post(&self, path: &str, body: Value) -> ApiResponse {
         self.request(
             "POST",
             path,
@@ -123,7 +123,7 @@ impl Api {
         .await
     }
 
-    pub async fn put(&self, path: &str, body: Value) -> Answer {
+    pub async fn put(&self, path: &str, body: Value) -> ApiResponse {
         self.request(
             "PUT",
             path,
@@ -133,11 +133,11 @@ impl Api {
         .await
     }
 
-    pub async fn delete(&self, path: &str) -> Answer {
+    pub async fn delete(&self, path: &str) -> ApiResponse {
         self.request("DELETE", path, &[], "").await
     }
 
-    pub async fn patch(&self, kind: &str, path: &str, body: Value) -> Answer {
+    pub async fn patch(&self, kind: &str, path: &str, body: Value) -> ApiResponse {
         let media = match kind {
             "apply" => "application/apply-patch+yaml".to_owned(),
             "strategic" => "application/strategic-merge-patch+json".to_owned(),
@@ -155,7 +155,7 @@ impl Api {
     }
 
     /// Waits until an object is deleted. Yields between polls, so that the garbage collector can run.
-    pub async fn gone(&self, path: &str) {
+    pub async fn wait_until_deleted(&self, path: &str) {
         for _ in 0..10_000 {
             if self.get(path).await.code == 404 {
                 return;
@@ -169,25 +169,25 @@ impl Api {
 /// The lines of an open watch.
 pub struct Lines {
     body: ApiBody,
-    rest: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 impl Lines {
     pub fn of(response: Response<ApiBody>) -> Self {
         Self {
             body: response.into_body(),
-            rest: Vec::new(),
+            buffer: Vec::new(),
         }
     }
 
     pub async fn next(&mut self) -> Option<Value> {
         loop {
-            if let Some(end) = self.rest.iter().position(|&byte| byte == b'\n') {
-                let line: Vec<u8> = self.rest.drain(..=end).collect();
+            if let Some(end) = self.buffer.iter().position(|&byte| byte == b'\n') {
+                let line: Vec<u8> = self.buffer.drain(..=end).collect();
                 return Some(serde_json::from_slice(&line).unwrap());
             }
             let frame = self.body.frame().await?.unwrap();
-            self.rest.extend_from_slice(&frame.into_data().unwrap());
+            self.buffer.extend_from_slice(&frame.into_data().unwrap());
         }
     }
 
@@ -202,7 +202,7 @@ impl Lines {
 }
 
 /// Formats the type and object name of each watch event, one per line.
-pub fn shown(events: &[Value]) -> String {
+pub fn summarize(events: &[Value]) -> String {
     let line = |event: &Value| {
         format!(
             "{} {}",

@@ -1,13 +1,13 @@
-/* The functions that the host and a module call of each other. Every module is compiled with this file and the component_*.c files. */
+/* The functions that a module exports and imports. Every module is compiled with this file and the component_*.c files. */
 #include <string.h>
 
 #include "component.h"
 
-/* Of the SDK: a block whose content is not set. */
+/* Defined in the SDK: allocates an uninitialized block. */
 void *cfgr_place(size_t size, size_t alignment);
 
 /*
- * Memory for what the host hands in. One byte more than it asks for: a text then ends with a zero, as texts of the SDK do.
+ * Allocates memory for the host's input. One extra byte terminates each string with a zero, as the SDK expects.
  */
 __attribute__((__export_name__("cabi_realloc"))) void *cabi_realloc(void *block, size_t old_size, size_t alignment, size_t size) {
     char *made = cfgr_place(size + 1, alignment);
@@ -18,7 +18,7 @@ __attribute__((__export_name__("cabi_realloc"))) void *cabi_realloc(void *block,
     return made;
 }
 
-/* Nothing is freed: an instance lives for one call. These take the place of what would free an output, and are not exported. */
+/* Nothing is freed: an instance lives for one call. These replace the functions that free an output, and are not exported. */
 void __wasm_export_exports_configurator_handler_handler_describe_post_return(uint8_t *result) {
     (void)result;
 }
@@ -27,7 +27,7 @@ void __wasm_export_exports_configurator_handler_handler_handle_post_return(uint8
     (void)result;
 }
 
-/* --- What the host calls --- */
+/* --- Called by the host --- */
 
 void exports_configurator_handler_handler_describe(exports_configurator_handler_handler_module_description_t *to) {
     cfgr_check_handlers();
@@ -59,10 +59,10 @@ bool exports_configurator_handler_handler_handle(configurator_string_t *handler,
     return true;
 }
 
-/* --- What a handler calls --- */
+/* --- Called by a handler --- */
 
 void cfgr_log_line(cfgr_log_level level, const char *message, const cfgr_log_field *fields) {
-    /* Without the memory of the call, which may be what is out. More fields than this are left out. */
+    /* Avoids allocating, because the call may be out of memory. Additional fields are dropped. */
     configurator_tuple2_string_string_t items[32];
     size_t count = 0;
     for (; fields[count].key != NULL && count < sizeof items / sizeof *items; count++) {

@@ -1,4 +1,4 @@
-/* Conversions between the SDK's types and the types that are made of the contract: `_in` from the host, `_out` to the host. */
+/* Conversions between the SDK's types and the types generated from the contract: `_in` from the host, `_out` to the host. */
 #ifndef COMPONENT_H
 #define COMPONENT_H
 
@@ -45,10 +45,10 @@ configurator_string_t cfgr_text_out(const char *text);
         (option).val = (number);          \
     } while (0)
 
-/* Converts an option of an enum to the SDK's, whose 0 is unsaid. In the contract the values begin with 0. */
+/* Converts an option of an enum to the SDK's, where 0 means unset. In the contract the values begin with 0. */
 #define ENUM_IN(option) ((option).is_some ? (option).val + 1 : 0)
 
-/* Converts an enum of the SDK whose 0 is unsaid to an option. */
+/* Converts an enum of the SDK to an option. 0 means unset. */
 #define ENUM_OUT(option, value)                                   \
     do {                                                          \
         (option).is_some = (value) != 0;                          \

@@ -3,7 +3,7 @@
 
 #include "component.h"
 
-/* Of the SDK: the bytes of a text, and those before a U+0000. */
+/* Defined in the SDK: the size of a text in bytes, and the number of bytes before a U+0000. */
 size_t cfgr_size(const char *text);
 size_t cfgr_before_zero(const char *text, size_t size);
 

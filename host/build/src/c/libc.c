@@ -1,9 +1,9 @@
 /*
- * What a module has in place of the C library's own: an allocator that hands out the memory of the call, and ends that say why. Compiled
- * before all else, because the linker takes the first that it finds.
+ * Replacements for parts of the C library: an allocator that uses the memory of the call, and `abort` and `assert` that report a reason.
+ * This file is compiled first, because the linker uses the first definition that it finds.
  *
- * An instance lives for one call, so what is freed within it is seldom worth the work of finding it again: only the newest block grows in
- * place, or makes room.
+ * An instance lives for one call, so reusing freed memory is rarely worth the cost. Only the newest block grows in place or is
+ * released.
  */
 #include <errno.h>
 #include <stddef.h>
@@ -13,16 +13,16 @@
 
 #include <configurator_sdk.h>
 
-/* Of the SDK: a block whose content is not set, and a block in another size; in place where it is the newest. */
+/* Defined in the SDK: allocate an uninitialized block, and resize a block. The newest block is resized in place. */
 void *cfgr_place(size_t size, size_t alignment);
 void *cfgr_resize(void *block, size_t old_size, size_t new_size);
 
-/* What precedes a block: as many bytes as keep it aligned. */
+/* The header before a block, padded to keep the block aligned. */
 typedef struct header {
     _Alignas(max_align_t) size_t size;
 } header;
 
-/* So much that nobody has it, and that nothing overflows below it. */
+/* Larger than any available memory, and small enough that smaller sizes cannot overflow. */
 #define MAX_SIZE ((size_t)1 << 31)
 
 static void *place(size_t size, size_t alignment) {
@@ -94,7 +94,7 @@ void abort(void) {
     cfgr_panic_at("abort was called", NULL, 0);
 }
 
-/* What `assert` calls; that of the C library would bring all of standard output with it. */
+/* Called by `assert`. The C library's version would link all of stdio. */
 _Noreturn void __assert_fail(const char *expression, const char *file, int line, const char *function) {
     cfgr_panic_at(cfgr_concat("this does not hold in ", function == NULL ? "a function" : function, ": ", expression), file, line);
 }

@@ -31,7 +31,7 @@ try {
     logLevel: 'warning',
   });
 } catch (error) {
-  // What is wrong was written already.
+  // esbuild has already printed its own errors.
   if (!error.errors) {
     console.error(error);
   }
@@ -42,12 +42,12 @@ try {
   const { component } = await componentize({ jsSource, witPath, world, sync: true });
   await writeFile(output, component);
 } catch (error) {
-  // It says where in the bundle; where in the script is of no use.
+  // The message has the position in the bundle. The stack trace of this script would not help.
   console.error(error.message);
   process.exit(1);
 }
 
-/** A folder of links to the packages that are dependencies by their folder, so that these need not be installed. */
+/** Returns a folder of links to the `file:` dependencies, so that they need not be installed. */
 async function linked() {
   const links = path.join(work, 'linked');
   await rm(links, { recursive: true, force: true });

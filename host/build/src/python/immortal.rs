@@ -12,40 +12,40 @@ use crate::segments::{self, Segment};
 /// The minimum gap between segments, which ensures that no word is split across two of them.
 const GAP: usize = 8;
 /// The marker before and after the numbers of a note.
-const FRAME: &[u8] = b"CONFIGURATOR: WHAT LASTS";
+const MARKER: &[u8] = b"CONFIGURATOR: WHAT LASTS";
 /// The count of numbers in a note: the number of objects, the address of their list, and the addresses of the first and last object.
 const NUMBERS: usize = 4;
 /// The reference count that Python gives immortal objects on 32-bit targets: `_Py_IMMORTAL_INITIAL_REFCNT`.
 const IMMORTAL: u32 = 5 << 28;
 /// The lowest reference count of an immortal object on 32-bit targets: `_Py_IMMORTAL_MINIMUM_REFCNT`.
-const IS_IMMORTAL: u32 = 1 << 30;
+const MIN_IMMORTAL: u32 = 1 << 30;
 /// The offsets of a list's length and of the pointer to its elements.
 const LENGTH: u32 = 8;
 const ELEMENTS: u32 = 12;
 /// The error message for a Python version with a different memory layout.
-const UNKNOWN: &str = "its objects do not have the memory layout of Python 3.14: build it with componentize-py 0.25, which includes that version";
+const UNKNOWN_LAYOUT: &str = "its objects do not have the memory layout of Python 3.14: build it with componentize-py 0.25, which includes that version";
 
 /// Returns the component with the objects in its note marked as immortal. A component without a note is returned unchanged.
 ///
 /// # Errors
 /// Fails if the input is not a component, or the note does not match the memory.
-pub(super) fn immortalise(component: &[u8]) -> Result<Vec<u8>, String> {
-    let mut made = Component::new();
+pub(super) fn immortalize(component: &[u8]) -> Result<Vec<u8>, String> {
+    let mut rewritten = Component::new();
     let mut depth = 0_u32;
     for payload in Parser::new(0).parse_all(component) {
         let payload = payload.map_err(|error| error.to_string())?;
         if depth == 0
             && let Some((id, range)) = payload.as_section()
         {
-            let bounds = |at: u64| usize::try_from(at).map_err(|error| error.to_string());
+            let bounds = |offset: u64| usize::try_from(offset).map_err(|error| error.to_string());
             let section = component.get(bounds(range.start)?..bounds(range.end)?);
             let section = section.unwrap_or_default();
             let changed = match payload {
-                Payload::ModuleSection { .. } => in_module(section)?,
+                Payload::ModuleSection { .. } => immortalize_module(section)?,
                 _ => None,
             };
             let data = changed.as_deref().unwrap_or(section);
-            made.section(&RawSection { id, data });
+            rewritten.section(&RawSection { id, data });
         }
         match payload {
             Payload::ModuleSection { .. } | Payload::ComponentSection { .. } => depth += 1,
@@ -53,47 +53,49 @@ pub(super) fn immortalise(component: &[u8]) -> Result<Vec<u8>, String> {
             _ => {}
         }
     }
-    Ok(made.finish())
+    Ok(rewritten.finish())
 }
 
 /// Returns the core module with the objects marked as immortal, or `None` if it has no note.
-fn in_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
+fn immortalize_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
     // Most core modules have no memory, so skip those without the marker before parsing their data.
-    if !contains(core, FRAME) {
+    if !contains(core, MARKER) {
         return Ok(None);
     }
     let mut memory = Memory::of(core)?;
     let Some([count, list, first, last]) = memory.note() else {
         return Ok(None);
     };
-    let elements = memory.number(at(list, ELEMENTS)?).unwrap_or_default();
-    let element = |index: u32| at(elements, index.saturating_mul(4));
-    let is_true = memory.number(at(list, LENGTH)?) == Some(count)
+    let elements = memory
+        .number(add_offset(list, ELEMENTS)?)
+        .unwrap_or_default();
+    let element = |index: u32| add_offset(elements, index.saturating_mul(4));
+    let is_consistent = memory.number(add_offset(list, LENGTH)?) == Some(count)
         && memory.number(element(0)?) == Some(first)
         && memory.number(element(count.saturating_sub(1))?) == Some(last);
-    if !is_true {
-        return Err(UNKNOWN.to_owned());
+    if !is_consistent {
+        return Err(UNKNOWN_LAYOUT.to_owned());
     }
     for index in 0..count {
         let Some(object) = memory.number(element(index)?) else {
             continue;
         };
-        let uses = memory.number(object).unwrap_or_default();
-        if (1..IS_IMMORTAL).contains(&uses) {
+        let reference_count = memory.number(object).unwrap_or_default();
+        if (1..MIN_IMMORTAL).contains(&reference_count) {
             memory.write(object, IMMORTAL);
         }
     }
     segments::replace(core, &memory.0).map(Some)
 }
 
-fn at(address: u32, offset: u32) -> Result<u32, String> {
+fn add_offset(address: u32, offset: u32) -> Result<u32, String> {
     address.checked_add(offset).ok_or_else(|| {
         "the list of immortal objects has an address that is out of bounds".to_owned()
     })
 }
 
-fn contains(bytes: &[u8], what: &[u8]) -> bool {
-    bytes.windows(what.len()).any(|window| window == what)
+fn contains(bytes: &[u8], needle: &[u8]) -> bool {
+    bytes.windows(needle.len()).any(|window| window == needle)
 }
 
 /// The initial contents of a memory.
@@ -107,7 +109,7 @@ impl Memory {
             before.start.saturating_add(before.bytes.len() + GAP) < after.start
         };
         if !segments.is_sorted_by(apart) {
-            return Err(UNKNOWN.to_owned());
+            return Err(UNKNOWN_LAYOUT.to_owned());
         }
         for Segment { start, bytes } in &mut segments {
             let missing = *start % 4;
@@ -122,10 +124,10 @@ impl Memory {
     fn note(&self) -> Option<[u32; NUMBERS]> {
         let length = NUMBERS * 4;
         for Segment { bytes, .. } in &self.0 {
-            for window in bytes.windows(2 * FRAME.len() + length) {
+            for window in bytes.windows(2 * MARKER.len() + length) {
                 let inner = window
-                    .strip_prefix(FRAME)
-                    .and_then(|rest| rest.strip_suffix(FRAME));
+                    .strip_prefix(MARKER)
+                    .and_then(|rest| rest.strip_suffix(MARKER));
                 let Some(inner) = inner else {
                     continue;
                 };
@@ -171,11 +173,11 @@ mod tests {
         (data (i32.const 768) "\00\00\00\60typ\00")
         (data (i32.const 1025) "\02")
         (data (i32.const 1029) "\03")"#;
-    const TRUE: &str = r"\02\00\00\00\00\01\00\00\00\02\00\00\00\03\00\00";
+    const VALID_NOTE: &str = r"\02\00\00\00\00\01\00\00\00\02\00\00\00\03\00\00";
 
     fn component(note: &str) -> Vec<u8> {
-        let frame = String::from_utf8_lossy(FRAME);
-        let note = format!(r#"(data (i32.const 2048) "{frame}{note}{frame}")"#);
+        let marker = String::from_utf8_lossy(MARKER);
+        let note = format!(r#"(data (i32.const 2048) "{marker}{note}{marker}")"#);
         let text = format!(
             "(component
                 (core module (func (export \"f\")))
@@ -203,45 +205,45 @@ mod tests {
     }
 
     #[test]
-    fn what_the_note_names_is_immortal() {
-        let made = immortalise(&component(TRUE)).unwrap();
+    fn objects_listed_in_the_note_become_immortal() {
+        let rewritten = immortalize(&component(VALID_NOTE)).unwrap();
         wasmparser::Validator::new_with_features(wasmparser::WasmFeatures::all())
-            .validate_all(&made)
+            .validate_all(&rewritten)
             .unwrap();
-        let after = words(&made, [256, 512, 768]);
+        let after = words(&rewritten, [256, 512, 768]);
         assert_eq!(after, [Some(1), Some(IMMORTAL), Some(0x6000_0000)]);
     }
 
     #[test]
-    fn what_has_no_note_stays_as_it_is() {
+    fn a_component_without_a_note_is_unchanged() {
         let half = r"\02\00\00\00";
         for note in ["", half] {
             let component = component(note);
-            let made = immortalise(&component).unwrap();
+            let rewritten = immortalize(&component).unwrap();
             let addresses = [256, 512, 768];
-            assert_eq!(words(&made, addresses), words(&component, addresses));
+            assert_eq!(words(&rewritten, addresses), words(&component, addresses));
         }
     }
 
     #[test]
     fn data_that_is_not_in_order_is_refused() {
-        let frame = String::from_utf8_lossy(FRAME);
-        let late = format!(r#"{TRUE}{frame}") (data (i32.const 100) "late"#);
-        immortalise(&component(&late)).unwrap_err();
+        let marker = String::from_utf8_lossy(MARKER);
+        let late = format!(r#"{VALID_NOTE}{marker}") (data (i32.const 100) "late"#);
+        immortalize(&component(&late)).unwrap_err();
     }
 
     #[test]
-    fn a_note_that_is_not_true_is_refused() {
-        let others = [
+    fn a_note_that_does_not_match_the_memory_is_refused() {
+        let invalid_notes = [
             r"\03\00\00\00\00\01\00\00\00\02\00\00\00\03\00\00",
             r"\02\00\00\00\00\f1\00\00\00\02\00\00\00\03\00\00",
             r"\02\00\00\00\ff\ff\ff\ff\00\02\00\00\00\03\00\00",
             r"\02\00\00\00\00\01\00\00\04\02\00\00\00\03\00\00",
             r"\02\00\00\00\00\01\00\00\00\02\00\00\04\03\00\00",
         ];
-        for note in others {
-            immortalise(&component(note)).unwrap_err();
+        for note in invalid_notes {
+            immortalize(&component(note)).unwrap_err();
         }
-        immortalise(b"no component").unwrap_err();
+        immortalize(b"no component").unwrap_err();
     }
 }

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
-use super::{ConfiguratorArgs, explained};
+use super::{ConfiguratorArgs, explain};
 use crate::listing::{Listing, OutputArgs, Row};
 
 /// List Events.
@@ -42,7 +42,7 @@ pub fn events(args: &EventsArgs) -> Result<ExitCode> {
             false => "reportingComponent=configurator",
         });
         let list = api.list(&params).await;
-        let list = list.map_err(|error| explained(&error).context("cannot list events"))?;
+        let list = list.map_err(|error| explain(&error).context("cannot list events"))?;
         let mut events = list.items;
         events.retain(|event| concerns(event, &found));
         events.sort_by_key(last_seen);

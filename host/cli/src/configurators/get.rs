@@ -9,7 +9,7 @@ use configurator_host::resource::{ClusterConfigurator, Configurator};
 use kube::api::{ApiResource, DynamicObject, ListParams, TypeMeta};
 use serde_json::Value;
 
-use super::{explained, is_forbidden};
+use super::{explain, is_forbidden};
 use crate::connection::{NamespaceArgs, ScopeArgs};
 use crate::listing::{Listing, OutputArgs, Row};
 use crate::terminal::WAITING;
@@ -35,14 +35,14 @@ pub fn get(args: &GetArgs) -> Result<ExitCode> {
         let cluster = ApiResource::erase::<ClusterConfigurator>(&());
         let namespaced = ApiResource::erase::<Configurator>(&());
         for (kind, namespace) in [(&cluster, ""), (&namespaced, args.scope.namespace(client))] {
-            let api = objects::of(client.clone(), kind, namespace);
+            let api = objects::api_for(client.clone(), kind, namespace);
             match api.list(&ListParams::default()).await {
                 Ok(list) => rows.extend(list.into_iter().map(|object| row(kind, object))),
                 Err(error) if is_forbidden(&error) && *kind == cluster => {
-                    anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explained(&error));
+                    anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
                 }
                 Err(error) => {
-                    return Err(explained(&error).context(format!("cannot list {}", kind.plural)));
+                    return Err(explain(&error).context(format!("cannot list {}", kind.plural)));
                 }
             }
         }

@@ -14,7 +14,7 @@ use kube::api::{Api, LogParams};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{ConfiguratorArgs, explained};
+use super::{ConfiguratorArgs, explain};
 use crate::escape::Escaped;
 use crate::host_pods::HostPodsArgs;
 
@@ -121,7 +121,7 @@ impl LogsArgs {
         };
         let open = async move {
             let log = api.log_stream(pod, &params).await;
-            anyhow::Ok(log.map_err(|error| explained(&error))?.lines().err_into())
+            anyhow::Ok(log.map_err(|error| explain(&error))?.lines().err_into())
         };
         let lines = open.try_flatten_stream().scan(true, |is_open, line| {
             std::future::ready(std::mem::replace(is_open, line.is_ok()).then_some(line))
@@ -130,8 +130,9 @@ impl LogsArgs {
     }
 
     fn selects(&self, configurator: &str, line: &Line) -> bool {
-        let has = |field, wanted: &Option<String>| {
-            wanted.is_none() || line.fields.get(field).and_then(Value::as_str) == wanted.as_deref()
+        let has = |field, expected: &Option<String>| {
+            expected.is_none()
+                || line.fields.get(field).and_then(Value::as_str) == expected.as_deref()
         };
         line.configurator.as_deref() == Some(configurator)
             && has("object", &self.object)

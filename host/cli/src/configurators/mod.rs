@@ -71,16 +71,16 @@ pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
         };
         match resource::get(client, &key).await {
             Ok(configurator) => found.extend(configurator),
-            Err(error) if is_forbidden(&error) => denied = denied.or(Some(explained(&error))),
-            Err(error) => return Err(explained(&error).context(format!("cannot read {key}"))),
+            Err(error) if is_forbidden(&error) => denied = denied.or(Some(explain(&error))),
+            Err(error) => return Err(explain(&error).context(format!("cannot read {key}"))),
         }
     }
     let missing = || {
-        let place = match namespaces[..] {
+        let searched = match namespaces[..] {
             [_, _] => format!(" in the namespace {namespace:?} or among the ClusterConfigurators"),
             _ => String::new(),
         };
-        format!("{text:?} not found{place}; `configurator get -A` lists the Configurators")
+        format!("{text:?} not found{searched}; `configurator get -A` lists the Configurators")
     };
     match (found.pop(), found.pop(), denied) {
         (Some(only), None, _) => Ok(only),
@@ -94,16 +94,16 @@ pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
 
 /// Sends a JSON merge patch for a Configurator.
 async fn patch(client: &Client, key: &ObjectRef, patch: &Value) -> Result<()> {
-    let api = objects::of(client.clone(), &resource::kind_of(key), &key.namespace);
+    let api = objects::api_for(client.clone(), &resource::kind_of(key), &key.namespace);
     let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
     let patched = api.patch(&key.name, &params, &patch).await;
-    patched.map(drop).map_err(|error| explained(&error))
+    patched.map(drop).map_err(|error| explain(&error))
 }
 
 fn is_forbidden(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if status.code == 403)
 }
 
-fn explained(error: &kube::Error) -> anyhow::Error {
-    anyhow!(objects::explained(error))
+fn explain(error: &kube::Error) -> anyhow::Error {
+    anyhow!(objects::describe_error(error))
 }

@@ -33,29 +33,29 @@ pub fn rollback(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
 async fn pin(client: &Client, found: &Configurator, to: Option<&str>) -> anyhow::Result<ExitCode> {
     let name = found.key();
     let status = found.status.clone().unwrap_or_default();
-    let back = match (to, &status.canary) {
+    let target = match (to, &status.canary) {
         (Some(digest), _) => Some(digest.to_owned()),
         (None, Some(_)) => status.module_digest.clone(),
         (None, None) => status.previous_module_digest.clone(),
     };
-    let Some(back) = back else {
+    let Some(target) = target else {
         bail!("{name} has no previous module; pass --to with a digest from `configurator inspect`");
     };
     // A pinned module may still be a canary, or may have been rejected because no module is known for the other objects. A rollback to that
     // module applies it to all objects.
-    let has_asked = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&back);
-    if has_asked && found.spec.module.digest.as_ref() == Some(&back) {
-        bail!("{name} is already pinned to {back}");
+    let is_already_requested = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&target);
+    if is_already_requested && found.spec.module.digest.as_ref() == Some(&target) {
+        bail!("{name} is already pinned to {target}");
     }
     let pinned = json!({
         "metadata": {
             "resourceVersion": found.resource_version(),
-            "annotations": {ROLLBACK_ANNOTATION: back},
+            "annotations": {ROLLBACK_ANNOTATION: target},
         },
-        "spec": {"module": {"digest": back}},
+        "spec": {"module": {"digest": target}},
     });
     patch(client, &name, &pinned).await?;
-    anstream::println!("{NAME}{name}{NAME:#} is pinned to {back}");
+    anstream::println!("{NAME}{name}{NAME:#} is pinned to {target}");
     anstream::println!("{FAINT}to follow the source again, remove spec.module.digest{FAINT:#}");
     Ok(ExitCode::SUCCESS)
 }

@@ -11,14 +11,14 @@ use configurator_core::time::Timestamp;
 use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 
 /// The width of a progress bar, in characters.
-const BAR: u8 = 20;
+const BAR_WIDTH: u8 = 20;
 
 /// Renders the full state of the machine, one node per line.
 pub(super) fn draw(machine: &Machine, state: &State, now: Timestamp) -> String {
     let mut text = String::new();
     for phase in &machine.phases {
-        let is_here = phase.name == state.phase;
-        if is_here || state.nodes.contains_key(&phase.name) {
+        let is_current = phase.name == state.phase;
+        if is_current || state.nodes.contains_key(&phase.name) {
             draw_phase(machine, phase, state, now, &mut text);
         }
     }
@@ -45,7 +45,7 @@ pub(super) fn draw(machine: &Machine, state: &State, now: Timestamp) -> String {
 }
 
 fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, text: &mut String) {
-    let here = if phase.name == state.phase {
+    let current_marker = if phase.name == state.phase {
         " ◀"
     } else {
         ""
@@ -56,10 +56,10 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
         } => {
             let root = state.nodes.get(&phase.name);
             match root.filter(|root| machine.missing_tree(&phase.name, root).is_some()) {
-                None => draw_node(machine, tree, root, now, 0, here, text),
-                Some(began) => {
-                    let tree = outline(&phase.name, began);
-                    draw_node(machine, &tree, root, now, 0, here, text);
+                None => draw_node(machine, tree, root, now, 0, current_marker, text),
+                Some(root_state) => {
+                    let tree = outline(&phase.name, root_state);
+                    draw_node(machine, &tree, root, now, 0, current_marker, text);
                     let _ = writeln!(
                         text,
                         "  {WAITING}the phase continues with the definition that it started with{WAITING:#}"
@@ -68,22 +68,26 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
             }
         }
         PhaseKind::Active { tree: None, .. } | PhaseKind::Stable(_) => {
-            let _ = writeln!(text, "{NAME}{}{NAME:#}{here}", phase.name);
+            let _ = writeln!(text, "{NAME}{}{NAME:#}{current_marker}", phase.name);
         }
         PhaseKind::Terminal => {
-            let _ = writeln!(text, "{NAME}{}{NAME:#}, the end{here}", phase.name);
+            let _ = writeln!(
+                text,
+                "{NAME}{}{NAME:#}, the end{current_marker}",
+                phase.name
+            );
         }
     }
 }
 
 /// Reconstructs a tree that is no longer declared from its state. Includes the nodes that have started, ordered by start time.
 fn outline(name: &str, state: &NodeState) -> Node {
-    let mut begun: Vec<(&String, &NodeState)> = state.children.iter().collect();
-    if begun.is_empty() {
+    let mut started: Vec<(&String, &NodeState)> = state.children.iter().collect();
+    if started.is_empty() {
         return Node::leaf(name);
     }
-    begun.sort_by_key(|(_, state)| state.start_time);
-    let children = begun
+    started.sort_by_key(|(_, state)| state.start_time);
+    let children = started
         .into_iter()
         .map(|(name, state)| outline(name, state))
         .collect();
@@ -96,12 +100,16 @@ fn draw_node(
     state: Option<&NodeState>,
     now: Timestamp,
     depth: usize,
-    here: &str,
+    current_marker: &str,
     text: &mut String,
 ) {
     let indent = "  ".repeat(depth);
     let (style, mark) = mark_of(state);
-    let _ = write!(text, "{indent}{style}{mark}{style:#} {}{here}", node.name);
+    let _ = write!(
+        text,
+        "{indent}{style}{mark}{style:#} {}{current_marker}",
+        node.name
+    );
     if !node.description.is_empty() {
         let _ = write!(text, " {FAINT}{}{FAINT:#}", node.description);
     }
@@ -111,7 +119,7 @@ fn draw_node(
             let _ = write!(text, "  {}", facts.join(" · "));
         }
         text.push('\n');
-        below(machine, node, state, &indent, text);
+        draw_details(machine, node, state, &indent, text);
     } else {
         text.push('\n');
     }
@@ -140,7 +148,7 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
     let mut facts = Vec::new();
     if let Some(start) = state.start_time {
         let end = state.end_time.unwrap_or(now);
-        facts.push(span(end.since(start)));
+        facts.push(format_duration(end.since(start)));
     }
     if node.is_leaf() {
         let entry = state.leaf.entry;
@@ -151,7 +159,9 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
             facts.push(format!("failed {} in a row", state.leaf.failures));
         }
         match &state.leaf.turn {
-            Turn::Due { at, .. } => facts.push(format!("again in {}", span(at.since(now)))),
+            Turn::Due { at, .. } => {
+                facts.push(format!("again in {}", format_duration(at.since(now))))
+            }
             Turn::Waiting {
                 until,
                 signals,
@@ -161,7 +171,7 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
                 let objects = objects
                     .iter()
                     .map(|key| format!("{} {}/{}", key.plural, key.namespace, key.name));
-                let until = until.map(|until| span(until.since(now)));
+                let until = until.map(|until| format_duration(until.since(now)));
                 let awaited: Vec<String> = signals.chain(objects).chain(until).collect();
                 facts.push(format!("waits for {}", awaited.join(" or ")));
             }
@@ -175,16 +185,22 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
 }
 
 /// Writes the extra lines below a leaf: progress, errors, guidance and details.
-fn below(machine: &Machine, node: &Node, state: &NodeState, indent: &str, text: &mut String) {
+fn draw_details(
+    machine: &Machine,
+    node: &Node,
+    state: &NodeState,
+    indent: &str,
+    text: &mut String,
+) {
     if !node.is_leaf() {
         return;
     }
     if let Some(progress) = &state.leaf.progress
         && !state.done
     {
-        let full = u16::from(progress.percent.min(100)) * u16::from(BAR) / 100;
+        let full = u16::from(progress.percent.min(100)) * u16::from(BAR_WIDTH) / 100;
         let full = usize::from(full);
-        let bar = "█".repeat(full) + &"░".repeat(usize::from(BAR) - full);
+        let bar = "█".repeat(full) + &"░".repeat(usize::from(BAR_WIDTH) - full);
         let _ = writeln!(
             text,
             "{indent}    {bar} {} % {}",
@@ -216,14 +232,14 @@ fn below(machine: &Machine, node: &Node, state: &NodeState, indent: &str, text: 
 }
 
 fn draw_execution(execution: &Execution, text: &mut String) {
-    let took = span(execution.ended.since(execution.started));
+    let elapsed = format_duration(execution.ended.since(execution.started));
     let (style, mark) = match &execution.error {
         None => (GOOD, "✓"),
         Some(_) => (BAD, "✗"),
     };
     let _ = write!(
         text,
-        "  {style}{mark}{style:#} {} in {}, {}, {took}",
+        "  {style}{mark}{style:#} {} in {}, {}, {elapsed}",
         execution.flow, execution.phase, execution.started
     );
     match &execution.error {
@@ -235,7 +251,7 @@ fn draw_execution(execution: &Execution, text: &mut String) {
 }
 
 /// Formats a duration in its two largest units.
-fn span(duration: Duration) -> String {
+fn format_duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     match seconds {
         0 => format!("{} ms", duration.as_millis()),

@@ -12,7 +12,7 @@ use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::{NodeState, State, Turn};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::controller::namespace_beside;
+use configurator_host::controller::companion_namespace;
 use configurator_host::objects;
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
 use configurator_host::resource::kind_of;
@@ -30,7 +30,7 @@ use super::listing::{Listing, OutputArgs, Row};
 use super::terminal::{BAD, GOOD, NAME};
 
 /// The time to wait for the host to respond to a Command.
-const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Inspect and control the machines of objects.
 #[derive(Args)]
@@ -155,7 +155,7 @@ enum From {
 /// Fails if the cluster is unreachable, the object does not exist, or a Command is rejected.
 pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
     args.cluster
-        .run(async |client| follow(client, &args.order).await)
+        .run(async |client| dispatch(client, &args.order).await)
 }
 
 /// Runs `configurator approve`.
@@ -165,11 +165,14 @@ pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
 pub fn approve(
     cluster: NamespaceArgs,
     object: Object,
-    giver: RequesterArgs,
+    requester_args: RequesterArgs,
 ) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         cluster,
-        order: FlowCommand::Approve { object, giver },
+        order: FlowCommand::Approve {
+            object,
+            giver: requester_args,
+        },
     })
 }
 
@@ -184,8 +187,8 @@ pub fn show(cluster: NamespaceArgs, object: Object) -> anyhow::Result<ExitCode> 
     })
 }
 
-async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode> {
-    let (object, giver, more) = match order {
+async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<ExitCode> {
+    let (object, requester_args, spec) = match subcommand {
         FlowCommand::List(args) => {
             list(client, args).await?;
             return Ok(ExitCode::SUCCESS);
@@ -193,7 +196,7 @@ async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode
         FlowCommand::Show(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let found = target.get(&target.key(&object.object)?).await?;
-            anstream::print!("{}", shown(&target, &found).await?);
+            anstream::print!("{}", render(&target, &found).await?);
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Watch(object) => {
@@ -238,21 +241,21 @@ async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode
             (object, giver, json!({"verb": "Skip", "skip": skip}))
         }
     };
-    command(client, object, giver, more).await
+    command(client, object, requester_args, spec).await
 }
 
 /// Creates a Command and prints its result.
 async fn command(
     client: &Client,
     object: &Object,
-    giver: &RequesterArgs,
+    requester_args: &RequesterArgs,
     mut spec: serde_json::Value,
 ) -> anyhow::Result<ExitCode> {
     let target = Target::named(client, &object.configurator).await?;
     let key = target.key(&object.object)?;
     let found = target.get(&key).await?;
     let uid = found.uid().unwrap_or_default();
-    let requester = match &giver.requested_by {
+    let requester = match &requester_args.requested_by {
         Some(requester) => requester.clone(),
         None => user(client).await,
     };
@@ -272,13 +275,13 @@ async fn command(
         fields.retain(|_, value| !value.is_null());
     }
     let spec: CommandSpec = serde_json::from_value(spec)?;
-    let namespace = namespace_beside(&key.namespace);
+    let namespace = companion_namespace(&key.namespace);
     let verb = spec.verb;
-    let mut order = Command::new("", spec);
-    order.metadata.name = None;
-    order.metadata.generate_name = Some(format!("{verb:?}-").to_lowercase());
+    let mut new_command = Command::new("", spec);
+    new_command.metadata.name = None;
+    new_command.metadata.generate_name = Some(format!("{verb:?}-").to_lowercase());
     // The Command is deleted together with the object.
-    order.metadata.owner_references = Some(vec![
+    new_command.metadata.owner_references = Some(vec![
         k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference {
             api_version: target.resource.api_version.clone(),
             kind: target.resource.kind.clone(),
@@ -288,27 +291,28 @@ async fn command(
         },
     ]);
     let api: Api<Command> = Api::namespaced(client.clone(), namespace);
-    let made = api
-        .create(&PostParams::default(), &order)
+    let created = api
+        .create(&PostParams::default(), &new_command)
         .await
         .context("the Command was refused")?;
-    let name = made.name_any();
-    if giver.no_wait {
+    let name = created.name_any();
+    if requester_args.no_wait {
         anstream::println!("{NAME}{namespace}/{name}{NAME:#}");
         return Ok(ExitCode::SUCCESS);
     }
-    let answered = kube::runtime::wait::await_condition(api, &name, |command: Option<&Command>| {
-        let status = command.and_then(|command| command.status.as_ref());
-        let phase = status.and_then(|status| status.phase);
-        phase.is_some_and(|phase| phase != CommandPhase::Pending)
-    });
-    let answered = tokio::time::timeout(ANSWERED_WITHIN, answered).await;
-    let Ok(answered) = answered else {
+    let processed =
+        kube::runtime::wait::await_condition(api, &name, |command: Option<&Command>| {
+            let status = command.and_then(|command| command.status.as_ref());
+            let phase = status.and_then(|status| status.phase);
+            phase.is_some_and(|phase| phase != CommandPhase::Pending)
+        });
+    let processed = tokio::time::timeout(RESPONSE_TIMEOUT, processed).await;
+    let Ok(processed) = processed else {
         bail!(
-            "no host responded within {ANSWERED_WITHIN:?}; the Command {namespace}/{name} remains pending until a host processes it"
+            "no host responded within {RESPONSE_TIMEOUT:?}; the Command {namespace}/{name} remains pending until a host processes it"
         );
     };
-    let status = answered?
+    let status = processed?
         .and_then(|command| command.status)
         .unwrap_or_default();
     if status.phase == Some(CommandPhase::Done) {
@@ -341,10 +345,12 @@ async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
             args.scope.namespace(client),
         ) {
             ("", selected) => selected,
-            (own, selected)
-                if selected.is_empty() || own == selected || args.configurator.is_some() =>
+            (own_namespace, selected)
+                if selected.is_empty()
+                    || own_namespace == selected
+                    || args.configurator.is_some() =>
             {
-                own
+                own_namespace
             }
             _ => continue,
         };
@@ -352,7 +358,7 @@ async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
             let name = objects::key_of(&object).to_string();
             let (phase, at) = match target.state(&object).await {
                 Ok(state) if args.unfinished && !is_unfinished(&target, &state) => continue,
-                Ok(state) => (state.phase.clone(), place_of(&state)),
+                Ok(state) => (state.phase.clone(), position_of(&state)),
                 Err(error) => ("?".to_owned(), error.to_string()),
             };
             let (configurator, kind) = (configurator.to_string(), target.resource.kind.clone());
@@ -379,7 +385,7 @@ fn is_unfinished(target: &Target, state: &State) -> bool {
 }
 
 /// Returns the path and the status of the first unfinished leaf.
-fn place_of(state: &State) -> String {
+fn position_of(state: &State) -> String {
     fn find(node: &NodeState, path: &str) -> Option<String> {
         if node.has_succeeded() {
             return None;
@@ -387,7 +393,7 @@ fn place_of(state: &State) -> String {
         for (name, child) in &node.children {
             let path = match path {
                 "" => name.clone(),
-                above => format!("{above}/{name}"),
+                parent => format!("{parent}/{name}"),
             };
             if let Some(found) = find(child, &path) {
                 return Some(found);
@@ -396,7 +402,7 @@ fn place_of(state: &State) -> String {
         if !node.children.is_empty() || node.start_time.is_none() {
             return None;
         }
-        let what = match &node.leaf.turn {
+        let activity = match &node.leaf.turn {
             _ if node.leaf.is_unknown => "unknown",
             _ if node.fatal => "failed",
             Turn::Waiting { .. } => "waits",
@@ -405,14 +411,14 @@ fn place_of(state: &State) -> String {
         };
         let progress = node.leaf.progress.as_ref();
         let progress = progress.map(|progress| format!(", {} %", progress.percent));
-        Some(format!("{path} {what}{}", progress.unwrap_or_default()))
+        Some(format!("{path} {activity}{}", progress.unwrap_or_default()))
     }
     let phase = state.unfinished.as_ref().unwrap_or(&state.phase);
     let root = state.nodes.get(phase);
     root.and_then(|root| find(root, "")).unwrap_or_default()
 }
 
-async fn shown(target: &Target, object: &DynamicObject) -> anyhow::Result<String> {
+async fn render(target: &Target, object: &DynamicObject) -> anyhow::Result<String> {
     let state = target.state(object).await?;
     let now: Timestamp = SystemClock.now();
     let tree = drawing::draw(&target.mode.machine, &state, now);
@@ -440,7 +446,7 @@ async fn watch(client: &Client, object: &Object) -> anyhow::Result<()> {
             }
             Event::Init | Event::InitDone => continue,
         };
-        let text = shown(&target, &object).await?;
+        let text = render(&target, &object).await?;
         if text != last {
             anstream::println!("{text}");
             last = text;

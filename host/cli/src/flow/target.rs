@@ -3,10 +3,10 @@
 use std::fmt::Debug;
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_core::configurator::{Configurator, MachineMode, StatePlace};
+use configurator_core::configurator::{Configurator, MachineMode, StateLocation};
 use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
-use configurator_host::controller::{config_map_name, namespace_beside, read_unverified};
+use configurator_host::controller::{companion_namespace, config_map_name, read_unverified};
 use configurator_host::declaration::{self, FlowSet};
 use configurator_host::resource;
 use configurator_host::resource::flow::{ClusterFlow, Flow};
@@ -88,7 +88,7 @@ impl Target {
             Some(parts) => parts,
             None => match self.configurator.key.namespace.as_str() {
                 "" if self.is_namespaced => (self.client.default_namespace(), text),
-                own => (own, text),
+                own_namespace => (own_namespace, text),
             },
         };
         if name.is_empty() || !self.is_namespaced && !namespace.is_empty() {
@@ -104,7 +104,7 @@ impl Target {
     }
 
     pub(super) fn api(&self, namespace: &str) -> Api<DynamicObject> {
-        configurator_host::objects::of(self.client.clone(), &self.resource, namespace)
+        configurator_host::objects::api_for(self.client.clone(), &self.resource, namespace)
     }
 
     pub(super) async fn get(&self, key: &ObjectRef) -> anyhow::Result<DynamicObject> {
@@ -123,11 +123,11 @@ impl Target {
 
     /// Reads the stored state of an object. Does not verify who wrote the state, because only the host can check the seal.
     pub(super) async fn state(&self, object: &DynamicObject) -> anyhow::Result<State> {
-        let carrier = match self.mode.place {
-            StatePlace::Status { .. } => serde_json::to_value(object)?,
-            StatePlace::ConfigMap => {
+        let carrier = match self.mode.location {
+            StateLocation::Status { .. } => serde_json::to_value(object)?,
+            StateLocation::ConfigMap => {
                 let namespace = object.namespace().unwrap_or_default();
-                let namespace = namespace_beside(&namespace);
+                let namespace = companion_namespace(&namespace);
                 let maps: Api<ConfigMap> = Api::namespaced(self.client.clone(), namespace);
                 let uid = object.uid().unwrap_or_default();
                 let name = config_map_name(&self.configurator.key, &uid);
@@ -136,27 +136,27 @@ impl Target {
                     None => return Ok(State::default()),
                 }
             }
-            StatePlace::ConfigStore => {
+            StateLocation::ConfigStore => {
                 bail!(
                     "the states of {} are in the config store, which only the host can read",
                     self.configurator.key
                 )
             }
         };
-        let state = read_unverified(&self.mode.place, &carrier);
-        state.map_err(|why| anyhow::anyhow!("the state of {}: {why}", object.name_any()))
+        let state = read_unverified(&self.mode.location, &carrier);
+        state.map_err(|reason| anyhow::anyhow!("the state of {}: {reason}", object.name_any()))
     }
 }
 
 async fn flows(client: &Client) -> anyhow::Result<FlowSet> {
-    let cluster = listed::<ClusterFlow>(client).await?;
-    let namespaced = listed::<Flow>(client).await?;
+    let cluster = list_or_empty::<ClusterFlow>(client).await?;
+    let namespaced = list_or_empty::<Flow>(client).await?;
     let cluster = cluster.into_iter().map(Flow::from);
     Ok(cluster.chain(namespaced).collect())
 }
 
 /// Lists the flows of one kind. Returns an empty list if the cluster does not serve the kind.
-async fn listed<K>(client: &Client) -> anyhow::Result<Vec<K>>
+async fn list_or_empty<K>(client: &Client) -> anyhow::Result<Vec<K>>
 where
     K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,
 {

@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Component, Path};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::recording::{INDEX, IndexEntry, make_folder, module_path};
+use configurator_host::recording::{INDEX, IndexEntry, create_folder, module_path};
 use tar::{Archive, Builder, Header};
 use tempfile::NamedTempFile;
 
@@ -56,7 +56,7 @@ pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
         );
         let path = folder.join(&name);
         let failure = || format!("cannot write {}", path.display());
-        make_folder(path.parent().unwrap_or(folder)).with_context(failure)?;
+        create_folder(path.parent().unwrap_or(folder)).with_context(failure)?;
         let mut file = NamedTempFile::new_in(folder).with_context(failure)?;
         let size = io::copy(&mut entry, &mut file).with_context(failure)?;
         ensure!(size == entry.size(), "the archive ends inside {name:?}");

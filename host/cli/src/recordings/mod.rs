@@ -105,8 +105,8 @@ fn list(folder: &Path, filter: &FilterArgs, output: OutputArgs) -> anyhow::Resul
     };
     listing.print(output)?;
     if output.is_table() {
-        let (shown, all) = (listing.rows.len(), entries.len());
-        anstream::println!("{shown} of {all} recordings; {dropped} were dropped");
+        let (shown, total) = (listing.rows.len(), entries.len());
+        anstream::println!("{shown} of {total} recordings; {dropped} were dropped");
     }
     Ok(ExitCode::SUCCESS)
 }

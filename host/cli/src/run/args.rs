@@ -136,17 +136,17 @@ pub struct WatchedManifest {
 }
 
 impl RunArgs {
-    /// Adds the manifest of a module under development, like `-f`. The host polls the module at the interval `look` and reuses the compiled
+    /// Adds the manifest of a module under development, like `-f`. The host polls the module at the interval `poll_interval` and reuses the compiled
     /// `functions`.
     pub fn with_module(
         &mut self,
         declaration: WatchedManifest,
-        look: Duration,
+        poll_interval: Duration,
         functions: CompiledFunctions,
     ) {
         self.files.push(declaration.file.clone());
         self.renewed = Some(declaration);
-        self.look = Some(look);
+        self.look = Some(poll_interval);
         self.functions = Some(functions);
     }
 

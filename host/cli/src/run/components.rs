@@ -14,10 +14,10 @@ use configurator_host::cluster::Cluster;
 use configurator_host::host::{Host, HostBuilder};
 use configurator_host::module_source::oci::{Authority, Registries, RegistryOptions};
 use configurator_host::module_source::{
-    ConfigMaps, Copies, DEFAULT_COPIES, ModuleDirectory, ModulePolicy, ModuleSources,
+    ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModulePolicy, ModuleSources,
 };
 use configurator_host::network::Reach;
-use configurator_host::recording::{Recorder, make_folder};
+use configurator_host::recording::{Recorder, create_folder};
 use configurator_host::sinks::http::HttpOptions;
 use configurator_host::testplane::{FaultMode, TestSupport};
 use kube::Client;
@@ -39,7 +39,7 @@ pub(super) fn builder(
     settings: &Settings,
     cluster: Cluster,
     functions: Option<CompiledFunctions>,
-    is_person: bool,
+    is_interactive: bool,
 ) -> anyhow::Result<HostBuilder> {
     let mut guest = GuestOptions {
         functions,
@@ -93,7 +93,7 @@ pub(super) fn builder(
         Some(memory) => builder.answer_memory(memory.0),
         None => builder,
     };
-    Ok(if is_person {
+    Ok(if is_interactive {
         builder.observer(Terminal::default())
     } else {
         builder
@@ -107,13 +107,13 @@ pub(super) fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> 
         anyhow::Ok(Recorder::new(folder, settings.max_recordings_size.0)?.max_age(max_age))
     };
     if let Some(folder) = &settings.record {
-        make_folder(folder)
+        create_folder(folder)
             .with_context(|| format!("cannot record runs in {}", folder.display()))?;
         return open(folder.clone()).map(Some);
     }
     let folder = settings.recordings_folder();
     folder
-        .map(|folder| Ok(open(folder)?.where_asked()))
+        .map(|folder| Ok(open(folder)?.opt_in_only()))
         .transpose()
 }
 
@@ -146,9 +146,9 @@ pub(super) fn module_sources(
         inner_hosts,
     } = &settings.registries;
     let ca = ca.iter().map(|file| {
-        let named = || format!("cannot use registries.ca {}", file.display());
-        let pem = std::fs::read(file).with_context(named)?;
-        Authority::from_pem(&pem).with_context(named)
+        let describe = || format!("cannot use registries.ca {}", file.display());
+        let pem = std::fs::read(file).with_context(describe)?;
+        Authority::from_pem(&pem).with_context(describe)
     });
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,
@@ -162,7 +162,7 @@ pub(super) fn module_sources(
         .policy(policy);
     let folder = settings.module_copies.clone();
     let folder = folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("copies")));
-    let copies = folder.map(|folder| Copies::open(folder, DEFAULT_COPIES));
+    let copies = folder.map(|folder| ModuleCopies::open(folder, DEFAULT_COPIES_SIZE));
     match copies {
         Some(Ok(copies)) => {
             let copies = Arc::new(copies);

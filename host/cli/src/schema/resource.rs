@@ -14,7 +14,7 @@ pub(super) fn manifest(kind: &str) -> Result<Schema> {
     let definition = definition(kind)?;
     let group = text(&definition, "/spec/group");
     let version = text(&definition, "/spec/versions/0/name");
-    let mut schema = part(&definition, "")?;
+    let mut schema = subschema(&definition, "")?;
     let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
     let metadata = settings.into_generator().subschema_for::<ObjectMeta>();
     for (name, field) in [
@@ -30,7 +30,7 @@ pub(super) fn manifest(kind: &str) -> Result<Schema> {
 
 /// Returns the OpenAPI schema of a file that contains only the spec of a flow.
 pub(super) fn bare_flow() -> Result<Schema> {
-    let mut schema = part(&definition("Flow")?, "/properties/spec")?;
+    let mut schema = subschema(&definition("Flow")?, "/properties/spec")?;
     require(&mut schema, "flowName");
     Ok(schema)
 }
@@ -39,7 +39,7 @@ pub(super) fn bare_flow() -> Result<Schema> {
 pub(super) fn host_policy() -> Result<Schema> {
     let spec_field = |kind: &str, name: &str| {
         let pointer = format!("/properties/spec/properties/{name}");
-        part(&definition(kind)?, &pointer)
+        subschema(&definition(kind)?, &pointer)
     };
     let mut schema = spec_field("Configurator", "capabilities")?;
     let modules = spec_field("ConfiguratorPolicy", "modules")?;
@@ -61,7 +61,7 @@ fn definition(kind: &str) -> Result<Value> {
 }
 
 /// Returns the subschema at this JSON pointer in the schema of a definition.
-fn part(definition: &Value, pointer: &str) -> Result<Schema> {
+fn subschema(definition: &Value, pointer: &str) -> Result<Schema> {
     let pointer = format!("/spec/versions/0/schema/openAPIV3Schema{pointer}");
     let found = definition.pointer(&pointer).cloned();
     let found = found.with_context(|| format!("a built-in definition lacks {pointer}"))?;

@@ -15,7 +15,7 @@ use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 /// Renders the members in creation order, one line each, with their states.
 pub(super) fn tree(set: &ObjectSet) -> String {
     let status = set.status.clone().unwrap_or_default();
-    let mut text = head(&status);
+    let mut text = header(&status);
     let mut unready: BTreeMap<&str, &MemberStatus> = BTreeMap::new();
     for member in &status.members {
         unready.insert(&member.object, member);
@@ -51,9 +51,9 @@ pub(super) fn tree(set: &ObjectSet) -> String {
 ///
 /// # Errors
 /// When the set has no such entry.
-pub(super) fn why(set: &ObjectSet, entry: Option<&str>) -> anyhow::Result<String> {
+pub(super) fn blockers(set: &ObjectSet, entry: Option<&str>) -> anyhow::Result<String> {
     let status = set.status.clone().unwrap_or_default();
-    let mut text = head(&status);
+    let mut text = header(&status);
     let mut waiting: BTreeMap<&str, Vec<&MemberStatus>> = BTreeMap::new();
     let mut names: BTreeSet<&str> = BTreeSet::new();
     for member in &status.members {
@@ -95,9 +95,13 @@ fn draw_waiting<'a>(
         line.without_reason()
     };
     line.draw(depth, text);
-    let of_entry = waiting.get(member.entry.as_str());
-    let of_object = waiting.get(member.object.as_str());
-    for next in [of_entry, of_object].into_iter().flatten().flatten() {
+    let waiting_for_entry = waiting.get(member.entry.as_str());
+    let waiting_for_object = waiting.get(member.object.as_str());
+    for next in [waiting_for_entry, waiting_for_object]
+        .into_iter()
+        .flatten()
+        .flatten()
+    {
         draw_waiting(next, waiting, depth + 1, drawn, text);
     }
 }
@@ -133,7 +137,7 @@ fn draw_path(
     Ok(())
 }
 
-fn head(status: &ObjectSetStatus) -> String {
+fn header(status: &ObjectSetStatus) -> String {
     let ObjectSetStatus {
         owner,
         state,
@@ -281,9 +285,9 @@ mod tests {
     }
 
     #[test]
-    fn what_holds_up_others_comes_first() {
+    fn blocking_members_come_first() {
         check(
-            &why(&set(), None).unwrap(),
+            &blockers(&set(), None).unwrap(),
             expect![[r#"
             Shop shop/books  Failed, 4 objects, 1 ready
             ✗ ConfigMap shop/cache  cache  no such image\u{1b}[2J
@@ -297,7 +301,7 @@ mod tests {
     #[test]
     fn an_entry_names_what_it_waits_for() {
         check(
-            &why(&set(), Some("page")).unwrap(),
+            &blockers(&set(), Some("page")).unwrap(),
             expect![[r#"
             Shop shop/books  Failed, 4 objects, 1 ready
             · ConfigMap shop/page  page
@@ -306,13 +310,13 @@ mod tests {
         "#]],
         );
         check(
-            &why(&set(), Some("account")).unwrap(),
+            &blockers(&set(), Some("account")).unwrap(),
             expect![[r#"
             Shop shop/books  Failed, 4 objects, 1 ready
             ✓ ConfigMap shop/account  account
         "#]],
         );
-        let unknown = why(&set(), Some("nothing")).unwrap_err();
+        let unknown = blockers(&set(), Some("nothing")).unwrap_err();
         check(
             &unknown.to_string(),
             expect![[

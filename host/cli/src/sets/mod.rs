@@ -80,7 +80,7 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
             }
             View::Why { owner, entry } => {
                 let sets = owner.sets(client).await?.into_iter();
-                let drawn = sets.map(|set| drawing::why(&set, entry.as_deref()));
+                let drawn = sets.map(|set| drawing::blockers(&set, entry.as_deref()));
                 drawn.collect::<anyhow::Result<String>>()?
             }
         };
@@ -90,25 +90,25 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Returns the sets of a namespace, or of all namespaces if it is empty. Each has the members from all pages of its inventory.
-async fn all(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
+async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
         "" => Api::all(client.clone()),
         namespace => Api::namespaced(client.clone(), namespace),
     };
     let found = api.list(&ListParams::default()).await;
     let found = found.context("cannot read the ObjectSets")?;
-    let (mut sets, further): (Vec<ObjectSet>, Vec<ObjectSet>) =
+    let (mut sets, extra_pages): (Vec<ObjectSet>, Vec<ObjectSet>) =
         found.items.into_iter().partition(|set| set.spec.pages > 0);
     let mut members: HashMap<(String, String), Vec<MemberSpec>> = HashMap::new();
-    for page in further {
+    for page in extra_pages {
         members
             .entry(inventory_of(&page))
             .or_default()
             .extend(page.spec.members);
     }
     for set in &mut sets {
-        let further = members.remove(&inventory_of(set));
-        set.spec.members.extend(further.unwrap_or_default());
+        let extra_pages = members.remove(&inventory_of(set));
+        set.spec.members.extend(extra_pages.unwrap_or_default());
     }
     Ok(sets)
 }
@@ -125,7 +125,7 @@ fn inventory_of(page: &ObjectSet) -> (String, String) {
 
 async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result<Listing<7>> {
     let mut rows = Vec::new();
-    for set in all(client, namespace).await? {
+    for set in all_sets(client, namespace).await? {
         let status = set.status.clone().unwrap_or_default();
         if unready && status.state == "Ready" {
             continue;
@@ -167,7 +167,7 @@ impl Owner {
             None => (client.default_namespace(), self.owner.as_str()),
             Some((namespace, name)) => (namespace, name),
         };
-        let mut sets = all(client, namespace).await?;
+        let mut sets = all_sets(client, namespace).await?;
         sets.retain(|set| {
             let owner = &set.spec.owner;
             let is_kind = self.kind.as_ref().is_none_or(|kind| *kind == owner.kind);

@@ -10,7 +10,7 @@ use super::Settings;
 /// The prefix of the environment variables for settings.
 pub const PREFIX: &str = "CONFIGURATOR_";
 /// Variables of the program that are not settings: the path of the settings file, and the tools of `configurator build`.
-const OTHERS: [&str; 3] = ["config", "node_modules", "python_venv"];
+const NON_SETTINGS: [&str; 3] = ["config", "node_modules", "python_venv"];
 /// Prefixes of the variables that Kubernetes injects into Pods if their namespace has a Service named `configurator`.
 const FROM_SERVICES: [&str; 2] = ["service_", "port"];
 /// Settings that affect neither safety nor data retention. All other settings are safety-relevant, so a likely typo of one of them is never
@@ -34,7 +34,7 @@ const FLAGS: [(&str, &str); 2] = [
     ("shards", "sharding.shards"),
 ];
 /// The similarity above which a name is a near miss of a setting. 1 means identical.
-const NEAR: f64 = 0.6;
+const NEAR_MISS_THRESHOLD: f64 = 0.6;
 /// The similarity bonus for a name that contains all words of a setting or starts with the setting's table.
 const SHARED_WORDS: f64 = 0.5;
 /// A name that no setting has.
@@ -42,7 +42,7 @@ const PROBE: &str = "?";
 
 /// Returns whether [`Settings`] reads the variable with this name, which is in lower case and without the prefix.
 pub fn is_for_settings(name: &str) -> bool {
-    !OTHERS.contains(&name) && !FROM_SERVICES.iter().any(|start| name.starts_with(start))
+    !NON_SETTINGS.contains(&name) && !FROM_SERVICES.iter().any(|start| name.starts_with(start))
 }
 
 /// Returns the environment variable of a setting.
@@ -102,7 +102,7 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
 /// Returns the setting in `known` that `name` is probably a typo of.
 pub fn near_miss<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     nearest(name, known)
-        .filter(|(_, similarity)| *similarity > NEAR)
+        .filter(|(_, similarity)| *similarity > NEAR_MISS_THRESHOLD)
         .map(|(setting, _)| setting)
 }
 
@@ -140,8 +140,8 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         let is_setting = known
             .iter()
             .any(|setting| setting.split('.').next() == Some(first));
-        let is_whole = parts.all(|part| !part.is_empty());
-        if !is_for_settings(&name) || is_setting && is_whole {
+        let is_complete = parts.all(|part| !part.is_empty());
+        if !is_for_settings(&name) || is_setting && is_complete {
             continue;
         }
         let flag = FLAGS.iter().find(|(flag, _)| *flag == name);
@@ -152,13 +152,13 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         let Some((setting, similarity)) = nearest else {
             continue;
         };
-        let meant = variable(setting);
+        let suggestion = variable(setting);
         anyhow::ensure!(
-            similarity <= NEAR || HARMLESS.contains(&setting),
-            "{variable_name} is not a setting and is probably a typo; rename it to {meant}, or remove it"
+            similarity <= NEAR_MISS_THRESHOLD || HARMLESS.contains(&setting),
+            "{variable_name} is not a setting and is probably a typo; rename it to {suggestion}, or remove it"
         );
         unknown.warnings.push(format!(
-            "{variable_name} is not a setting and is ignored; the nearest setting is {meant}"
+            "{variable_name} is not a setting and is ignored; the nearest setting is {suggestion}"
         ));
         unknown.names.push(name);
     }
@@ -249,7 +249,10 @@ mod tests {
         .assert_eq(&all().join("\n"));
     }
 
-    #[expect(clippy::needless_pass_by_value, reason = "snapshots are passed by value")]
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "snapshots are passed by value"
+    )]
     fn check(variables: &[&str], expected: Expect) {
         let mut actual = String::new();
         for name in variables {
@@ -263,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_and_variables_of_others_are_left_alone() {
+    fn settings_and_unrelated_variables_are_accepted() {
         check(
             &[
                 "CONFIGURATOR_LISTEN",
@@ -293,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_near_miss_of_what_guards_something_is_an_error() {
+    fn a_near_miss_of_a_safety_relevant_setting_is_an_error() {
         check(
             &[
                 "CONFIGURATOR_LISSEN",

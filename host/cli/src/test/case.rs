@@ -19,9 +19,9 @@ use tokio_util::sync::CancellationToken;
 use crate::manifests::Manifest;
 
 /// The time to wait for a host to start a new test.
-const START_PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time to wait for a canceled test to tear down, and for a deleted test to disappear.
-const END_PATIENCE: Duration = Duration::from_secs(600);
+const END_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A test read from a file.
 #[derive(Clone)]
@@ -60,7 +60,7 @@ impl Case {
     /// Runs the test under its own name, and returns its last status.
     pub async fn run(&self, client: &Client, control: &Control) -> anyhow::Result<Value> {
         let (api, name) = self.create(client, self.manifest.object.clone()).await?;
-        self.until_end(&api, &name, control).await
+        self.wait_for_end(&api, &name, control).await
     }
 
     /// Runs the test under a generated name and returns its last status. Deletes the test and its objects afterward, unless `keep` is set.
@@ -79,11 +79,11 @@ impl Case {
             );
         }
         let (api, name) = self.create(client, object).await?;
-        let status = self.until_end(&api, &name, control).await;
+        let status = self.wait_for_end(&api, &name, control).await;
         if !keep && api.get_opt(&name).await?.is_some() {
             api.delete(&name, &DeleteParams::foreground()).await?;
             let mut watch = TestWatch::new(&api, &name);
-            let gone = timeout(END_PATIENCE, watch.until(|test| test.is_none())).await;
+            let gone = timeout(END_TIMEOUT, watch.until(|test| test.is_none())).await;
             gone.with_context(|| {
                 format!(
                     "timed out waiting for the objects of the deleted test {name} to be removed"
@@ -108,7 +108,7 @@ impl Case {
         Ok((api, created.name_any()))
     }
 
-    async fn until_end(
+    async fn wait_for_end(
         &self,
         api: &Api<DynamicObject>,
         name: &str,
@@ -116,10 +116,10 @@ impl Case {
     ) -> anyhow::Result<Value> {
         let mut watch = TestWatch::new(api, name);
         let has_started = |test: Option<&Value>| test.is_none_or(|test| !phase(test).is_empty());
-        let started = timeout(START_PATIENCE, watch.until(has_started)).await;
+        let started = timeout(START_TIMEOUT, watch.until(has_started)).await;
         ensure!(
             started.is_ok(),
-            "no host started the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
+            "no host started the test within {START_TIMEOUT:?}; check the Configurator that runs {}s in its namespace",
             self.kind.kind
         );
         let has_ended = |test: Option<&Value>| {
@@ -136,7 +136,7 @@ impl Case {
             let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
             api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
                 .await?;
-            let ended = timeout(END_PATIENCE, watch.until(has_ended)).await;
+            let ended = timeout(END_TIMEOUT, watch.until(has_ended)).await;
             ended.context("the test was cancelled, but did not end in time")?;
         }
         let status = (watch.test).and_then(|mut test| test.get_mut("status").map(Value::take));
@@ -159,7 +159,7 @@ fn phase(test: &Value) -> &str {
 fn activity(test: &Value) -> String {
     let mut steps = ["/status/steps", "/status/catch", "/status/finally"]
         .into_iter()
-        .flat_map(|at| items(test, at));
+        .flat_map(|pointer| items(test, pointer));
     let line = match steps.find(|step| text(step, "/state") == "Running") {
         Some(step) => format!("{} {}", text(step, "/name"), text(step, "/message")),
         None => phase(test).to_owned(),

@@ -21,7 +21,7 @@ use super::options::Options;
 use super::report::{self, Verdict};
 use super::runner::Runner;
 use super::suite::Suite;
-use crate::explained;
+use crate::explain;
 use crate::terminal::FAINT;
 
 /// The maximum folder depth to search. The limit also breaks symlink cycles.
@@ -125,7 +125,7 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
                 files.push(file);
             }
             Err(error) => {
-                anstream::println!("{FAINT}-{FAINT:#} {name} is refused: {}", explained(&error))
+                anstream::println!("{FAINT}-{FAINT:#} {name} is refused: {}", explain(&error))
             }
         }
     }
@@ -152,11 +152,11 @@ fn find(root: &Path, folder: &Path, sources: &mut Vec<Source>) -> anyhow::Result
         Some(Err(error)) => vec![Err(error)],
         None => Vec::from_iter(kuttl::read(&paths)),
     };
-    let below = folder.strip_prefix(root)?;
+    let relative = folder.strip_prefix(root)?;
     let name = name_of(if folder == root {
         root.file_name().map_or(root, Path::new)
     } else {
-        below
+        relative
     });
     sources.extend(tests.into_iter().map(|test| Source {
         folder: folder.to_owned(),
@@ -165,7 +165,7 @@ fn find(root: &Path, folder: &Path, sources: &mut Vec<Source>) -> anyhow::Result
     }));
     let mut folders = paths
         .iter()
-        .filter(|path| path.is_dir() && below.components().count() < MAX_DEPTH);
+        .filter(|path| path.is_dir() && relative.components().count() < MAX_DEPTH);
     folders.try_for_each(|folder| find(root, folder, sources))
 }
 

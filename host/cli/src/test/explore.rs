@@ -94,18 +94,18 @@ struct Search<'a> {
 impl Search<'_> {
     async fn explore(&self, args: &TestArgs) -> anyhow::Result<Verdict> {
         let (runner, name, seed) = (self.runner, self.case.manifest.name(), self.runner.seed);
-        let plain = self.run(&[]).await;
-        if plain.verdict != Verdict::Passed {
-            runner.print(&plain.to_string());
-            return Ok(plain.verdict);
+        let baseline = self.run(&[]).await;
+        if baseline.verdict != Verdict::Passed {
+            runner.print(&baseline.to_string());
+            return Ok(baseline.verdict);
         }
-        let tries = tries(&candidates(&plain.requests), args.tries, seed);
+        let attempts = attempts(&candidates(&baseline.requests), args.tries, seed);
         let runs =
-            stream::iter(&tries).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
+            stream::iter(&attempts).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
         let mut runs = runs
             .map(async |faults| (faults, self.run(faults).await))
             .buffered(runner.parallel);
-        let (mut survived, mut unjudged) = (0, 0);
+        let (mut survived, mut without_verdict) = (0, 0);
         while let Some((faults, outcome)) = runs.next().await {
             if outcome.verdict == Verdict::Failed
                 && let Some((faults, outcome)) =
@@ -115,23 +115,23 @@ impl Search<'_> {
                 return Ok(Verdict::Failed);
             }
             survived += usize::from(outcome.verdict == Verdict::Passed);
-            unjudged += usize::from(outcome.verdict != Verdict::Passed);
+            without_verdict += usize::from(outcome.verdict != Verdict::Passed);
         }
         if survived == 0 || runner.cancel.is_cancelled() {
-            let why = "no verdict: the search was cancelled, or no fault has hit a request of a Configurator in these files";
-            runner.print(&format!("{WAITING}?{WAITING:#} {name}\n  {why}"));
+            let reason = "no verdict: the search was cancelled, or no fault has hit a request of a Configurator in these files";
+            runner.print(&format!("{WAITING}?{WAITING:#} {name}\n  {reason}"));
             return Ok(Verdict::Inconclusive);
         }
         runner.print(&format!(
-            "{GOOD}✓{GOOD:#} {name} survives {survived} lists of faults; {unjudged} more gave no verdict (seed {seed})"
+            "{GOOD}✓{GOOD:#} {name} survives {survived} lists of faults; {without_verdict} more gave no verdict (seed {seed})"
         ));
         Ok(Verdict::Passed)
     }
 
     /// Returns the test with the steps for these faults prepended.
-    fn with(&self, faults: &[Fault]) -> Case {
+    fn with_faults(&self, faults: &[Fault]) -> Case {
         let mut case = self.case.clone();
-        let own = items(&self.case.manifest.object, "/spec/steps")
+        let original = items(&self.case.manifest.object, "/spec/steps")
             .iter()
             .cloned();
         let steps = faults
@@ -139,14 +139,17 @@ impl Search<'_> {
             .zip(1..)
             .map(|(fault, number)| fault.to_step(number));
         if let Some(Value::Object(spec)) = case.manifest.object.get_mut("spec") {
-            spec.insert("steps".to_owned(), steps.chain(own).collect());
+            spec.insert("steps".to_owned(), steps.chain(original).collect());
         }
         case
     }
 
     async fn run(&self, faults: &[Fault]) -> Outcome {
         self.runner
-            .run(&self.with(faults), Attempt::with_seed(self.runner.seed))
+            .run(
+                &self.with_faults(faults),
+                Attempt::with_seed(self.runner.seed),
+            )
             .await
     }
 
@@ -175,7 +178,7 @@ impl Search<'_> {
 
     fn report(&self, faults: &[Fault], outcome: &Outcome, args: &TestArgs) -> anyhow::Result<()> {
         let (name, seed) = (self.case.manifest.name(), self.runner.seed);
-        let mut test = self.with(faults).manifest.object;
+        let mut test = self.with_faults(faults).manifest.object;
         if let Some(Value::Object(metadata)) = test.get_mut("metadata") {
             let labels = metadata
                 .entry("labels")
@@ -281,7 +284,7 @@ fn candidates(requests: &Requests) -> Vec<Fault> {
 }
 
 /// Returns single faults for up to half of the attempts, and random combinations for the rest.
-fn tries(candidates: &[Fault], count: usize, mut seed: u64) -> Vec<Vec<Fault>> {
+fn attempts(candidates: &[Fault], count: usize, mut seed: u64) -> Vec<Vec<Fault>> {
     let mut draw = |limit: usize| {
         seed = mix(seed);
         (seed % limit.max(1) as u64) as usize

@@ -23,7 +23,7 @@ const DISTRIBUTIONS: [(&str, &str); 4] = [
     ("throughput", "settled objects per second"),
 ];
 const RANKS: [&str; 5] = ["p50", "p90", "p95", "p99", "max"];
-const GREY: RGBColor = RGBColor(128, 128, 128);
+const GRAY: RGBColor = RGBColor(128, 128, 128);
 const LINE: RGBColor = RGBColor(47, 129, 247);
 
 pub fn report(outcomes: &[Outcome]) -> anyhow::Result<String> {
@@ -116,10 +116,10 @@ fn timeline(status: &Value) -> Markup {
                 tr {
                     td class=(text(step, "/state")) { (name) }
                     @if let Some(from) = second(step, "/startedAt") {
-                        @let took = second(step, "/finishedAt").unwrap_or(end) - from;
-                        @let bar = format!("margin-left:{}%;width:{}%", percent(from - start), percent(took));
+                        @let elapsed = second(step, "/finishedAt").unwrap_or(end) - from;
+                        @let bar = format!("margin-left:{}%;width:{}%", percent(from - start), percent(elapsed));
                         td class=(text(step, "/state")) { div .track { div style=(bar) {} } }
-                        td { (took) "\u{a0}s" }
+                        td { (elapsed) "\u{a0}s" }
                     } @else { td colspan="2" {} }
                     td {
                         b { (text(step, "/state")) } " " (text(step, "/message"))
@@ -193,9 +193,9 @@ fn plot(points: &[(f64, f64)]) -> anyhow::Result<String> {
         .y_labels(5)
         .x_label_formatter(&|second| format!("{second} s"))
         .max_light_lines(0)
-        .bold_line_style(GREY.mix(0.2))
-        .axis_style(GREY)
-        .label_style(("sans-serif", 14).into_font().color(&GREY))
+        .bold_line_style(GRAY.mix(0.2))
+        .axis_style(GRAY)
+        .label_style(("sans-serif", 14).into_font().color(&GRAY))
         .draw()?;
     chart.draw_series(
         LineSeries::new(points.iter().copied(), LINE.filled().stroke_width(2)).point_size(2),

@@ -18,11 +18,11 @@ use std::process::ExitCode;
 use anyhow::{anyhow, ensure};
 use clap::{Args, Subcommand};
 
-use self::options::{Options, Place};
+use self::options::{Environment, Options};
 use self::report::Verdict;
 use self::runner::Runner;
 use self::suite::Suite;
-use super::explained;
+use super::explain;
 use super::terminal::BAD;
 
 /// The exit code for invalid arguments and unreadable files.
@@ -98,7 +98,7 @@ pub fn test(args: &TestArgs) -> ExitCode {
             None => runtime.block_on(run(args)),
         });
     ExitCode::from(code.unwrap_or_else(|Exit(code, error)| {
-        anstream::eprintln!("{BAD}error:{BAD:#} {}", explained(&error));
+        anstream::eprintln!("{BAD}error:{BAD:#} {}", explain(&error));
         code
     }))
 }
@@ -122,7 +122,7 @@ async fn run(args: &TestArgs) -> Result<u8, Exit> {
 
 fn check(args: &TestArgs) -> anyhow::Result<()> {
     ensure!(
-        args.options.on == Place::Virtual || !(args.explore || args.mutate.is_some()),
+        args.options.on == Environment::Virtual || !(args.explore || args.mutate.is_some()),
         "--explore and --mutate repeat a run exactly, so they need --on virtual"
     );
     Ok(())

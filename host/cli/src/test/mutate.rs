@@ -40,10 +40,10 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
         Some((Mutation::draw(site, mix(draw)), cases))
     });
     let draws = stream::iter(draws).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
-    let judged = draws.map(async |(mutation, cases)| {
+    let results = draws.map(async |(mutation, cases)| {
         let mut is_reached = false;
         for (case, observer) in cases {
-            let mutator = observer.with(mutation.clone());
+            let mutator = observer.with_mutation(mutation.clone());
             let outcome = attempt(runner, case, &mutator).await;
             is_reached |= mutator.sites().contains(&mutation.site);
             if outcome.verdict > Verdict::Skipped && is_reached {
@@ -55,18 +55,18 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
             if is_reached { "" } else { " (not reached)" }
         ))
     });
-    let judged: Vec<Option<String>> = judged.buffered(runner.parallel).collect().await;
-    if judged.is_empty() || runner.cancel.is_cancelled() {
+    let results: Vec<Option<String>> = results.buffered(runner.parallel).collect().await;
+    if results.is_empty() || runner.cancel.is_cancelled() {
         runner.print("no score: the run was cancelled, or no Configurator in these files has returned a request");
         return Verdict::Inconclusive.exit_code();
     }
-    let survivors = Vec::from_iter(judged.iter().flatten());
+    let survivors = Vec::from_iter(results.iter().flatten());
     survivors
         .iter()
         .for_each(|one| runner.print(&format!("{WAITING}survived:{WAITING:#} {one}")));
-    let (noticed, requests) = (count - survivors.len(), sites.len());
-    let score = noticed * 100 / count;
-    runner.print(&format!("{noticed} of {count} mutations of {requests} requests were noticed: {score} % (seed {seed})"));
+    let (detected, requests) = (count - survivors.len(), sites.len());
+    let score = detected * 100 / count;
+    runner.print(&format!("{detected} of {count} mutations of {requests} requests were noticed: {score} % (seed {seed})"));
     if score >= min_score {
         Verdict::Passed
     } else {

@@ -54,12 +54,12 @@ impl Mutation {
         let (change, replacements) = match (seed % 3, altered.len() as u64) {
             (0, _) => ("dropped".to_owned(), Vec::new()),
             (1, _) | (_, 0) => {
-                let again = with(
+                let duplicate = with_value(
                     &item,
                     "/name",
                     json!(format!("{}-again", text(&item, "/name"))),
                 );
-                ("doubled".to_owned(), vec![site.json.clone(), again])
+                ("doubled".to_owned(), vec![site.json.clone(), duplicate])
             }
             (_, count) => {
                 let (pointer, json) = altered.swap_remove((mix(seed) % count) as usize);
@@ -96,7 +96,7 @@ impl Mutator {
     }
 
     /// Returns a mutator that applies `mutation` in a new run of the observed test.
-    pub fn with(&self, mutation: Mutation) -> Arc<Self> {
+    pub fn with_mutation(&self, mutation: Mutation) -> Arc<Self> {
         Arc::new(Self {
             configurators: self.configurators.clone(),
             mutation: Some(mutation),
@@ -186,7 +186,7 @@ fn alterations(item: &Value) -> Vec<(String, String)> {
                 }
                 _ => continue,
             };
-        let json = with(item, &pointer, value);
+        let json = with_value(item, &pointer, value);
         if serde_json::from_str::<Request>(&json).is_ok()
             || serde_json::from_str::<DesiredEntry>(&json).is_ok()
         {
@@ -197,7 +197,7 @@ fn alterations(item: &Value) -> Vec<(String, String)> {
 }
 
 /// Returns the JSON of an item with the value at `pointer` replaced.
-fn with(item: &Value, pointer: &str, value: Value) -> String {
+fn with_value(item: &Value, pointer: &str, value: Value) -> String {
     let mut item = item.clone();
     if let Some(old) = item.pointer_mut(pointer) {
         *old = value;

@@ -16,7 +16,7 @@ pub const DEFAULT_NODES: u16 = 3;
 pub struct Options {
     /// Where the tests run.
     #[arg(long, value_name = "PLACE", default_value = "virtual")]
-    pub on: Place,
+    pub on: Environment,
     /// Only tests whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     pub filter: Option<String>,
@@ -90,7 +90,7 @@ pub struct Options {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Place {
+pub enum Environment {
     /// Each test on its own embedded API, in virtual time.
     Virtual,
     /// Each test on its own embedded API, in real time.
@@ -118,7 +118,7 @@ impl Options {
     /// Rejects options that need a local host if the tests run on a cluster.
     pub fn check(&self) -> anyhow::Result<()> {
         ensure!(
-            self.on != Place::Cluster || (self.record.is_none() && self.secret.is_empty()),
+            self.on != Environment::Cluster || (self.record.is_none() && self.secret.is_empty()),
             "--record and --secret do not apply to a cluster, whose host has its own recordings and secret store"
         );
         Ok(())

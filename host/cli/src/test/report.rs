@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::case::Case;
 use super::options::Options;
 use super::sandbox::{Requests, TestRunResult};
-use crate::explained;
+use crate::explain;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
 
 /// The verdict of a test, in order of increasing severity. The most severe verdict determines the exit code.
@@ -67,10 +67,10 @@ impl fmt::Display for Outcome {
             Verdict::Error => (BAD, "!"),
             Verdict::Failed => (BAD, "✗"),
         };
-        let (name, took) = (&self.name, Duration::from_secs_f64(self.seconds));
+        let (name, elapsed) = (&self.name, Duration::from_secs_f64(self.seconds));
         write!(
             f,
-            "{style}{mark}{style:#} {name} {FAINT}{took:.1?}{FAINT:#}"
+            "{style}{mark}{style:#} {name} {FAINT}{elapsed:.1?}{FAINT:#}"
         )?;
         let mut lines = self.details().into_iter().chain(self.measurements());
         lines.try_for_each(|line| write!(f, "\n  {line}"))
@@ -80,18 +80,18 @@ impl fmt::Display for Outcome {
 impl Outcome {
     pub fn new(
         case: &Case,
-        played: anyhow::Result<TestRunResult>,
-        took: Duration,
+        result: anyhow::Result<TestRunResult>,
+        elapsed: Duration,
         seed: Option<u64>,
     ) -> Self {
         let TestRunResult {
             status,
             requests,
             recording,
-        } = played.unwrap_or_else(|error| TestRunResult::of(Err(error)));
+        } = result.unwrap_or_else(|error| TestRunResult::of(Err(error)));
         let (message, mut status) = match status {
             Ok(status) => (text(&status, "/message").to_owned(), status),
-            Err(error) => (explained(&error), Value::Null),
+            Err(error) => (explain(&error), Value::Null),
         };
         if let Value::Object(fields) = &mut status {
             fields.remove("memento");
@@ -105,7 +105,7 @@ impl Outcome {
             file: case.manifest.file.clone(),
             verdict: verdict.unwrap_or(Verdict::Error),
             message,
-            seconds: took.as_secs_f64(),
+            seconds: elapsed.as_secs_f64(),
             seed,
             recording,
             status,
@@ -185,8 +185,8 @@ fn diffs(status: &Value, lines: &mut Vec<String>) {
             lines.extend(diff.map(|line| format!("  {line}")));
         }
         Value::Object(fields) => {
-            let own = fields.iter().filter(|(name, _)| *name != "artifacts");
-            own.for_each(|(_, field)| diffs(field, lines));
+            let nested = fields.iter().filter(|(name, _)| *name != "artifacts");
+            nested.for_each(|(_, field)| diffs(field, lines));
         }
         Value::Array(items) => items.iter().for_each(|item| diffs(item, lines)),
         _ => {}

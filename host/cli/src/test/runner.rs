@@ -12,7 +12,7 @@ use kube::Client;
 use tokio_util::sync::CancellationToken;
 
 use super::case::{Case, Control};
-use super::options::{Options, Place};
+use super::options::{Environment, Options};
 use super::report::{Outcome, Verdict};
 use super::sandbox::{Attempt, Recordings, Sandbox, TestRunResult};
 use super::suite::Suite;
@@ -50,14 +50,14 @@ impl Runner {
         allows_faults: bool,
     ) -> anyhow::Result<Self> {
         let (target, parallel) = match options.on {
-            Place::Virtual | Place::Embedded => {
+            Environment::Virtual | Environment::Embedded => {
                 let sandbox = Sandbox::new(options, suite, allows_faults).await?;
                 let cores = std::thread::available_parallelism().ok();
                 // The extra test uses the core that is idle between the end of one test and the start of the next.
                 let parallel = cores.map(|cores| cores.saturating_add(1));
                 (Target::Sandbox(Box::new(sandbox)), parallel)
             }
-            Place::Cluster => {
+            Environment::Cluster => {
                 let client = options.connection.client().await?;
                 let namespaces = suite
                     .cases
@@ -83,31 +83,31 @@ impl Runner {
             cancel,
             timeout: Duration::from_secs(options.timeout.into()),
             allows_faults,
-            is_virtual: options.on == Place::Virtual,
+            is_virtual: options.on == Environment::Virtual,
             progress: MultiProgress::new(),
         })
     }
 
     /// Runs a test once.
     pub async fn run(&self, case: &Case, attempt: Attempt) -> Outcome {
-        let (since, seed) = (Instant::now(), attempt.seed);
+        let (started_at, seed) = (Instant::now(), attempt.seed);
         let control = Control {
             timeout: self.timeout,
             cancel: self.cancel.clone(),
             progress: self.spinner(case.manifest.name()),
         };
-        let played = self.play(case, attempt, &control).await;
+        let result = self.execute(case, attempt, &control).await;
         control.progress.finish_and_clear();
         self.progress.remove(&control.progress);
         Outcome::new(
             case,
-            played,
-            since.elapsed(),
+            result,
+            started_at.elapsed(),
             self.is_virtual.then_some(seed),
         )
     }
 
-    async fn play(
+    async fn execute(
         &self,
         case: &Case,
         attempt: Attempt,
@@ -126,15 +126,15 @@ impl Runner {
 
     /// Runs the tests as many times as the options specify, and prints a line for each run.
     pub async fn run_all(&self, cases: &[Case], options: &Options) -> Vec<Outcome> {
-        let no_more = self.cancel.child_token();
+        let stop_starting = self.cancel.child_token();
         let repeat = match options.repeat {
             None if options.until_failure => u64::MAX,
             repeat => repeat.map_or(1, |repeat| repeat.get() as u64),
         };
         let mut names = HashMap::new();
-        let turns = (0..repeat).flat_map(|round| cases.iter().map(move |case| (round, case)));
-        let turns = turns.map(|(round, case)| (round, case, folder_name(case, &mut names)));
-        let outcomes = stream::iter(turns.take_while(|_| !no_more.is_cancelled())).map(
+        let runs = (0..repeat).flat_map(|round| cases.iter().map(move |case| (round, case)));
+        let runs = runs.map(|(round, case)| (round, case, folder_name(case, &mut names)));
+        let outcomes = stream::iter(runs.take_while(|_| !stop_starting.is_cancelled())).map(
             async |(round, case, name)| {
                 let attempt = Attempt {
                     recordings: recordings(&name, options.record.clone()),
@@ -144,7 +144,7 @@ impl Runner {
                 if outcome.verdict > Verdict::Skipped
                     && (options.fail_fast || options.until_failure)
                 {
-                    no_more.cancel();
+                    stop_starting.cancel();
                 }
                 self.print(&outcome.to_string());
                 outcome

@@ -3,8 +3,8 @@
 mod http;
 mod modules;
 mod observer;
-mod stage;
 mod template;
+mod test_environment;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,11 +18,11 @@ use configurator_core::time::Timestamp;
 use configurator_guest::memory::available_memory;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::answers::ANSWER_MEMORY;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::objects::text;
-use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS, Index, Recorder};
+use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS_SIZE, Index, Recorder};
+use configurator_host::response_budget::RESPONSE_MEMORY;
 use configurator_host::sinks::http::{HttpOptions, HttpSink};
 use configurator_host::testplane::RequestClass;
 use configurator_host::workloads;
@@ -32,11 +32,11 @@ use tokio::runtime::Handle;
 
 use self::http::InstantHttp;
 use self::modules::SharedModules;
-use self::stage::Stage;
 use self::template::{Controller, Template};
+use self::test_environment::TestEnvironment;
 use super::case::{Case, Control};
 use super::mutation::Mutator;
-use super::options::{Options, Place};
+use super::options::{Environment, Options};
 use super::suite::Suite;
 use crate::embedded;
 use crate::settings::user_folder;
@@ -127,9 +127,9 @@ impl Sandbox {
                 .map(|manifest| manifest.file.with_file_name(".")),
         );
         folders.extend(embedded::built_modules());
-        let own = suite.cases.iter().map(|case| case.kind.module);
-        let own = own.chain((!options.no_workloads).then_some(workloads::MODULE));
-        let mut files = BTreeSet::from_iter(own.map(str::to_owned));
+        let built_in = suite.cases.iter().map(|case| case.kind.module);
+        let built_in = built_in.chain((!options.no_workloads).then_some(workloads::MODULE));
+        let mut files = BTreeSet::from_iter(built_in.map(str::to_owned));
         for module in &files {
             ensure!(
                 folders.iter().any(|folder| folder.join(module).is_file()),
@@ -162,7 +162,7 @@ impl Sandbox {
             ..HttpOptions::default()
         };
         let (is_virtual, nodes) = (
-            options.on == Place::Virtual,
+            options.on == Environment::Virtual,
             (!options.no_workloads).then_some(options.nodes),
         );
         let mut templates = BTreeMap::new();
@@ -183,7 +183,7 @@ impl Sandbox {
             secrets: secrets.collect::<anyhow::Result<_>>()?,
             modules: SharedModules::load(ModuleDirectory::of(folders), files, &guest).await,
             guest,
-            answer_memory: ANSWER_MEMORY.of(available_memory()),
+            answer_memory: RESPONSE_MEMORY.of(available_memory()),
             http: InstantHttp {
                 sink: Arc::new(HttpSink::new(http)),
                 runtime: Handle::current(),
@@ -214,7 +214,7 @@ impl Sandbox {
                     .build()
             };
             if let Recordings::OnFailure(folder) | Recordings::Always(folder) = &attempt.recordings
-                && Index::is_in(folder)
+                && Index::exists_in(folder)
             {
                 std::fs::remove_dir_all(folder).with_context(|| {
                     format!("cannot remove the earlier recording {}", folder.display())
@@ -224,22 +224,22 @@ impl Sandbox {
             let recorder = || match &attempt.recordings {
                 Recordings::Never => Ok(None),
                 Recordings::OnFailure(folder) | Recordings::Always(folder) => Ok(Some(
-                    Recorder::new(folder, DEFAULT_RECORDINGS)?.deferred(&backlog),
+                    Recorder::new(folder, DEFAULT_RECORDINGS_SIZE)?.deferred(&backlog),
                 )),
             };
             // The host stops when its runtime is dropped.
-            let mut played = runtime(sandbox.is_virtual)?.block_on(async {
-                Stage::open(&sandbox, &case, &attempt)
+            let mut result = runtime(sandbox.is_virtual)?.block_on(async {
+                TestEnvironment::open(&sandbox, &case, &attempt)
                     .await?
-                    .play(&case, &control, recorder)
+                    .run(&case, &control, recorder)
                     .await
             })?;
             let has_passed =
-                (played.status.as_ref()).is_ok_and(|status| text(status, "/phase") == "Succeeded");
+                (result.status.as_ref()).is_ok_and(|status| text(status, "/phase") == "Succeeded");
             let folder = match attempt.recordings {
                 Recordings::OnFailure(folder) if !has_passed => folder,
                 Recordings::Always(folder) => folder,
-                Recordings::OnFailure(_) | Recordings::Never => return Ok(played),
+                Recordings::OnFailure(_) | Recordings::Never => return Ok(result),
             };
             let lost = runtime(false)?.block_on(backlog.write());
             if lost > 0 {
@@ -248,8 +248,8 @@ impl Sandbox {
                     folder.display()
                 );
             }
-            played.recording = folder.is_dir().then_some(folder);
-            Ok(played)
+            result.recording = folder.is_dir().then_some(folder);
+            Ok(result)
         });
         running.await?
     }

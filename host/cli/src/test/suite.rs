@@ -89,14 +89,15 @@ fn take_namespaces(cases: &mut [Case], setup: &mut Vec<Manifest>) {
     setup.retain(|manifest| {
         let is_free = manifest.kind() == "Namespace" && !shared.contains(manifest.name());
         let cases = users.get_mut(manifest.name());
-        let own = cases.filter(|cases| {
+        let owners = cases.filter(|cases| {
             is_free && cases.iter().all(|case| case.manifest.file == manifest.file)
         });
-        own.map(|cases| {
-            cases
-                .iter_mut()
-                .for_each(|case| case.own_namespace = Some(manifest.clone()))
-        })
-        .is_none()
+        owners
+            .map(|cases| {
+                cases
+                    .iter_mut()
+                    .for_each(|case| case.own_namespace = Some(manifest.clone()))
+            })
+            .is_none()
     });
 }

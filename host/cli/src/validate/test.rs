@@ -19,7 +19,7 @@ use configurator_host::resource;
 use configurator_host::testplane::TestKind;
 use configurator_schema::Schema;
 
-use super::schema_mistakes;
+use super::schema_errors;
 use crate::manifests::{self, Manifest};
 use crate::{embedded, replay};
 
@@ -46,7 +46,7 @@ impl Checker {
     }
 
     /// Returns the errors in the fields of a test. If the fields are valid, returns the first error in its steps.
-    pub fn mistakes(&mut self, kind: TestKind, manifest: &Manifest) -> anyhow::Result<Vec<String>> {
+    pub fn errors(&mut self, kind: TestKind, manifest: &Manifest) -> anyhow::Result<Vec<String>> {
         let Controller {
             schema,
             guest,
@@ -57,9 +57,9 @@ impl Checker {
             Entry::Vacant(missing) => missing.insert(Controller::load(kind, &self.folders)?),
         };
         let mut test = manifest.object.clone();
-        let mistakes = schema_mistakes(schema, &mut test);
-        if !mistakes.is_empty() {
-            return Ok(mistakes);
+        let errors = schema_errors(schema, &mut test);
+        if !errors.is_empty() {
+            return Ok(errors);
         }
         let object = WatchedObject {
             object: Document::of(&test)?,

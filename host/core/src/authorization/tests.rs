@@ -5,7 +5,7 @@ use crate::capability::{ConfigstoreRule, KubernetesRule, SecretstoreRule};
 use crate::document::Document;
 use crate::fixtures::{document, kubernetes, put, secret};
 use crate::request::KubernetesRequest;
-use crate::result::Answer;
+use crate::result::SinkResponse;
 
 fn rule(names: &[&str], verbs: &[KubernetesVerb]) -> Capabilities {
     Capabilities {
@@ -21,15 +21,15 @@ fn rule(names: &[&str], verbs: &[KubernetesVerb]) -> Capabilities {
 }
 
 /// Returns the part of this response that is visible under these rules, or the reason why the operation is denied.
-fn seen(operation: &Operation, rules: &Capabilities, answer: &[&str]) -> String {
+fn visible_response(operation: &Operation, rules: &Capabilities, response: &[&str]) -> String {
     let unlimited = Ceiling::unlimited();
     match authorize(operation, Caller::default(), rules, &unlimited) {
         Ok(authorized) => {
-            let answer = Answer {
-                query_objects: answer.iter().map(|text| document(text)).collect(),
-                ..Answer::default()
+            let response = SinkResponse {
+                query_objects: response.iter().map(|text| document(text)).collect(),
+                ..SinkResponse::default()
             };
-            let objects = authorized.visible(answer).query_objects;
+            let objects = authorized.redact(response).query_objects;
             objects
                 .iter()
                 .map(Document::to_string)
@@ -41,14 +41,14 @@ fn seen(operation: &Operation, rules: &Capabilities, answer: &[&str]) -> String 
 }
 
 #[track_caller]
-fn check(operation: &Operation, rules: &Capabilities, answer: &[&str], expected: Expect) {
-    expected.assert_eq(&seen(operation, rules, answer));
+fn check(operation: &Operation, rules: &Capabilities, response: &[&str], expected: Expect) {
+    expected.assert_eq(&visible_response(operation, rules, response));
 }
 
 const OBJECT: &str = r#"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns","uid":"u","resourceVersion":"7","labels":{"a":"b"}},"data":{"password":"hunter2"}}"#;
 
 #[test]
-fn an_answer_is_seen_whole_where_a_rule_grants_get() {
+fn the_full_response_is_visible_if_a_rule_grants_get() {
     let created = Operation::Kubernetes(kubernetes(KubernetesVerb::Create, "x"));
     check(
         &created,
@@ -94,7 +94,7 @@ fn an_apply_at_a_version_needs_get() {
 }
 
 #[test]
-fn a_rule_with_names_reaches_no_generated_name() {
+fn a_rule_with_names_does_not_match_generated_names() {
     let create = Operation::Kubernetes(KubernetesRequest {
         name: String::new(),
         body: Some(document(r#"{"metadata":{"generateName":"job-"}}"#)),
@@ -121,7 +121,7 @@ fn a_rule_with_names_reaches_no_generated_name() {
 }
 
 #[test]
-fn stores_keep_what_get_does_not_grant() {
+fn store_values_are_hidden_without_the_get_verb() {
     let rules = |secret_verbs: &[SecretVerb], config_verbs: &[ConfigVerb]| Capabilities {
         configstore: vec![ConfigstoreRule {
             prefixes: vec!["basic/".into()],
@@ -136,37 +136,37 @@ fn stores_keep_what_get_does_not_grant() {
         ..Capabilities::default()
     };
     let create = secret(SecretVerb::Create, "s").operation;
-    let answer = [r#"{"name":"s","version":3,"value":"hunter2"}"#];
+    let response = [r#"{"name":"s","version":3,"value":"hunter2"}"#];
     check(
         &create,
         &rules(&[SecretVerb::Create], &[]),
-        &answer,
+        &response,
         expect![[r#"{"name":"s","version":3}"#]],
     );
     check(
         &create,
         &rules(&[SecretVerb::Create, SecretVerb::Get], &[]),
-        &answer,
+        &response,
         expect![[r#"{"name":"s","version":3,"value":"hunter2"}"#]],
     );
     let update = put("k", "new").operation;
-    let answer = [r#"{"key":"basic/k","uid":"u","value":"new"}"#];
+    let response = [r#"{"key":"basic/k","uid":"u","value":"new"}"#];
     check(
         &update,
         &rules(&[], &[ConfigVerb::Update]),
-        &answer,
+        &response,
         expect![[r#"{"key":"basic/k","uid":"u"}"#]],
     );
     check(
         &update,
         &rules(&[], &[ConfigVerb::Update, ConfigVerb::Get]),
-        &answer,
+        &response,
         expect![[r#"{"key":"basic/k","uid":"u","value":"new"}"#]],
     );
 }
 
 #[test]
-fn naming_the_own_partition_is_like_naming_none() {
+fn naming_the_default_partition_equals_omitting_it() {
     let rules = Capabilities {
         configstore: vec![ConfigstoreRule {
             prefixes: vec!["basic/".into()],
@@ -175,13 +175,13 @@ fn naming_the_own_partition_is_like_naming_none() {
         }],
         ..Capabilities::default()
     };
-    let asked = |own: &str, named: Option<&str>| {
+    let authorized_partition = |own_partition: &str, named: Option<&str>| {
         let mut operation = put("key", "1").operation;
         if let Operation::Config(request) = &mut operation {
             request.partition = named.map(str::to_owned);
         }
         let caller = Caller {
-            partition: own,
+            partition: own_partition,
             ..Caller::default()
         };
         match authorize(&operation, caller, &rules, &Ceiling::unlimited()) {
@@ -189,8 +189,8 @@ fn naming_the_own_partition_is_like_naming_none() {
             Err(denied) => denied.into_fault().to_string(),
         }
     };
-    expect![["None"]].assert_eq(&asked("team-a", None));
-    expect![["None"]].assert_eq(&asked("team-a", Some("team-a")));
-    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [team-b], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&asked("team-a", Some("team-b")));
-    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&asked("", Some("")));
+    expect![["None"]].assert_eq(&authorized_partition("team-a", None));
+    expect![["None"]].assert_eq(&authorized_partition("team-a", Some("team-a")));
+    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [team-b], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("team-a", Some("team-b")));
+    expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("", Some("")));
 }

@@ -27,21 +27,21 @@ pub(super) const SUBRESOURCES: [(&str, &str); 8] = [
 
 impl KubernetesRule {
     /// Returns whether the kind is unprotected or the rule names it in full.
-    pub(super) fn names_protected(
+    pub(super) fn is_explicit_if_protected(
         &self,
         group: &str,
         plural: &str,
         subresource: Option<&str>,
     ) -> bool {
-        let has = |names: &[String], name: &str| names.iter().any(|named| named == name);
+        let contains = |names: &[String], name: &str| names.iter().any(|named| named == name);
         if GROUPS.contains(&group) {
-            return has(&self.api_groups, group);
+            return contains(&self.api_groups, group);
         }
         match subresource {
             Some(subresource)
                 if group.is_empty() && SUBRESOURCES.contains(&(plural, subresource)) =>
             {
-                has(&self.resources, plural) && has(&self.subresources, subresource)
+                contains(&self.resources, plural) && contains(&self.subresources, subresource)
             }
             _ => true,
         }

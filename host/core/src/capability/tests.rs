@@ -275,16 +275,16 @@ fn every_operation_of_a_transaction_is_checked() {
         key: "resources/pod/".into(),
         value: Some("x".into()),
     });
-    let of = |operations| {
+    let transaction = |operations| {
         Operation::Config(ConfigRequest {
             is_transaction: true,
             operations,
             partition: None,
         })
     };
-    check(&of(vec![update.clone()]), expect!["allowed"]);
+    check(&transaction(vec![update.clone()]), expect!["allowed"]);
     check(
-        &of(vec![update, basic]),
+        &transaction(vec![update, basic]),
         expect![
             "ResourcePermission: spec.capabilities has no rule that allows configstore: {prefixes: [basic/resources%2Fpod%2F], verbs: [update]}"
         ],

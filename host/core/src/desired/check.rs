@@ -51,7 +51,7 @@ pub struct SetRules<'a> {
     /// The namespace of the store partition for entries that name no partition. Empty for the partition of cluster-scoped Configurators.
     pub partition: &'a str,
     /// Names of the requests and groups of the same output.
-    pub taken: &'a [&'a str],
+    pub taken_names: &'a [&'a str],
     /// Returns whether a group and kind is namespaced on the server, or `None` if the server does not know the kind.
     pub is_namespaced: &'a dyn Fn(&str, &str) -> Option<bool>,
 }
@@ -66,7 +66,7 @@ pub struct CheckedSet {
 }
 
 /// The kinds that cannot own a set, because the host may not put finalizers on their objects.
-const NO_OWNERS: [&str; 3] = ["Pod", "Node", "Namespace"];
+const FORBIDDEN_OWNER_KINDS: [&str; 3] = ["Pod", "Node", "Namespace"];
 
 impl DesiredSet {
     /// Validates the set and orders its entries. The time is linear in entries and dependencies, up to a logarithmic factor. This does not
@@ -77,7 +77,7 @@ impl DesiredSet {
     /// set defines an object's kind, because the kind may appear later. All other faults are [`FaultKind::ResourceGeneric`].
     pub fn check(self, rules: SetRules<'_>) -> Result<CheckedSet, Fault> {
         let Owner { group, kind, .. } = rules.owner;
-        if group.is_empty() && NO_OWNERS.contains(&kind) {
+        if group.is_empty() && FORBIDDEN_OWNER_KINDS.contains(&kind) {
             return Err(invalid(format!(
                 "a {kind} cannot own a set, because this host does not add finalizers to that kind"
             )));
@@ -88,34 +88,34 @@ impl DesiredSet {
             ));
         }
         self.check_termination()?;
-        self.check_names(rules.taken)?;
+        self.check_names(rules.taken_names)?;
         self.check_pre_terminate(rules.owner)?;
         let defaults = Defaults {
             namespace: rules.owner.namespace,
             partition: rules.partition,
         };
-        let mut described = Vec::with_capacity(self.entries.len());
+        let mut parsed = Vec::with_capacity(self.entries.len());
         for entry in &self.entries {
-            let named = |fault: Fault| of_entry(&entry.name, fault);
-            described.push(describe(entry, defaults).map_err(named)?);
+            let with_entry_name = |fault: Fault| in_entry(&entry.name, fault);
+            parsed.push(parse_entry(entry, defaults).map_err(with_entry_name)?);
         }
-        self.fill_namespaces(&mut described, rules)?;
-        for (entry, described) in self.entries.iter().zip(&described) {
+        self.fill_namespaces(&mut parsed, rules)?;
+        for (entry, parsed) in self.entries.iter().zip(&parsed) {
             rules
                 .owner
-                .check_member(&described.key, described.provides.as_ref())
-                .map_err(|fault| of_entry(&entry.name, fault))?;
+                .check_member(&parsed.key, parsed.provides.as_ref())
+                .map_err(|fault| in_entry(&entry.name, fault))?;
         }
-        let entries = self.entries.iter().zip(described);
-        let entries = entries.map(|(entry, described)| Entry {
+        let entries = self.entries.iter().zip(parsed);
+        let entries = entries.map(|(entry, parsed)| Entry {
             name: entry.name.clone(),
-            key: described.key,
+            key: parsed.key,
             depends_on: entry.depends_on.clone(),
             on_existing: entry.on_existing,
             on_immutable: entry.on_immutable,
             on_delete: entry.on_delete,
             timeout: entry.timeout,
-            provides: described.provides,
+            provides: parsed.provides,
         });
         let orders = self.orders.clone().unwrap_or_default();
         let graph = Graph::new(entries.collect(), &orders);
@@ -131,11 +131,11 @@ impl DesiredSet {
     }
 
     /// Checks the names of entries and requests, which must be unique across both.
-    fn check_names(&self, taken: &[&str]) -> Result<(), Fault> {
+    fn check_names(&self, taken_names: &[&str]) -> Result<(), Fault> {
         let requests = self.pre_terminate.iter().map(|request| &*request.name);
-        let mut names: HashSet<&str> = taken.iter().copied().collect();
-        let own = self.entries.iter().map(|entry| entry.name.as_str());
-        for name in own.chain(requests) {
+        let mut names: HashSet<&str> = taken_names.iter().copied().collect();
+        let entry_names = self.entries.iter().map(|entry| entry.name.as_str());
+        for name in entry_names.chain(requests) {
             if name.is_empty() || name.len() > MAX_NAME {
                 return Err(invalid(format!(
                     "the name {} of an entry must have 1 to {MAX_NAME} bytes",
@@ -157,15 +157,15 @@ impl DesiredSet {
                 message: format!("request {:?}: {}", request.name, fault.message),
                 ..fault
             })?;
-            let of_output = request.group_by.is_some() || request.of.is_some();
-            let of_leaf = request.once || request.bootstrap_dep;
-            if request.is_declarative || of_output || of_leaf {
+            let has_output_options = request.group_by.is_some() || request.of.is_some();
+            let has_leaf_options = request.once || request.bootstrap_dep;
+            if request.is_declarative || has_output_options || has_leaf_options {
                 return Err(invalid(format!(
                     "the request {:?} of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`",
                     request.name
                 )));
             }
-            if request.ready_when.is_some() && !request.operation.answers_object() {
+            if request.ready_when.is_some() && !request.operation.returns_object() {
                 return Err(invalid(format!(
                     "the request {:?} of `pre-terminate` has `ready-when`, but no object to check: it must read or write one Kubernetes object, and not delete it",
                     request.name
@@ -184,35 +184,35 @@ impl DesiredSet {
     /// Assigns the owner's namespace to namespaced objects that omit a namespace.
     fn fill_namespaces(
         &self,
-        described: &mut [ParsedEntry],
+        parsed: &mut [ParsedEntry],
         rules: SetRules<'_>,
     ) -> Result<(), Fault> {
         // A set has many objects of few kinds, so query the server only once for each kind that the set does not define.
-        let mut known = defined_kinds(described);
-        for (entry, described) in self.entries.iter().zip(described) {
+        let mut known = defined_kinds(parsed);
+        for (entry, parsed) in self.entries.iter().zip(parsed) {
             let MemberKey::Kubernetes {
                 group,
                 kind,
                 namespace,
                 ..
-            } = &mut described.key
+            } = &mut parsed.key
             else {
                 continue;
             };
-            let at = (group.clone(), kind.clone());
+            let group_kind = (group.clone(), kind.clone());
             let is_namespaced = *known
-                .entry(at)
+                .entry(group_kind)
                 .or_insert_with(|| (rules.is_namespaced)(group, kind));
-            let wrong = |fault: Fault| Err(of_entry(&entry.name, fault));
+            let reject = |fault: Fault| Err(in_entry(&entry.name, fault));
             match (is_namespaced, namespace.is_empty()) {
                 (Some(true), true) if rules.owner.namespace.is_empty() => {
-                    return wrong(invalid(format!(
+                    return reject(invalid(format!(
                         "{kind} is namespaced, and the owner has no namespace: set `metadata.namespace`"
                     )));
                 }
                 (Some(true), true) => rules.owner.namespace.clone_into(namespace),
                 (Some(false), false) => {
-                    return wrong(invalid(format!(
+                    return reject(invalid(format!(
                         "{kind} is cluster-scoped: leave out `metadata.namespace`"
                     )));
                 }
@@ -221,7 +221,7 @@ impl DesiredSet {
                         "neither the server nor the set has the kind {}",
                         kind_of(group, kind)
                     );
-                    return wrong(Fault::new(FaultKind::ResourceNotFound, message));
+                    return reject(Fault::new(FaultKind::ResourceNotFound, message));
                 }
                 (Some(true), false) | (Some(false), true) => {}
             }
@@ -249,17 +249,18 @@ impl ParsedEntry {
 }
 
 /// Returns the kinds that the set's CustomResourceDefinitions define, and whether each is namespaced.
-fn defined_kinds(described: &[ParsedEntry]) -> HashMap<(String, String), Option<bool>> {
-    let kinds = described.iter().filter_map(|one| match &one.provides {
-        Some(Provides::Kind { group, kind }) => {
-            Some(((group.clone(), kind.clone()), Some(one.defines_namespaced)))
-        }
+fn defined_kinds(parsed: &[ParsedEntry]) -> HashMap<(String, String), Option<bool>> {
+    let kinds = parsed.iter().filter_map(|entry| match &entry.provides {
+        Some(Provides::Kind { group, kind }) => Some((
+            (group.clone(), kind.clone()),
+            Some(entry.defines_namespaced),
+        )),
         _ => None,
     });
     kinds.collect()
 }
 
-fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
+fn parse_entry(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
     if entry.timeout == Some(Duration::ZERO) {
         return Err(invalid("the readiness timeout must be greater than zero"));
     }
@@ -271,7 +272,7 @@ fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry,
         check_path("ignored-paths", path)?;
     }
     match &entry.content {
-        Content::Kubernetes(document) => describe_object(&document.to_value()),
+        Content::Kubernetes(document) => parse_object(&document.to_value()),
         Content::Config(config) => config_key(config, defaults).map(ParsedEntry::of_store),
         Content::Secret(secret) => secret_key(secret, defaults).map(ParsedEntry::of_store),
     }
@@ -302,7 +303,7 @@ pub(super) fn secret_key(
     })
 }
 
-fn describe_object(object: &Value) -> Result<ParsedEntry, Fault> {
+fn parse_object(object: &Value) -> Result<ParsedEntry, Fault> {
     let described = object::describe(object).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reserved_in(object) {
         return Err(invalid(format!(
@@ -373,7 +374,7 @@ fn kind_of(group: &str, kind: &str) -> String {
     }
 }
 
-fn of_entry(name: &str, fault: Fault) -> Fault {
+fn in_entry(name: &str, fault: Fault) -> Fault {
     Fault {
         message: format!("entry {name:?}: {}", fault.message),
         ..fault

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn an_item_more_in_a_list_is_a_difference() {
+    fn an_extra_list_item_is_a_difference() {
         check(
             json!({"rules": [{"verbs": ["get"]}]}),
             json!({"rules": [{"verbs": ["get"]}, {"verbs": ["*"]}]}),

@@ -194,7 +194,7 @@ impl History {
         let requests = undone
             .flat_map(|revision| &revision.requests)
             .map(|request| format!("{request} was sent and is not reversed"));
-        let kept: BTreeSet<&str> = held
+        let held_entries: BTreeSet<&str> = held
             .entries
             .iter()
             .map(|entry| entry.name.as_str())
@@ -205,7 +205,8 @@ impl History {
             .iter()
             .flat_map(|set| &set.entries)
             .filter(|entry| {
-                entry.on_existing == OnExisting::Adopt && !kept.contains(entry.name.as_str())
+                entry.on_existing == OnExisting::Adopt
+                    && !held_entries.contains(entry.name.as_str())
             })
             .map(|entry| {
                 format!(
@@ -228,10 +229,10 @@ impl History {
         if before.was_ready && before.set.is_some() {
             self.earlier.push(before);
         } else {
-            let room = MAX_REQUESTS.saturating_sub(self.latest.requests.len());
+            let remaining = MAX_REQUESTS.saturating_sub(self.latest.requests.len());
             self.latest
                 .requests
-                .extend(before.requests.into_iter().take(room));
+                .extend(before.requests.into_iter().take(remaining));
         }
     }
 }
@@ -328,14 +329,14 @@ mod tests {
     }
 
     #[test]
-    fn a_hold_ends_for_good_when_the_inputs_change() {
+    fn a_hold_ends_permanently_when_the_inputs_change() {
         check("a b b@2 b2@2", expect!["[1] 2 a"]);
         check("a b b@2 c@2 b@2", expect!["[2, 3, 4] 5 -"]);
         check("a b b@2 c@2 c@4", expect!["[1, 2, 3] 4 a"]);
     }
 
     #[test]
-    fn the_limit_of_bytes_drops_old_and_oversized_revisions() {
+    fn the_byte_limit_drops_old_and_oversized_revisions() {
         let (large, huge) = ("l".repeat(1200), "h".repeat(3000));
         check(&format!("a{large} b{large} c{large}"), expect!["[2] 3 -"]);
         check(&format!("a {huge} {huge}@2"), expect!["[1] 2 a"]);

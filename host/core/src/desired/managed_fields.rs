@@ -13,10 +13,10 @@ pub fn owned_by(manager: &str, object: &Value) -> Value {
     let entries = object.pointer("/metadata/managedFields");
     let entries = entries.and_then(Value::as_array).into_iter().flatten();
     for entry in entries {
-        let is_its = text_of(entry, "manager") == manager
+        let is_applied_by_manager = text_of(entry, "manager") == manager
             && text_of(entry, "operation") == "Apply"
             && text_of(entry, "subresource").is_empty();
-        if let (true, Some(Value::Object(fields))) = (is_its, entry.get("fieldsV1"))
+        if let (true, Some(Value::Object(fields))) = (is_applied_by_manager, entry.get("fieldsV1"))
             && let Some(part) = part_of(object, fields)
         {
             merge(&mut owned, part);
@@ -45,27 +45,30 @@ pub fn owned_by(manager: &str, object: &Value) -> Value {
 /// Field names depend on the API version. If the managers have written in several versions, the version of the latest write is used. Fields
 /// in other versions become unowned. Subresources are unchanged.
 #[must_use]
-pub fn handed_over(object: &Value, from: impl Fn(&str) -> bool, to: &str) -> Option<Value> {
+pub fn transfer_ownership(object: &Value, from: impl Fn(&str) -> bool, to: &str) -> Option<Value> {
     let entries = object.pointer("/metadata/managedFields")?.as_array()?;
-    let is_own = |entry: &Value| text_of(entry, "manager") == to;
-    let is_given = |entry: &Value| !is_own(entry) && from(text_of(entry, "manager"));
-    let is_whole = |entry: &Value| text_of(entry, "subresource").is_empty();
-    let (taken, mut left): (Vec<&Value>, Vec<&Value>) = entries
+    let is_target = |entry: &Value| text_of(entry, "manager") == to;
+    let is_source = |entry: &Value| !is_target(entry) && from(text_of(entry, "manager"));
+    let is_main_resource = |entry: &Value| text_of(entry, "subresource").is_empty();
+    let (transferred, mut remaining): (Vec<&Value>, Vec<&Value>) = entries
         .iter()
-        .partition(|entry| is_whole(entry) && is_given(entry));
+        .partition(|entry| is_main_resource(entry) && is_source(entry));
     let time = |entry: &Value| text_of(entry, "time").to_owned();
-    let newest = taken.iter().max_by_key(|entry| time(entry))?;
+    let newest = transferred.iter().max_by_key(|entry| time(entry))?;
     let version = text_of(newest, "apiVersion");
     let mut fields = Value::Object(Map::new());
-    let own = left.extract_if(.., |entry| {
-        is_own(entry) && is_whole(entry) && text_of(entry, "operation") == "Apply"
+    let target_entries = remaining.extract_if(.., |entry| {
+        is_target(entry) && is_main_resource(entry) && text_of(entry, "operation") == "Apply"
     });
-    let own: Vec<&Value> = own.collect();
-    for entry in own.into_iter().chain(taken.iter().copied()) {
+    let target_entries: Vec<&Value> = target_entries.collect();
+    for entry in target_entries
+        .into_iter()
+        .chain(transferred.iter().copied())
+    {
         if text_of(entry, "apiVersion") == version
-            && let Some(named) = entry.get("fieldsV1")
+            && let Some(entry_fields) = entry.get("fieldsV1")
         {
-            merge(&mut fields, named.clone());
+            merge(&mut fields, entry_fields.clone());
         }
     }
     let mut entry = Map::new();
@@ -77,8 +80,8 @@ pub fn handed_over(object: &Value, from: impl Fn(&str) -> bool, to: &str) -> Opt
     }
     entry.insert("fieldsType".to_owned(), "FieldsV1".into());
     entry.insert("fieldsV1".to_owned(), fields);
-    let left = left.into_iter().cloned();
-    Some(left.chain([Value::Object(entry)]).collect())
+    let remaining = remaining.into_iter().cloned();
+    Some(remaining.chain([Value::Object(entry)]).collect())
 }
 
 fn text_of<'a>(entry: &'a Value, field: &str) -> &'a str {
@@ -87,11 +90,11 @@ fn text_of<'a>(entry: &'a Value, field: &str) -> &'a str {
 
 /// Returns the part of a value that a field set selects, or `None` if the value has no such part.
 fn part_of(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
-    let below = |fields: &Value| match fields {
+    let nested_fields = |fields: &Value| match fields {
         Value::Object(fields) if fields.keys().any(|name| name != ".") => Some(fields.clone()),
         _ => None,
     };
-    let part = |value: &Value, fields: &Value| match below(fields) {
+    let part = |value: &Value, fields: &Value| match nested_fields(fields) {
         Some(fields) => part_of(value, &fields),
         None => Some(value.clone()),
     };
@@ -104,15 +107,15 @@ fn part_of(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
             Some(Value::Object(owned.collect()))
         }
         Value::Array(items) => {
-            let is_named = |index: usize, item: &Value, name: &str| match name.split_once(':') {
+            let matches_item = |index: usize, item: &Value, name: &str| match name.split_once(':') {
                 Some(("k", keys)) => has_keys(item, keys),
                 Some(("v", value)) => serde_json::from_str(value).ok().as_ref() == Some(item),
-                Some(("i", place)) => place.parse() == Ok(index),
+                Some(("i", position)) => position.parse() == Ok(index),
                 _ => false,
             };
             let owned = items.iter().enumerate().filter_map(|(index, item)| {
                 let mut fields = fields.iter();
-                let (name, fields) = fields.find(|(name, _)| is_named(index, item, name))?;
+                let (name, fields) = fields.find(|(name, _)| matches_item(index, item, name))?;
                 let mut owned = part(item, fields)?;
                 // The keys of an item identify it, so keep them.
                 if let (Some(keys), Value::Object(owned)) = (name.strip_prefix("k:"), &mut owned) {
@@ -135,18 +138,18 @@ fn has_keys(item: &Value, keys: &str) -> bool {
             .all(|(name, value)| item.get(name) == Some(value))
 }
 
-/// Merges `over` into `base`. Lists are replaced.
-fn merge(base: &mut Value, over: Value) {
-    match (base, over) {
-        (Value::Object(base), Value::Object(over)) => {
-            for (name, value) in over {
+/// Merges `overlay` into `base`. Lists are replaced.
+fn merge(base: &mut Value, overlay: Value) {
+    match (base, overlay) {
+        (Value::Object(base), Value::Object(overlay)) => {
+            for (name, value) in overlay {
                 match base.get_mut(&name) {
-                    Some(known) => merge(known, value),
+                    Some(existing) => merge(existing, value),
                     None => drop(base.insert(name, value)),
                 }
             }
         }
-        (base, over) => *base = over,
+        (base, overlay) => *base = overlay,
     }
 }
 
@@ -195,11 +198,11 @@ mod tests {
         json!({"manager": manager, "operation": operation, "apiVersion": version, "time": time, "fieldsType": "FieldsV1", "fieldsV1": fields})
     }
 
-    fn hand_over(entries: &[Value]) -> String {
+    fn transfer(entries: &[Value]) -> String {
         let object = json!({"metadata": {"managedFields": entries}});
-        let handed = handed_over(&object, |manager| manager.starts_with("old"), "new");
+        let transferred = transfer_ownership(&object, |manager| manager.starts_with("old"), "new");
         let mut lines = String::new();
-        for entry in handed
+        for entry in transferred
             .iter()
             .flat_map(|entries| entries.as_array().into_iter().flatten())
         {
@@ -217,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_are_handed_over() {
+    fn fields_are_transferred_to_the_new_manager() {
         let mut status = entry("old-a", "Update", "v1", "3", json!({"f:status": {}}));
         status["subresource"] = json!("status");
         let entries = [
@@ -252,7 +255,7 @@ mod tests {
             old-a Update v1 3 {"f:status":{}}
             new Apply v1 3 {"f:data":{".":{},"f:a":{},"f:b":{},"f:own":{}}}
         "#]]
-        .assert_eq(&hand_over(&entries));
+        .assert_eq(&transfer(&entries));
         // The latest write determines the API version of the fields.
         let entries = [
             entry(
@@ -273,14 +276,14 @@ mod tests {
         expect![[r#"
             new Apply v1 2 {"f:spec":{"f:late":{}}}
         "#]]
-        .assert_eq(&hand_over(&entries));
-        expect![[""]].assert_eq(&hand_over(&[entry(
+        .assert_eq(&transfer(&entries));
+        expect![[""]].assert_eq(&transfer(&[entry(
             "other",
             "Update",
             "v1",
             "1",
             json!({"f:data": {}}),
         )]));
-        expect![[""]].assert_eq(&hand_over(&[]));
+        expect![[""]].assert_eq(&transfer(&[]));
     }
 }

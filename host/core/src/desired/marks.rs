@@ -126,7 +126,7 @@ impl Marks<'_> {
     ///
     /// # Errors
     /// Fails if the document is not a JSON object.
-    pub fn put_on(
+    pub fn apply_to(
         &self,
         object: &Document,
         version: Option<&str>,
@@ -189,8 +189,9 @@ impl<'a> Field<'a> {
 /// Returns the first reserved label or annotation on an object, if any.
 #[must_use]
 pub fn reserved_in(object: &Value) -> Option<&'static str> {
-    let has = |name: &&str| label(object, name).is_some() || annotation(object, name).is_some();
-    RESERVED.into_iter().find(has)
+    let is_present =
+        |name: &&str| label(object, name).is_some() || annotation(object, name).is_some();
+    RESERVED.into_iter().find(is_present)
 }
 
 /// Returns whether an object is marked as about to be pruned.
@@ -271,7 +272,7 @@ mod tests {
             digest: "d",
         };
         let object = Document::of(&object).unwrap();
-        marks.put_on(&object, None).unwrap().to_value()
+        marks.apply_to(&object, None).unwrap().to_value()
     }
 
     #[expect(

@@ -19,7 +19,7 @@ pub(super) enum Wait {
 }
 
 /// Returns the creations that are blocked only by updates that in turn wait for them, directly or indirectly.
-pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
+pub(super) fn deadlocked_creations(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
     let unready = |index: usize| {
         let order = match waits.get(index) {
             Some(Wait::Create) => graph.provision(),
@@ -29,13 +29,13 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
         order.dependencies(index).iter().copied().filter(is_unready)
     };
     let is_waiting = |index: &usize| matches!(waits.get(*index), Some(Wait::Create | Wait::Update));
-    let all: Vec<usize> = (0..waits.len()).filter(is_waiting).collect();
-    if all.is_empty() {
+    let waiting: Vec<usize> = (0..waits.len()).filter(is_waiting).collect();
+    if waiting.is_empty() {
         return Vec::new();
     }
     let mut forward: Vec<Vec<usize>> = vec![Vec::new(); waits.len()];
     let mut backward = forward.clone();
-    for index in &all {
+    for index in &waiting {
         for dependency in unready(*index) {
             if let (Some(forward), Some(backward)) =
                 (forward.get_mut(*index), backward.get_mut(dependency))
@@ -45,17 +45,17 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
             }
         }
     }
-    let mut is_left: Vec<bool> = (0..waits.len()).map(|index| is_waiting(&index)).collect();
+    let mut is_remaining: Vec<bool> = (0..waits.len()).map(|index| is_waiting(&index)).collect();
     // These entries can progress without help, and so can everything that waits for them.
-    remove_with_dependents(&mut is_left, &backward, |index| {
+    remove_with_dependents(&mut is_remaining, &backward, |index| {
         let mut dependencies = forward.get(index).into_iter().flatten().peekable();
         dependencies.peek().is_none() || dependencies.any(|index| !is_waiting(index))
     });
     // An entry that nothing waits for may be blocked by a cycle, but is not part of it.
     let mut dependents = vec![0usize; waits.len()];
-    for index in all
+    for index in waiting
         .iter()
-        .filter(|index| is_left.get(**index) == Some(&true))
+        .filter(|index| is_remaining.get(**index) == Some(&true))
     {
         for dependency in forward.get(*index).into_iter().flatten() {
             if let Some(dependents) = dependents.get_mut(*dependency) {
@@ -63,14 +63,16 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
             }
         }
     }
-    let mut free: Vec<usize> = all
+    let mut free: Vec<usize> = waiting
         .iter()
         .copied()
-        .filter(|index| is_left.get(*index) == Some(&true) && dependents.get(*index) == Some(&0))
+        .filter(|index| {
+            is_remaining.get(*index) == Some(&true) && dependents.get(*index) == Some(&0)
+        })
         .collect();
     while let Some(index) = free.pop() {
-        if let Some(is_left) = is_left.get_mut(index) {
-            *is_left = false;
+        if let Some(is_remaining) = is_remaining.get_mut(index) {
+            *is_remaining = false;
         }
         for dependency in forward.get(index).into_iter().flatten() {
             if let Some(dependents) = dependents.get_mut(*dependency) {
@@ -82,25 +84,26 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
         }
     }
     let is_creation = |index: &usize| waits.get(*index) == Some(&Wait::Create);
-    all.into_iter()
-        .filter(|index| is_left.get(*index) == Some(&true) && is_creation(index))
+    waiting
+        .into_iter()
+        .filter(|index| is_remaining.get(*index) == Some(&true) && is_creation(index))
         .filter(|index| !forward.get(*index).into_iter().flatten().any(is_creation))
         .collect()
 }
 
 /// Removes the matching entries and, transitively, all entries that wait for a removed entry.
 fn remove_with_dependents(
-    is_left: &mut [bool],
+    is_remaining: &mut [bool],
     backward: &[Vec<usize>],
     matches: impl Fn(usize) -> bool,
 ) {
-    let mut removed: Vec<usize> = (is_left.iter().enumerate())
-        .filter(|(index, is_left)| **is_left && matches(*index))
+    let mut removed: Vec<usize> = (is_remaining.iter().enumerate())
+        .filter(|(index, is_remaining)| **is_remaining && matches(*index))
         .map(|(index, _)| index)
         .collect();
     while let Some(index) = removed.pop() {
-        match is_left.get_mut(index) {
-            Some(is_left) if *is_left => *is_left = false,
+        match is_remaining.get_mut(index) {
+            Some(is_remaining) if *is_remaining => *is_remaining = false,
             _ => continue,
         }
         removed.extend(backward.get(index).into_iter().flatten());

@@ -77,25 +77,25 @@ pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     for (key, known) in input.members.all() {
         removal.push(key, known);
     }
-    let held = |removal: Removal<'_>, state| Deletion {
+    let on_hold = |removal: Removal<'_>, state| Deletion {
         actions: Vec::new(),
         members: removal.hold(),
         state,
         wake_at: None,
     };
     if input.policy == TerminationPolicy::DoNotTerminate {
-        return held(removal, DeletionState::Refused);
+        return on_hold(removal, DeletionState::Refused);
     }
     if !input.is_prepared {
-        return held(removal, DeletionState::Preparing);
+        return on_hold(removal, DeletionState::Preparing);
     }
     let (mut actions, mut wake) = (Vec::new(), Wake::default());
     let mut budget = Budget::new(input.parallel, input.members);
     let members = removal.run(&mut actions, &mut budget, &mut wake);
-    let is_moving = members
+    let is_progressing = members
         .iter()
         .any(|(_, state)| matches!(state, RemovalState::Busy | RemovalState::Waiting(_)));
-    let state = match (members.is_empty(), is_moving) {
+    let state = match (members.is_empty(), is_progressing) {
         (true, _) => DeletionState::Complete,
         (false, true) => DeletionState::Progressing,
         (false, false) => DeletionState::Failed,

@@ -20,7 +20,7 @@ use crate::request::group_of;
 /// objects without `status.observedGeneration`, whose conditions may still describe the state before that write.
 #[must_use]
 pub fn health(object: &Value, is_status_older: bool) -> Health {
-    if let Some(health) = unobserved(object).or_else(|| declared(object)) {
+    if let Some(health) = unobserved(object).or_else(|| by_generic_conditions(object)) {
         return health;
     }
     let group = group_of(text(object, "/apiVersion"));
@@ -57,7 +57,7 @@ fn unobserved(object: &Value) -> Option<Health> {
 }
 
 /// Returns the health according to the generic `Stalled` and `Reconciling` conditions, which apply to every kind.
-fn declared(object: &Value) -> Option<Health> {
+fn by_generic_conditions(object: &Value) -> Option<Health> {
     let stalled = condition(object, "Stalled").filter(|condition| condition.is("True"));
     let reconciling = condition(object, "Reconciling").filter(|condition| condition.is("True"));
     match (stalled, reconciling) {
@@ -103,14 +103,18 @@ fn status(object: &Value, field: &str) -> i64 {
 }
 
 /// Returns `Health::Waiting` if fewer than all replicas have reached a stage.
-fn behind(reached: i64, wanted: i64, stage: &str) -> Option<Health> {
-    (reached < wanted)
-        .then(|| Health::Waiting(format!("{reached} of {wanted} replicas are {stage}")))
+fn shortfall(reached: i64, desired: i64, stage: &str) -> Option<Health> {
+    (reached < desired)
+        .then(|| Health::Waiting(format!("{reached} of {desired} replicas are {stage}")))
 }
 
-fn surplus(replicas: i64, wanted: i64, what: &str) -> Option<Health> {
-    let surplus = replicas - wanted;
-    (surplus > 0).then(|| Health::Waiting(format!("{surplus} {what} replicas are still running")))
+fn surplus(replicas: i64, desired: i64, description: &str) -> Option<Health> {
+    let surplus = replicas - desired;
+    (surplus > 0).then(|| {
+        Health::Waiting(format!(
+            "{surplus} {description} replicas are still running"
+        ))
+    })
 }
 
 fn by_condition(object: &Value, kind: &str) -> Health {
@@ -172,23 +176,23 @@ fn volume_claim(object: &Value) -> Health {
 }
 
 fn service(object: &Value) -> Health {
-    let is_balanced = text(object, "/spec/type") == "LoadBalancer";
-    if is_balanced && text(object, "/spec/clusterIP").is_empty() {
+    let is_load_balancer = text(object, "/spec/type") == "LoadBalancer";
+    if is_load_balancer && text(object, "/spec/clusterIP").is_empty() {
         return Health::Waiting("the Service has no cluster IP".to_owned());
     }
     Health::Ready
 }
 
 fn replica_set(object: &Value) -> Health {
-    let wanted = number(object, "/spec/replicas").unwrap_or(1);
+    let desired = number(object, "/spec/replicas").unwrap_or(1);
     let failure = condition(object, "ReplicaFailure").filter(|condition| condition.is("True"));
     if let Some(failure) = failure {
         return Health::Waiting(failure.message());
     }
-    (behind(status(object, "fullyLabeledReplicas"), wanted, "labeled"))
-        .or_else(|| behind(status(object, "availableReplicas"), wanted, "available"))
-        .or_else(|| behind(status(object, "readyReplicas"), wanted, "ready"))
-        .or_else(|| surplus(status(object, "replicas"), wanted, "surplus"))
+    (shortfall(status(object, "fullyLabeledReplicas"), desired, "labeled"))
+        .or_else(|| shortfall(status(object, "availableReplicas"), desired, "available"))
+        .or_else(|| shortfall(status(object, "readyReplicas"), desired, "ready"))
+        .or_else(|| surplus(status(object, "replicas"), desired, "surplus"))
         .unwrap_or(Health::Ready)
 }
 
@@ -199,20 +203,21 @@ fn deployment(object: &Value) -> Health {
     {
         return Health::Failed(progressing.message());
     }
-    let wanted = number(object, "/spec/replicas").unwrap_or(1);
+    let desired = number(object, "/spec/replicas").unwrap_or(1);
     let replicas = status(object, "replicas");
     let updated = status(object, "updatedReplicas");
-    (behind(replicas, wanted, "created"))
-        .or_else(|| behind(updated, wanted, "updated"))
+    (shortfall(replicas, desired, "created"))
+        .or_else(|| shortfall(updated, desired, "updated"))
         .or_else(|| surplus(replicas, updated, "outdated"))
-        .or_else(|| behind(status(object, "availableReplicas"), updated, "available"))
-        .or_else(|| behind(status(object, "readyReplicas"), wanted, "ready"))
+        .or_else(|| shortfall(status(object, "availableReplicas"), updated, "available"))
+        .or_else(|| shortfall(status(object, "readyReplicas"), desired, "ready"))
         .or_else(|| {
             // The `Progressing` condition exists only if the Deployment has a progress deadline.
-            let is_new = progressing
+            let is_rolling_out = progressing
                 .as_ref()
                 .is_some_and(|progressing| progressing.reason() != "NewReplicaSetAvailable");
-            is_new.then(|| Health::Waiting("the new ReplicaSet is not available".to_owned()))
+            is_rolling_out
+                .then(|| Health::Waiting("the new ReplicaSet is not available".to_owned()))
         })
         .unwrap_or_else(|| by_condition(object, "Available"))
 }
@@ -221,22 +226,22 @@ fn stateful_set(object: &Value) -> Health {
     if text(object, "/spec/updateStrategy/type") == "OnDelete" {
         return Health::Ready;
     }
-    let wanted = number(object, "/spec/replicas").unwrap_or(1);
+    let desired = number(object, "/spec/replicas").unwrap_or(1);
     let replicas = status(object, "replicas");
     let partition = number(object, "/spec/updateStrategy/rollingUpdate/partition").unwrap_or(0);
     let updated = status(object, "updatedReplicas");
-    let waits = (behind(replicas, wanted, "created"))
-        .or_else(|| behind(status(object, "readyReplicas"), wanted, "ready"))
-        .or_else(|| surplus(replicas, wanted, "surplus"));
-    if let Some(waits) = waits {
-        return waits;
+    let waiting = (shortfall(replicas, desired, "created"))
+        .or_else(|| shortfall(status(object, "readyReplicas"), desired, "ready"))
+        .or_else(|| surplus(replicas, desired, "surplus"));
+    if let Some(waiting) = waiting {
+        return waiting;
     }
     if partition > 0 {
-        let to_update = (wanted - partition).max(0);
-        return behind(updated, to_update, "updated").unwrap_or(Health::Ready);
+        let to_update = (desired - partition).max(0);
+        return shortfall(updated, to_update, "updated").unwrap_or(Health::Ready);
     }
     if text(object, "/status/currentRevision") != text(object, "/status/updateRevision") {
-        return behind(updated, wanted, "updated")
+        return shortfall(updated, desired, "updated")
             .unwrap_or_else(|| Health::Waiting("the update is not complete".to_owned()));
     }
     Health::Ready
@@ -246,15 +251,15 @@ fn daemon_set(object: &Value) -> Health {
     if number(object, "/status/observedGeneration").is_none() {
         return Health::Waiting("its controller has not seen it".to_owned());
     }
-    let wanted = status(object, "desiredNumberScheduled");
-    (behind(
+    let desired = status(object, "desiredNumberScheduled");
+    (shortfall(
         status(object, "currentNumberScheduled"),
-        wanted,
+        desired,
         "scheduled",
     ))
-    .or_else(|| behind(status(object, "updatedNumberScheduled"), wanted, "updated"))
-    .or_else(|| behind(status(object, "numberAvailable"), wanted, "available"))
-    .or_else(|| behind(status(object, "numberReady"), wanted, "ready"))
+    .or_else(|| shortfall(status(object, "updatedNumberScheduled"), desired, "updated"))
+    .or_else(|| shortfall(status(object, "numberAvailable"), desired, "available"))
+    .or_else(|| shortfall(status(object, "numberReady"), desired, "ready"))
     .unwrap_or(Health::Ready)
 }
 
@@ -264,9 +269,9 @@ fn job(object: &Value) -> Health {
         (Some(_), _) => Health::Ready,
         (None, Some(failed)) => Health::Failed(failed.message()),
         (None, None) => {
-            let wanted = number(object, "/spec/completions").unwrap_or(1);
+            let desired = number(object, "/spec/completions").unwrap_or(1);
             let reached = status(object, "succeeded");
-            Health::Waiting(format!("{reached} of {wanted} completions are reached"))
+            Health::Waiting(format!("{reached} of {desired} completions are reached"))
         }
     }
 }

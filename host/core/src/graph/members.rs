@@ -76,7 +76,7 @@ impl Members {
     pub fn get_mut(&mut self, key: &MemberKey) -> &mut KnownMember {
         match self.known.raw_entry_mut_v1().from_key(key) {
             RawEntryMut::Occupied(known) => known.into_mut(),
-            RawEntryMut::Vacant(place) => place.insert(key.clone(), KnownMember::default()).1,
+            RawEntryMut::Vacant(vacant) => vacant.insert(key.clone(), KnownMember::default()).1,
         }
     }
 
@@ -139,7 +139,7 @@ impl Members {
     pub fn arrange(&mut self, graph: &Graph) {
         // Members added since the last arrangement already follow the members with entries.
         if !(self.arranged_for.as_ref()).is_some_and(|known| Arc::ptr_eq(known, &graph.identity)) {
-            self.put_first(graph);
+            self.move_entries_to_front(graph);
         }
         for index in (self.entries..self.known.len()).rev() {
             let is_unknown = |(_, known): (&MemberKey, &KnownMember)| known.member.is_none();
@@ -150,22 +150,22 @@ impl Members {
     }
 
     /// Moves each entry's member to the index of that entry.
-    fn put_first(&mut self, graph: &Graph) {
+    fn move_entries_to_front(&mut self, graph: &Graph) {
         let entries = graph.entries();
         for (index, entry) in entries.iter().enumerate() {
-            let is_there = |(key, _): (&MemberKey, &KnownMember)| *key == entry.key;
-            if self.known.get_index(index).is_some_and(is_there) {
+            let is_in_position = |(key, _): (&MemberKey, &KnownMember)| *key == entry.key;
+            if self.known.get_index(index).is_some_and(is_in_position) {
                 continue;
             }
-            let at = match self.known.entry(entry.key.clone()) {
+            let position = match self.known.entry(entry.key.clone()) {
                 At::Occupied(found) => found.index(),
                 At::Vacant(vacant) => {
-                    let at = vacant.index();
+                    let position = vacant.index();
                     vacant.insert(KnownMember::default());
-                    at
+                    position
                 }
             };
-            self.known.swap_indices(at, index);
+            self.known.swap_indices(position, index);
         }
         self.entries = entries.len();
         self.arranged_for = Some(graph.identity.clone());
@@ -187,7 +187,7 @@ impl Members {
     }
 
     /// Returns the number of actions in flight.
-    pub(super) fn busy(&self) -> usize {
+    pub(super) fn in_flight(&self) -> usize {
         let known = self.known.values();
         known.filter(|known| known.observation.is_busy).count()
     }

@@ -54,25 +54,25 @@ impl fmt::Display for ObjectError {
 /// Fails on the first field that is missing or not allowed.
 pub fn describe(object: &Value) -> Result<DescribedObject, ObjectError> {
     let text = |path: &str| field::text(object, path);
-    let needed = |path: &str, field| match text(path) {
+    let required = |path: &str, field| match text(path) {
         "" => Err(ObjectError::Missing(field)),
         text => Ok(text.to_owned()),
     };
-    let api_version = needed("/apiVersion", "apiVersion")?;
-    let kind = needed("/kind", "kind")?;
+    let api_version = required("/apiVersion", "apiVersion")?;
+    let kind = required("/kind", "kind")?;
     if kind.ends_with("List") && object.get("items").is_some_and(Value::is_array) {
         return Err(ObjectError::List { kind });
     }
     if text("/metadata/name").is_empty() && !text("/metadata/generateName").is_empty() {
         return Err(ObjectError::GeneratedName);
     }
-    let name = needed("/metadata/name", "metadata.name")?;
+    let name = required("/metadata/name", "metadata.name")?;
     let group = group_of(&api_version);
     let provides = match (group, kind.as_str()) {
         ("", "Namespace") => Some(Provides::Namespace(name.clone())),
         ("apiextensions.k8s.io", "CustomResourceDefinition") => Some(Provides::Kind {
-            group: needed("/spec/group", "spec.group")?,
-            kind: needed("/spec/names/kind", "spec.names.kind")?,
+            group: required("/spec/group", "spec.group")?,
+            kind: required("/spec/names/kind", "spec.names.kind")?,
         }),
         _ => None,
     };
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn documents_that_cannot_be_found_again_are_refused() {
+    fn documents_without_an_identity_are_rejected() {
         check(
             json!([]),
             expect!["the object needs `apiVersion`, a non-empty string"],

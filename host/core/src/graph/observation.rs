@@ -101,9 +101,9 @@ pub enum RejectionKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RetryStatus {
     /// The action may be retried now.
-    Over,
+    Due,
     /// The action may be retried at this time.
-    Until(Timestamp),
+    DueAt(Timestamp),
     /// A retry cannot succeed.
     Final,
 }
@@ -111,8 +111,8 @@ pub(super) enum RetryStatus {
 impl Rejection {
     pub(super) fn retry_status(&self, now: Timestamp) -> RetryStatus {
         match self.kind {
-            RejectionKind::RetryAt(at) if at <= now => RetryStatus::Over,
-            RejectionKind::RetryAt(at) => RetryStatus::Until(at),
+            RejectionKind::RetryAt(at) if at <= now => RetryStatus::Due,
+            RejectionKind::RetryAt(at) => RetryStatus::DueAt(at),
             RejectionKind::Immutable | RejectionKind::Permanent => RetryStatus::Final,
         }
     }

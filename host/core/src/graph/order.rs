@@ -88,16 +88,16 @@ struct AdjacencyList {
 }
 
 impl AdjacencyList {
-    fn with_capacity(nodes: usize, neighbours: usize) -> Self {
+    fn with_capacity(nodes: usize, neighbors: usize) -> Self {
         Self {
             ends: Vec::with_capacity(nodes),
-            nodes: Vec::with_capacity(neighbours),
+            nodes: Vec::with_capacity(neighbors),
         }
     }
 
     /// Adds a node with these neighbors.
-    fn push(&mut self, neighbours: &[usize]) {
-        self.nodes.extend_from_slice(neighbours);
+    fn push(&mut self, neighbors: &[usize]) {
+        self.nodes.extend_from_slice(neighbors);
         self.ends.push(self.nodes.len());
     }
 
@@ -106,46 +106,46 @@ impl AdjacencyList {
         self.ends.len()
     }
 
-    fn of(&self, index: usize) -> &[usize] {
+    fn neighbors_of(&self, index: usize) -> &[usize] {
         let start = match index {
             0 => Some(0),
             _ => self.ends.get(index - 1).copied(),
         };
         let range = start.zip(self.ends.get(index).copied());
-        let neighbours = range.and_then(|(start, end)| self.nodes.get(start..end));
-        neighbours.unwrap_or_default()
+        let neighbors = range.and_then(|(start, end)| self.nodes.get(start..end));
+        neighbors.unwrap_or_default()
     }
 
     fn iter(&self) -> impl Iterator<Item = &[usize]> {
-        (0..self.len()).map(|index| self.of(index))
+        (0..self.len()).map(|index| self.neighbors_of(index))
     }
 
     /// Returns the lists with every edge reversed. Neighbors that are out of range are skipped.
     fn reversed(&self) -> Self {
-        let mut places = vec![0_usize; self.len()];
-        for neighbour in &self.nodes {
-            if let Some(number) = places.get_mut(*neighbour) {
-                *number += 1;
+        let mut offsets = vec![0_usize; self.len()];
+        for neighbor in &self.nodes {
+            if let Some(count) = offsets.get_mut(*neighbor) {
+                *count += 1;
             }
         }
         let mut end = 0;
         let mut ends = Vec::with_capacity(self.len());
-        for place in &mut places {
+        for offset in &mut offsets {
             let start = end;
-            end += *place;
+            end += *offset;
             ends.push(end);
-            *place = start;
+            *offset = start;
         }
         let mut nodes = vec![0; end];
-        for (index, neighbours) in self.iter().enumerate() {
-            for neighbour in neighbours {
-                let Some(place) = places.get_mut(*neighbour) else {
+        for (index, neighbors) in self.iter().enumerate() {
+            for neighbor in neighbors {
+                let Some(offset) = offsets.get_mut(*neighbor) else {
                     continue;
                 };
-                if let Some(node) = nodes.get_mut(*place) {
+                if let Some(node) = nodes.get_mut(*offset) {
                     *node = index;
                 }
-                *place += 1;
+                *offset += 1;
             }
         }
         Self { ends, nodes }
@@ -163,23 +163,25 @@ impl Order {
             let name = nodes.get(index).map_or("", |node| node.name).to_owned();
             OrderError::Duplicate { name }
         })?;
-        let wanted = nodes.iter().flat_map(|node| node.depends_on);
-        let mut found = names.find_all(wanted.map(String::as_str)).into_iter();
+        let dependency_names = nodes.iter().flat_map(|node| node.depends_on);
+        let mut found = names
+            .find_all(dependency_names.map(String::as_str))
+            .into_iter();
         let mut dependencies = AdjacencyList::with_capacity(nodes.len(), found.len());
-        let mut own = Vec::new();
+        let mut indexes = Vec::new();
         for node in &nodes {
-            own.clear();
+            indexes.clear();
             for index in found.by_ref().take(node.depends_on.len()) {
-                own.push(index.map_err(|dependency| OrderError::Unknown {
+                indexes.push(index.map_err(|dependency| OrderError::Unknown {
                     name: node.name.to_owned(),
                     dependency: dependency.to_owned(),
                 })?);
             }
-            own.sort_unstable();
-            own.dedup();
-            dependencies.push(&own);
+            indexes.sort_unstable();
+            indexes.dedup();
+            dependencies.push(&indexes);
         }
-        Self::of_neighbours(dependencies).map_err(|path| OrderError::Cycle {
+        Self::from_adjacency(dependencies).map_err(|path| OrderError::Cycle {
             path: path
                 .into_iter()
                 .filter_map(|index| nodes.get(index))
@@ -193,15 +195,15 @@ impl Order {
     /// # Errors
     /// Fails with the indexes of a cycle. Each depends on the next, and the last depends on the first.
     pub fn of_indexes(dependencies: &[Vec<usize>]) -> Result<Self, Vec<usize>> {
-        let number = dependencies.iter().map(Vec::len).sum();
-        let mut neighbours = AdjacencyList::with_capacity(dependencies.len(), number);
-        for own in dependencies {
-            neighbours.push(own);
+        let count = dependencies.iter().map(Vec::len).sum();
+        let mut neighbors = AdjacencyList::with_capacity(dependencies.len(), count);
+        for indexes in dependencies {
+            neighbors.push(indexes);
         }
-        Self::of_neighbours(neighbours)
+        Self::from_adjacency(neighbors)
     }
 
-    fn of_neighbours(dependencies: AdjacencyList) -> Result<Self, Vec<usize>> {
+    fn from_adjacency(dependencies: AdjacencyList) -> Result<Self, Vec<usize>> {
         let dependents = dependencies.reversed();
         let sorted = sorted(&dependencies, &dependents);
         if sorted.len() < dependencies.len() {
@@ -223,34 +225,34 @@ impl Order {
     /// Returns the nodes that a node depends on, in ascending order.
     #[must_use]
     pub fn dependencies(&self, index: usize) -> &[usize] {
-        self.dependencies.of(index)
+        self.dependencies.neighbors_of(index)
     }
 
     /// Returns the nodes that depend on a node, in ascending order.
     #[must_use]
     pub fn dependents(&self, index: usize) -> &[usize] {
-        self.dependents.of(index)
+        self.dependents.neighbors_of(index)
     }
 
     /// Returns the waves in which nodes can be created. Each node is as early as its dependencies allow.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
-        waves(&self.wave_of_each())
+        waves(&self.wave_by_node())
     }
 
     /// Returns the waves in which nodes can be deleted. Each node is as early as its dependents allow.
     #[must_use]
     pub fn deletion_waves(&self) -> Vec<Vec<usize>> {
-        waves(&self.deletion_wave_of_each())
+        waves(&self.deletion_wave_by_node())
     }
 
     /// Returns the creation wave of each node.
-    pub(super) fn wave_of_each(&self) -> Vec<u32> {
+    pub(super) fn wave_by_node(&self) -> Vec<u32> {
         layers(self.sorted.iter().copied(), &self.dependencies)
     }
 
     /// Returns the deletion wave of each node.
-    pub(super) fn deletion_wave_of_each(&self) -> Vec<u32> {
+    pub(super) fn deletion_wave_by_node(&self) -> Vec<u32> {
         layers(self.sorted.iter().rev().copied(), &self.dependents)
     }
 }
@@ -266,7 +268,7 @@ fn sorted(dependencies: &AdjacencyList, dependents: &AdjacencyList) -> Vec<usize
     let mut sorted = Vec::with_capacity(missing.len());
     while let Some(Reverse(index)) = free.pop() {
         sorted.push(index);
-        for dependent in dependents.of(index) {
+        for dependent in dependents.neighbors_of(index) {
             if let Some(missing) = missing.get_mut(*dependent) {
                 *missing -= 1;
                 if *missing == 0 {
@@ -287,22 +289,22 @@ fn find_cycle(dependencies: &AdjacencyList, sorted: &[usize]) -> Vec<usize> {
             *is_sorted = true;
         }
     }
-    let is_left = |index: &usize| is_sorted.get(*index) == Some(&false);
+    let is_unsorted = |index: &usize| is_sorted.get(*index) == Some(&false);
     let next = |index: usize| {
-        let mut own = dependencies.of(index).iter().copied();
-        own.find(is_left)
+        let mut candidates = dependencies.neighbors_of(index).iter().copied();
+        candidates.find(is_unsorted)
     };
     let mut path = Vec::new();
-    let mut places: HashMap<usize, usize> = HashMap::new();
-    let mut at = (0..dependencies.len()).find(is_left);
-    while let Some(index) = at {
-        if let Some(place) = places.get(&index) {
-            path.drain(..place);
+    let mut positions: HashMap<usize, usize> = HashMap::new();
+    let mut current = (0..dependencies.len()).find(is_unsorted);
+    while let Some(index) = current {
+        if let Some(position) = positions.get(&index) {
+            path.drain(..position);
             break;
         }
-        places.insert(index, path.len());
+        positions.insert(index, path.len());
         path.push(index);
-        at = next(index);
+        current = next(index);
     }
     path
 }
@@ -311,22 +313,22 @@ fn find_cycle(dependencies: &AdjacencyList, sorted: &[usize]) -> Vec<usize> {
 fn layers(sorted: impl Iterator<Item = usize>, before: &AdjacencyList) -> Vec<u32> {
     let mut layer_of = vec![0; before.len()];
     for index in sorted {
-        let before = before.of(index).iter();
+        let before = before.neighbors_of(index).iter();
         let layer = before
             .filter_map(|before| layer_of.get(*before))
             .max()
             .map_or(0, |last: &u32| last.saturating_add(1));
-        if let Some(own) = layer_of.get_mut(index) {
-            *own = layer;
+        if let Some(slot) = layer_of.get_mut(index) {
+            *slot = layer;
         }
     }
     layer_of
 }
 
 /// Returns the nodes of each wave, in ascending order.
-fn waves(wave_of_each: &[u32]) -> Vec<Vec<usize>> {
+fn waves(wave_by_node: &[u32]) -> Vec<Vec<usize>> {
     let mut waves: Vec<Vec<usize>> = Vec::new();
-    for (index, wave) in wave_of_each.iter().enumerate() {
+    for (index, wave) in wave_by_node.iter().enumerate() {
         let wave = usize::try_from(*wave).unwrap_or(usize::MAX);
         if waves.len() <= wave {
             waves.resize_with(wave + 1, Vec::new);

@@ -39,7 +39,7 @@ pub enum Pruning {
         /// The percentage of the members in the inventory.
         percent: u8,
         /// The number of pruned members from which the limit applies. Pruning fewer is always allowed.
-        from: usize,
+        threshold: usize,
     },
     /// No limit, because a person confirmed the prune.
     Confirmed,
@@ -165,9 +165,9 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         update_inventory(graph, (index, entry), member, observation, &mut actions);
         steps.push(step(entry, member, observation, input, &mut wake));
     }
-    let freed = if graph.has_orders() {
+    let deadlocked = if graph.has_orders() {
         let waits: Vec<Wait> = steps.iter().map(Step::wait).collect();
-        contradiction::freed(graph, &waits)
+        contradiction::deadlocked_creations(graph, &waits)
     } else {
         Vec::new()
     };
@@ -179,7 +179,7 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             _ => graph.update(),
         };
         let blocker = || {
-            if freed.binary_search(&index).is_ok() {
+            if deadlocked.binary_search(&index).is_ok() {
                 return None;
             }
             let mut dependencies = order.dependencies(index).iter().copied();
@@ -259,7 +259,7 @@ fn set_state(
         || removals
             .iter()
             .any(|(_, state)| matches!(state, RemovalState::Failed(_)));
-    let is_moving = !actions.is_empty()
+    let is_progressing = !actions.is_empty()
         || entries.iter().any(|state| {
             matches!(
                 state,
@@ -270,7 +270,7 @@ fn set_state(
             .iter()
             .any(|(_, state)| matches!(state, RemovalState::Busy | RemovalState::Waiting(_)));
     let is_ready = entries.iter().all(|state| *state == EntryState::Ready);
-    match (is_moving, is_failed) {
+    match (is_progressing, is_failed) {
         (false, true) => SetState::Failed,
         (false, false) if is_ready && is_pruned => SetState::Ready,
         _ => SetState::Progressing,
@@ -282,9 +282,10 @@ impl Pruning {
         match self {
             Self::Confirmed => true,
             Self::Suspended => pruned == 0,
-            Self::UpTo { percent, from } => {
-                pruned < from || pruned * 100 <= members * usize::from(percent)
-            }
+            Self::UpTo {
+                percent,
+                threshold: from,
+            } => pruned < from || pruned * 100 <= members * usize::from(percent),
         }
     }
 }
@@ -295,13 +296,13 @@ pub(super) struct Budget(usize);
 
 impl Budget {
     pub(super) fn new(parallel: usize, members: &Members) -> Self {
-        Self(parallel.saturating_sub(members.busy()))
+        Self(parallel.saturating_sub(members.in_flight()))
     }
 
     /// Adds an action if the budget allows another.
     pub(super) fn spend(&mut self, actions: &mut Vec<Action>, action: impl FnOnce() -> Action) {
-        if let Some(left) = self.0.checked_sub(1) {
-            self.0 = left;
+        if let Some(remaining) = self.0.checked_sub(1) {
+            self.0 = remaining;
             actions.push(action());
         }
     }
@@ -353,16 +354,16 @@ impl Step {
 enum Ownership {
     /// The member belongs to this set. `is_labelled` is true if it also carries the set's labels.
     Ours {
-        is_labelled: bool,
+        is_labeled: bool,
     },
-    Free,
+    Unowned,
     Foreign(String),
 }
 
-fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership {
+fn ownership(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership {
     match (&present.owner, member) {
         (MemberOwner::ThisSet { .. }, Some(member)) if present.carries_nonce_of(member) => {
-            Ownership::Ours { is_labelled: true }
+            Ownership::Ours { is_labeled: true }
         }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
             "{} carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`",
@@ -373,9 +374,9 @@ fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership
             entry.key
         )),
         (MemberOwner::Unowned, Some(member)) if member.uid.as_ref() == Some(&present.uid) => {
-            Ownership::Ours { is_labelled: false }
+            Ownership::Ours { is_labeled: false }
         }
-        (MemberOwner::Unowned, _) => Ownership::Free,
+        (MemberOwner::Unowned, _) => Ownership::Unowned,
     }
 }
 
@@ -392,16 +393,16 @@ fn update_inventory(
         facts.map(|facts| Action::Record(entry.key.clone(), facts))
     };
     let Some(member) = member else {
-        let is_wanted = match &observation.found {
+        let should_record = match &observation.found {
             Found::Absent => true,
             Found::Present(present) => {
                 entry.on_existing == OnExisting::Adopt
                     && !present.is_terminating
-                    && matches!(claim(entry, None, present), Ownership::Free)
+                    && matches!(ownership(entry, None, present), Ownership::Unowned)
             }
             Found::Unknown | Found::NoKind => false,
         };
-        if is_wanted && !observation.is_busy {
+        if should_record && !observation.is_busy {
             actions.extend(record());
         }
         return;
@@ -429,9 +430,12 @@ fn step(
     }
     let present = match &observation.found {
         Found::Unknown => return Step::Unknown,
-        Found::NoKind => return without_kind(entry, input.graph),
+        Found::NoKind => return step_for_unserved_kind(entry, input.graph),
         Found::Absent => {
-            return match (rejected(entry, observation, false, input, wake), member) {
+            return match (
+                step_after_rejection(entry, observation, false, input, wake),
+                member,
+            ) {
                 (Some(step), _) => step,
                 (None, None) => Step::Record,
                 (None, Some(_)) => Step::Write {
@@ -448,10 +452,12 @@ fn step(
             entry.key
         ));
     }
-    let is_labelled = match claim(entry, member, present) {
+    let is_labeled = match ownership(entry, member, present) {
         Ownership::Foreign(reason) => return Step::Failed(reason),
-        Ownership::Ours { is_labelled } => is_labelled,
-        Ownership::Free => match (entry.on_existing, member) {
+        Ownership::Ours {
+            is_labeled: is_labelled,
+        } => is_labelled,
+        Ownership::Unowned => match (entry.on_existing, member) {
             (OnExisting::CreateOnly, _) => return health(entry, present, input.now, wake),
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
@@ -463,17 +469,19 @@ fn step(
             (OnExisting::Adopt, Some(_)) => false,
         },
     };
-    let is_current = is_labelled && !present.differs && !present.is_marked;
+    let is_current = is_labeled && !present.differs && !present.is_marked;
     if is_current || entry.on_existing == OnExisting::CreateOnly {
         return health(entry, present, input.now, wake);
     }
-    rejected(entry, observation, is_labelled, input, wake).unwrap_or_else(|| Step::Write {
-        uid: Some(present.uid.clone()),
-        is_new: false,
+    step_after_rejection(entry, observation, is_labeled, input, wake).unwrap_or_else(|| {
+        Step::Write {
+            uid: Some(present.uid.clone()),
+            is_new: false,
+        }
     })
 }
 
-fn without_kind(entry: &Entry, graph: &Graph) -> Step {
+fn step_for_unserved_kind(entry: &Entry, graph: &Graph) -> Step {
     if graph.provides_kind_of(&entry.key) {
         Step::Waiting(format!(
             "the API server does not serve the kind of {} yet",
@@ -489,17 +497,17 @@ fn without_kind(entry: &Entry, graph: &Graph) -> Step {
 
 /// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. A member is recreated only if it has the
 /// set's labels.
-fn rejected(
+fn step_after_rejection(
     entry: &Entry,
     observation: &Observation,
-    is_labelled: bool,
+    is_labeled: bool,
     input: &PlanInput<'_>,
     wake: &mut Wake,
 ) -> Option<Step> {
     let rejection = observation.rejection.as_ref()?;
     if let (RejectionKind::Immutable, Found::Present(present)) =
         (rejection.kind, &observation.found)
-        && is_labelled
+        && is_labeled
         && entry.on_immutable == OnImmutable::Recreate
     {
         return Some(match input.pruning {
@@ -514,8 +522,8 @@ fn rejected(
     }
     let message = || rejection.message.clone();
     match rejection.retry_status(input.now) {
-        RetryStatus::Over => None,
-        RetryStatus::Until(at) => {
+        RetryStatus::Due => None,
+        RetryStatus::DueAt(at) => {
             wake.at(at);
             Some(Step::Waiting(message()))
         }

@@ -23,13 +23,13 @@ impl<'a, T: Hash + Eq + ?Sized> Positions<'a, T> {
     pub(super) fn of(values: impl Iterator<Item = &'a T>) -> Result<Self, (usize, usize)> {
         let hasher = RandomState::new();
         let values = Vec::from_iter(values.map(|value| (hasher.hash_one(value), value)));
-        let at = |position: &u32| values.get(*position as usize);
+        let value_at = |position: &u32| values.get(*position as usize);
         let mut table = HashTable::with_capacity(values.len());
         for (position, hashed) in (0..).zip(&values) {
-            let hash_at = |other: &u32| at(other).map_or(0, |(hash, _)| *hash);
-            match table.entry(hashed.0, |other| at(other) == Some(hashed), hash_at) {
+            let hash_at = |other: &u32| value_at(other).map_or(0, |(hash, _)| *hash);
+            match table.entry(hashed.0, |other| value_at(other) == Some(hashed), hash_at) {
                 Entry::Occupied(first) => return Err((*first.get() as usize, position as usize)),
-                Entry::Vacant(place) => drop(place.insert(position)),
+                Entry::Vacant(vacant) => drop(vacant.insert(position)),
             }
         }
         Ok(Self {
@@ -42,17 +42,17 @@ impl<'a, T: Hash + Eq + ?Sized> Positions<'a, T> {
     /// Returns the position of each queried value, or the value itself if it is missing from the list.
     pub(super) fn find_all<'w>(
         &self,
-        wanted: impl Iterator<Item = &'w T>,
+        queries: impl Iterator<Item = &'w T>,
     ) -> Vec<Result<usize, &'w T>>
     where
         T: 'w,
     {
-        let wanted = Vec::from_iter(wanted.map(|value| (self.hasher.hash_one(value), value)));
+        let queries = Vec::from_iter(queries.map(|value| (self.hasher.hash_one(value), value)));
         let find = |hashed: (u64, &'w T)| {
-            let is_it = |position: &u32| self.values.get(*position as usize) == Some(&hashed);
-            let position = self.table.find(hashed.0, is_it).ok_or(hashed.1)?;
+            let matches = |position: &u32| self.values.get(*position as usize) == Some(&hashed);
+            let position = self.table.find(hashed.0, matches).ok_or(hashed.1)?;
             Ok(*position as usize)
         };
-        wanted.into_iter().map(find).collect()
+        queries.into_iter().map(find).collect()
     }
 }

@@ -31,16 +31,16 @@ pub(super) struct Removal<'a> {
     policy: TerminationPolicy,
     now: Timestamp,
     /// True if members are marked before they are deleted.
-    marks: bool,
+    marks_first: bool,
     members: Vec<(&'a MemberKey, &'a Member, &'a Observation)>,
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, marks: bool) -> Self {
+    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, marks_first: bool) -> Self {
         Self {
             policy,
             now,
-            marks,
+            marks_first,
             members: Vec::new(),
         }
     }
@@ -88,16 +88,18 @@ impl<'a> Removal<'a> {
         let mut deleted = self
             .members
             .iter()
-            .filter(|(key, member, _)| !is_kept(key, member.facts.on_delete, self.policy));
+            .filter(|(key, member, _)| !is_retained(key, member.facts.on_delete, self.policy));
         let first = deleted.next().map(|(key, member, _)| (*key, member.rank()));
         let mut states = Vec::with_capacity(self.members.len());
         for (key, member, observation) in &self.members {
-            let keeps = is_kept(key, member.facts.on_delete, self.policy);
+            let retains = is_retained(key, member.facts.on_delete, self.policy);
             let state = match first {
-                Some((blocker, rank)) if !keeps && member.rank() > rank => RemovalState::Blocked {
-                    by: blocker.clone(),
-                },
-                _ => self.step((key, member, observation), keeps, actions, budget, wake),
+                Some((blocker, rank)) if !retains && member.rank() > rank => {
+                    RemovalState::Blocked {
+                        by: blocker.clone(),
+                    }
+                }
+                _ => self.step((key, member, observation), retains, actions, budget, wake),
             };
             states.push(((*key).clone(), state));
         }
@@ -112,7 +114,7 @@ impl<'a> Removal<'a> {
     fn step(
         &self,
         (key, member, observation): (&MemberKey, &Member, &Observation),
-        keeps: bool,
+        retains: bool,
         actions: &mut Vec<Action>,
         budget: &mut Budget,
         wake: &mut Wake,
@@ -139,21 +141,21 @@ impl<'a> Removal<'a> {
         }
         if let Some(rejection) = &observation.rejection {
             match rejection.retry_status(self.now) {
-                RetryStatus::Over => {}
-                RetryStatus::Until(at) => {
+                RetryStatus::Due => {}
+                RetryStatus::DueAt(at) => {
                     wake.at(at);
                     return RemovalState::Waiting(rejection.message.clone());
                 }
                 RetryStatus::Final => return RemovalState::Failed(rejection.message.clone()),
             }
         }
-        if keeps {
+        if retains {
             budget.spend(actions, || Action::Release(key.clone(), uid()));
         } else if present.is_terminating {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
             ));
-        } else if self.marks && !present.is_marked {
+        } else if self.marks_first && !present.is_marked {
             budget.spend(actions, || Action::Mark(key.clone(), uid()));
         } else {
             budget.spend(actions, || Action::Delete(key.clone(), uid()));
@@ -163,7 +165,7 @@ impl<'a> Removal<'a> {
 }
 
 /// Returns whether a member is retained when its owner or its entry is deleted.
-fn is_kept(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
+fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
     match on_delete {
         OnDelete::Retain => true,
         OnDelete::OnlyUnderWipeOut => policy != TerminationPolicy::WipeOut,

@@ -10,9 +10,9 @@ use crate::request::{KubernetesRequest, api_version};
 use crate::text::quoted;
 
 /// The top-level fields that identify an object.
-pub(super) const TYPE: [&str; 3] = ["apiVersion", "kind", "metadata"];
+pub(super) const TYPE_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 /// The `metadata` fields that name an object.
-pub(super) const NAME: [&str; 3] = ["name", "namespace", "generateName"];
+pub(super) const NAME_FIELDS: [&str; 3] = ["name", "namespace", "generateName"];
 
 /// Returns the body, with the type and the name of the request filled in where they are missing.
 ///
@@ -23,24 +23,24 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
         .body
         .as_ref()
         .ok_or_else(|| format!("`{}` needs `resource-body`", request.verb.name()))?;
-    let fields = Fields::of(body.as_str(), "the body", &TYPE)?;
+    let fields = Fields::of(body.as_str(), "the body", &TYPE_FIELDS)?;
     let mut is_complete = request.precondition.is_none();
     let api_version = api_version(&request.group, &request.version);
     if request.subresource.is_none() {
-        is_complete &= agrees(&fields, "apiVersion", &api_version)?;
+        is_complete &= check_field(&fields, "apiVersion", &api_version)?;
         if !request.kind.is_empty() {
-            is_complete &= agrees(&fields, "kind", &request.kind)?;
+            is_complete &= check_field(&fields, "kind", &request.kind)?;
         }
     }
     let metadata = Fields::of(
         fields.get("metadata").unwrap_or("{}"),
         "the `metadata` of the body",
-        &NAME,
+        &NAME_FIELDS,
     )?;
-    is_complete &= agrees(&metadata, "name", &request.name)?;
+    is_complete &= check_field(&metadata, "name", &request.name)?;
     is_complete &= match request.namespace.as_str() {
         "" if metadata.get("namespace").is_none() => true,
-        namespace => agrees(&metadata, "namespace", namespace)?,
+        namespace => check_field(&metadata, "namespace", namespace)?,
     };
     check_generate_name(&metadata, request)?;
     if is_complete {
@@ -73,23 +73,23 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
 /// Returns whether the field is present. An empty field counts as missing.
 ///
 /// # Errors
-/// Fails if the field has a value other than `wanted`. The message describes the difference.
-fn agrees(fields: &Fields<'_>, field: &str, wanted: &str) -> Result<bool, String> {
+/// Fails if the field has a value other than `expected`. The message describes the difference.
+fn check_field(fields: &Fields<'_>, field: &str, expected: &str) -> Result<bool, String> {
     let Some(text) = fields.get(field) else {
         return Ok(false);
     };
-    if fields.is(field, wanted) {
+    if fields.has_value(field, expected) {
         return Ok(true);
     }
-    if fields.is(field, "") {
+    if fields.has_value(field, "") {
         return Ok(false);
     }
-    Err(disagrees(field, text, wanted))
+    Err(mismatch_message(field, text, expected))
 }
 
-pub(super) fn disagrees(field: &str, text: &str, wanted: &str) -> String {
+pub(super) fn mismatch_message(field: &str, text: &str, expected: &str) -> String {
     format!(
-        "the body has {} as `{field}`, and the request {wanted:?}",
+        "the body has {} as `{field}`, and the request {expected:?}",
         quoted(text.trim_matches('"'))
     )
 }
@@ -101,7 +101,7 @@ fn check_generate_name(metadata: &Fields<'_>, request: &KubernetesRequest) -> Re
     };
     match metadata.string("generateName") {
         Some(prefix) if request.name.starts_with(generated_name::truncated(&prefix)) => Ok(()),
-        _ => Err(disagrees("generateName", text, &request.name)),
+        _ => Err(mismatch_message("generateName", text, &request.name)),
     }
 }
 

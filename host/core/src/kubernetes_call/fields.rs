@@ -19,32 +19,32 @@ impl<'a> Fields<'a> {
     /// An object is rejected if these differences could change its identity.
     ///
     /// # Errors
-    /// Fails if `text` is not a JSON object or a name is ambiguous. `what` names the object in the message.
-    pub(super) fn of(text: &'a str, what: &str, identity: &[&str]) -> Result<Self, String> {
+    /// Fails if `text` is not a JSON object or a name is ambiguous. `subject` names the object in the message.
+    pub(super) fn of(text: &'a str, subject: &str, identity: &[&str]) -> Result<Self, String> {
         let fields: Self =
-            serde_json::from_str(text).map_err(|_| format!("{what} must be a JSON object"))?;
+            serde_json::from_str(text).map_err(|_| format!("{subject} must be a JSON object"))?;
         let mut seen: Vec<&str> = Vec::new();
         for (name, _) in &fields.0 {
             if identity.contains(&&**name) {
                 if seen.contains(&&**name) {
-                    return Err(format!("{what} has the field `{name}` twice"));
+                    return Err(format!("{subject} has the field `{name}` twice"));
                 }
                 seen.push(name);
             }
             let folded = (!name.is_ascii()).then(|| folded(name));
             let folded = folded.as_deref().unwrap_or(name);
-            let meant = identity
+            let lookalike = identity
                 .iter()
                 .find(|known| **known != *name && known.eq_ignore_ascii_case(folded));
-            if let Some(meant) = meant {
+            if let Some(lookalike) = lookalike {
                 return Err(format!(
-                    "{what} has a field {name:?}, which some servers read as `{meant}`"
+                    "{subject} has a field {name:?}, which some servers read as `{lookalike}`"
                 ));
             }
             // Servers parse an apply as YAML, where this key merges another object into this one.
             if name == "<<" {
                 return Err(format!(
-                    "{what} has a field \"<<\", which YAML reads as a merge"
+                    "{subject} has a field \"<<\", which YAML reads as a merge"
                 ));
             }
         }
@@ -58,14 +58,14 @@ impl<'a> Fields<'a> {
 
     /// Returns the text of a field, including `null`.
     pub(super) fn raw(&self, name: &str) -> Option<&'a str> {
-        let found = self.0.iter().find(|(own, _)| own == name);
+        let found = self.0.iter().find(|(field, _)| field == name);
         found.map(|(_, value)| value.get())
     }
 
     /// Returns whether the field is present and is a string with this value.
-    pub(super) fn is(&self, name: &str, value: &str) -> bool {
-        let own = self.raw(name).map(serde_json::from_str::<Name<'_>>);
-        matches!(own, Some(Ok(Name(own))) if own == value)
+    pub(super) fn has_value(&self, name: &str, value: &str) -> bool {
+        let actual = self.raw(name).map(serde_json::from_str::<Name<'_>>);
+        matches!(actual, Some(Ok(Name(actual))) if actual == value)
     }
 
     /// Returns the value of a string field.

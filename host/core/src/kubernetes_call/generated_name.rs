@@ -2,7 +2,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::body::{NAME, TYPE};
+use super::body::{NAME_FIELDS, TYPE_FIELDS};
 use super::fields::Fields;
 use crate::document::Document;
 use crate::request::{KubernetesRequest, KubernetesVerb};
@@ -10,7 +10,7 @@ use crate::request::{KubernetesRequest, KubernetesVerb};
 /// The alphabet that Kubernetes uses for generated names. It has no vowels and no easily confused characters.
 const LETTERS: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 /// The number of characters after the prefix.
-const SUFFIX: usize = 10;
+const SUFFIX_LENGTH: usize = 10;
 /// The name length limit of many kinds, in bytes.
 const MAX_NAME: usize = 63;
 
@@ -22,27 +22,27 @@ const MAX_NAME: usize = 63;
 /// # Errors
 /// Fails if the body has both a name and a prefix.
 pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<String>, String> {
-    let is_open = request.verb == KubernetesVerb::Create
+    let needs_name = request.verb == KubernetesVerb::Create
         && request.name.is_empty()
         && request.subresource.is_none();
     let Some(body) = request
         .body
         .as_ref()
         .map(Document::as_str)
-        .filter(|_| is_open)
+        .filter(|_| needs_name)
     else {
         return Ok(None);
     };
-    let fields = Fields::of(body, "the body", &TYPE)?;
+    let fields = Fields::of(body, "the body", &TYPE_FIELDS)?;
     let metadata = fields.get("metadata").unwrap_or("{}");
-    let metadata = Fields::of(metadata, "the `metadata` of the body", &NAME)?;
+    let metadata = Fields::of(metadata, "the `metadata` of the body", &NAME_FIELDS)?;
     let Some(prefix) = metadata
         .string("generateName")
         .filter(|prefix| !prefix.is_empty())
     else {
         return Ok(None);
     };
-    if metadata.get("name").is_some() && !metadata.is("name", "") {
+    if metadata.get("name").is_some() && !metadata.has_value("name", "") {
         return Err(
             "the body has a `name`, but the request does not; set the name in both".to_owned(),
         );
@@ -50,15 +50,15 @@ pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<Str
     let mut name = truncated(&prefix).to_owned();
     let digest = Sha256::digest(effect.as_bytes());
     let letter = |byte: &u8| {
-        let at = usize::from(*byte) % LETTERS.len();
-        LETTERS.get(at).copied().map(char::from)
+        let index = usize::from(*byte) % LETTERS.len();
+        LETTERS.get(index).copied().map(char::from)
     };
-    name.extend(digest.iter().filter_map(letter).take(SUFFIX));
+    name.extend(digest.iter().filter_map(letter).take(SUFFIX_LENGTH));
     Ok(Some(name))
 }
 
 /// Returns the part of the prefix that fits into a generated name.
 pub(super) fn truncated(prefix: &str) -> &str {
-    let end = prefix.floor_char_boundary(MAX_NAME - SUFFIX);
+    let end = prefix.floor_char_boundary(MAX_NAME - SUFFIX_LENGTH);
     prefix.get(..end).unwrap_or(prefix)
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-use super::body::{NAME, TYPE, disagrees, take_metadata};
+use super::body::{NAME_FIELDS, TYPE_FIELDS, mismatch_message, take_metadata};
 use super::fields::{Fields, folded};
 use super::precondition_fields;
 use crate::request::{KubernetesRequest, PatchType, api_version};
@@ -20,21 +20,21 @@ const DIRECTIVES: [&str; 2] = ["$patch", "$retainKeys"];
 ///
 /// # Errors
 /// Fails if the body is not a valid patch of its type, or if it changes `apiVersion`, `kind` or the name.
-pub(super) fn checked(request: &KubernetesRequest) -> Result<Arc<str>, String> {
+pub(super) fn prepare_body(request: &KubernetesRequest) -> Result<Arc<str>, String> {
     let body = request
         .body
         .as_ref()
         .ok_or_else(|| "`patch` needs `resource-body`".to_owned())?;
     match request.patch_type {
-        PatchType::Json => operations(body.as_str(), request),
-        PatchType::Merge | PatchType::Strategic => merge(body.as_str(), request),
+        PatchType::Json => json_patch(body.as_str(), request),
+        PatchType::Merge | PatchType::Strategic => merge_patch(body.as_str(), request),
     }
 }
 
-fn merge(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
-    let fields = Fields::of(body, "the patch", &TYPE)?;
+fn merge_patch(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
+    let fields = Fields::of(body, "the patch", &TYPE_FIELDS)?;
     let metadata = fields.raw("metadata").unwrap_or("{}");
-    let metadata = Fields::of(metadata, "the `metadata` of the patch", &NAME)?;
+    let metadata = Fields::of(metadata, "the `metadata` of the patch", &NAME_FIELDS)?;
     if request.patch_type == PatchType::Strategic {
         let mut names = fields.names().chain(metadata.names());
         if let Some(directive) = names.find(|name| DIRECTIVES.contains(name)) {
@@ -46,11 +46,11 @@ fn merge(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
     let api_version = api_version(&request.group, &request.version);
     // A subresource has its own `apiVersion` and `kind`.
     if request.subresource.is_none() {
-        unchanged(&fields, "apiVersion", &api_version)?;
-        unchanged(&fields, "kind", &request.kind)?;
+        check_unchanged(&fields, "apiVersion", &api_version)?;
+        check_unchanged(&fields, "kind", &request.kind)?;
     }
-    unchanged(&metadata, "name", &request.name)?;
-    unchanged(&metadata, "namespace", &request.namespace)?;
+    check_unchanged(&metadata, "name", &request.name)?;
+    check_unchanged(&metadata, "namespace", &request.namespace)?;
     if metadata.raw("generateName").is_some() {
         return Err("the patch changes `generateName`".to_owned());
     }
@@ -70,11 +70,11 @@ fn merge(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
 }
 
 /// Checks that the patch leaves the field out or repeats its value.
-fn unchanged(fields: &Fields<'_>, field: &str, wanted: &str) -> Result<(), String> {
+fn check_unchanged(fields: &Fields<'_>, field: &str, expected: &str) -> Result<(), String> {
     match fields.raw(field) {
         None => Ok(()),
-        Some(_) if fields.is(field, wanted) && !wanted.is_empty() => Ok(()),
-        Some(text) => Err(disagrees(field, text, wanted)),
+        Some(_) if fields.has_value(field, expected) && !expected.is_empty() => Ok(()),
+        Some(text) => Err(mismatch_message(field, text, expected)),
     }
 }
 
@@ -101,7 +101,7 @@ enum Operator {
     Test,
 }
 
-fn operations(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
+fn json_patch(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
     let sent: Vec<PatchOperation<'_>> = serde_json::from_str(body).map_err(|error| {
         let (line, column) = (error.line(), error.column());
         format!("the body is not a JSON Patch (RFC 6902): line {line}, column {column}")
@@ -167,9 +167,9 @@ fn is_identity(pointer: &str) -> bool {
         |names: &[&str], token: &str| names.iter().any(|name| name.eq_ignore_ascii_case(token));
     match (tokens.next(), tokens.next()) {
         (None, _) => true,
-        (Some(first), None) => is_any(&TYPE, &first),
+        (Some(first), None) => is_any(&TYPE_FIELDS, &first),
         (Some(first), Some(second)) => match first.as_str() {
-            "metadata" => is_any(&NAME, &second),
+            "metadata" => is_any(&NAME_FIELDS, &second),
             _ => is_any(&["apiVersion", "kind"], &first),
         },
     }

@@ -42,17 +42,17 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
     }
     for (field, value) in [("group", group), ("version", version), ("plural", plural)] {
         if !value.is_empty() && !is_segment(value) {
-            return Err(refused(field, value));
+            return Err(invalid_segment(field, value));
         }
     }
     if request.is_discovery() {
         return Ok(());
     }
     if !namespace.is_empty() && !is_namespace(namespace) {
-        return Err(refused("namespace", namespace));
+        return Err(invalid_segment("namespace", namespace));
     }
     if !name.is_empty() && !is_name(name) {
-        return Err(refused("name", name));
+        return Err(invalid_segment("name", name));
     }
     if SPECIAL_VERBS.contains(&plural.as_str()) {
         return Err(format!(
@@ -88,7 +88,7 @@ fn check_subresource(request: &KubernetesRequest, subresource: &str) -> Result<(
         return Err("`subresource` is empty; leave it out for the object itself".to_owned());
     }
     if !is_segment(subresource) {
-        return Err(refused("subresource", subresource));
+        return Err(invalid_segment("subresource", subresource));
     }
     if request.verb == KubernetesVerb::List {
         return Err("`list` takes no `subresource`".to_owned());
@@ -105,7 +105,7 @@ fn check_subresource(request: &KubernetesRequest, subresource: &str) -> Result<(
     Ok(())
 }
 
-fn refused(field: &str, value: &str) -> String {
+fn invalid_segment(field: &str, value: &str) -> String {
     format!("`{field}` cannot be part of a path: {}", quoted(value))
 }
 

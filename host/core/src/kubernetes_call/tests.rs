@@ -8,7 +8,7 @@ fn prepare(request: &KubernetesRequest) -> Result<KubernetesCall, String> {
 }
 
 /// Formats the call as it is sent, or the reason why it is refused.
-fn shown(request: &KubernetesRequest) -> String {
+fn describe(request: &KubernetesRequest) -> String {
     match prepare(request) {
         Ok(call) => {
             let body = call.body().map(|body| format!(" {body}"));
@@ -19,7 +19,7 @@ fn shown(request: &KubernetesRequest) -> String {
                 body.unwrap_or_default()
             )
         }
-        Err(why) => format!("refused: {why}"),
+        Err(reason) => format!("refused: {reason}"),
     }
 }
 
@@ -29,14 +29,17 @@ fn check_table<Label: AsRef<str>>(
     cases: impl IntoIterator<Item = (Label, KubernetesRequest)>,
     expected: Expect,
 ) {
-    let lines = cases
-        .into_iter()
-        .map(|(what, request)| format!("{}: {}\n", what.as_ref(), shown(&request)));
+    let lines = cases.into_iter().map(|(description, request)| {
+        format!("{}: {}\n", description.as_ref(), describe(&request))
+    });
     expected.assert_eq(&lines.collect::<String>());
 }
 
 /// Returns a request for the ConfigMap `x` in the namespace `ns`.
-fn with(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) -> KubernetesRequest {
+fn request_with(
+    verb: KubernetesVerb,
+    change: impl FnOnce(&mut KubernetesRequest),
+) -> KubernetesRequest {
     let mut request = kubernetes(verb, "x");
     change(&mut request);
     request
@@ -44,7 +47,7 @@ fn with(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) -> Ku
 
 /// Returns the same request as `with`, with this body.
 fn body(verb: KubernetesVerb, text: &str) -> KubernetesRequest {
-    with(verb, |request| request.body = Some(document(text)))
+    request_with(verb, |request| request.body = Some(document(text)))
 }
 
 fn patch(patch_type: PatchType, text: &str) -> KubernetesRequest {
@@ -55,7 +58,7 @@ fn patch(patch_type: PatchType, text: &str) -> KubernetesRequest {
 }
 
 #[test]
-fn a_get_of_nothing_but_a_kind_asks_discovery() {
+fn a_get_with_only_a_kind_queries_discovery() {
     let lookup = |verb, group: &str, kind: &str| KubernetesRequest {
         kind: kind.to_owned(),
         ..KubernetesRequest::new(verb, group, "v1", "")
@@ -85,8 +88,11 @@ fn a_get_of_nothing_but_a_kind_asks_discovery() {
 fn each_verb_needs_the_fields_that_it_uses() {
     let mut cases = Vec::new();
     for verb in KubernetesVerb::ALL {
-        let mut add = |what: &str, change: fn(&mut KubernetesRequest)| {
-            cases.push((format!("{} {what}", verb.name()), with(verb, change)));
+        let mut add = |description: &str, change: fn(&mut KubernetesRequest)| {
+            cases.push((
+                format!("{} {description}", verb.name()),
+                request_with(verb, change),
+            ));
         };
         add("complete", |_| {});
         add("without version", |request| request.version.clear());
@@ -161,7 +167,7 @@ fn each_verb_needs_the_fields_that_it_uses() {
 
 #[test]
 fn each_part_of_a_path_is_one_segment() {
-    let get = |change: fn(&mut KubernetesRequest)| with(KubernetesVerb::Get, change);
+    let get = |change: fn(&mut KubernetesRequest)| request_with(KubernetesVerb::Get, change);
     check_table(
         [
             ("a colon", get(|it| it.name = "system:node".into())),
@@ -224,16 +230,17 @@ fn each_part_of_a_path_is_one_segment() {
 
 #[test]
 fn a_path_addresses_what_the_request_names() {
-    let at = |verb, plural: &str, namespace: &str, name: &str, subresource: Option<&str>| {
-        KubernetesRequest {
-            plural: plural.into(),
-            kind: String::new(),
-            namespace: namespace.into(),
-            name: name.into(),
-            subresource: subresource.map(Into::into),
-            ..with(verb, |_| {})
-        }
-    };
+    let request_at =
+        |verb, plural: &str, namespace: &str, name: &str, subresource: Option<&str>| {
+            KubernetesRequest {
+                plural: plural.into(),
+                kind: String::new(),
+                namespace: namespace.into(),
+                name: name.into(),
+                subresource: subresource.map(Into::into),
+                ..request_with(verb, |_| {})
+            }
+        };
     let group = |group: &str, request: KubernetesRequest| KubernetesRequest {
         group: group.into(),
         ..request
@@ -243,38 +250,38 @@ fn a_path_addresses_what_the_request_names() {
         [
             (
                 "Secrets of a namespace",
-                at(Get, "namespaces", "", "shop", Some("secrets")),
+                request_at(Get, "namespaces", "", "shop", Some("secrets")),
             ),
             (
                 "a Pod in a namespace",
-                at(Create, "namespaces", "", "shop", Some("pods")),
+                request_at(Create, "namespaces", "", "shop", Some("pods")),
             ),
             (
                 "all Pods of a namespace",
-                at(Delete, "namespaces", "", "shop", Some("pods")),
+                request_at(Delete, "namespaces", "", "shop", Some("pods")),
             ),
             (
                 "Deployments of a namespace",
                 group(
                     "apps",
-                    at(Get, "namespaces", "", "shop", Some("deployments")),
+                    request_at(Get, "namespaces", "", "shop", Some("deployments")),
                 ),
             ),
             (
                 "a Namespace's status",
-                at(Get, "namespaces", "", "shop", Some("status")),
+                request_at(Get, "namespaces", "", "shop", Some("status")),
             ),
             (
                 "a Namespace in a namespace",
-                at(Get, "namespaces", "shop", "shop", None),
+                request_at(Get, "namespaces", "shop", "shop", None),
             ),
-            ("a watch", at(Get, "watch", "", "secrets", None)),
-            ("a proxy", at(Get, "proxy", "", "nodes", None)),
+            ("a watch", request_at(Get, "watch", "", "secrets", None)),
+            ("a proxy", request_at(Get, "proxy", "", "nodes", None)),
             (
                 "a list behind a subresource",
-                at(List, "pods", "shop", "", Some("log")),
+                request_at(List, "pods", "shop", "", Some("log")),
             ),
-            ("a list of one", at(List, "pods", "shop", "x", None)),
+            ("a list of one", request_at(List, "pods", "shop", "x", None)),
         ],
         expect![[r#"
             Secrets of a namespace: refused: a Namespace has no subresource "secrets": that path addresses a resource in the namespace
@@ -430,7 +437,7 @@ fn a_cluster_scoped_body_has_no_namespace() {
 }
 
 #[test]
-fn a_patch_leaves_the_object_what_it_is() {
+fn a_patch_cannot_change_the_identity_of_the_object() {
     let mut cases = Vec::new();
     for (name, patch_type) in [
         ("merge", PatchType::Merge),
@@ -532,8 +539,8 @@ fn a_patch_leaves_the_object_what_it_is() {
 }
 
 #[test]
-fn preconditions_have_the_form_of_the_request() {
-    let held = |request: KubernetesRequest| KubernetesRequest {
+fn preconditions_are_encoded_for_each_body_format() {
+    let with_precondition = |request: KubernetesRequest| KubernetesRequest {
         precondition: Some(Precondition {
             uid: Some("u".into()),
             resource_version: Some("7".into()),
@@ -544,18 +551,18 @@ fn preconditions_have_the_form_of_the_request() {
         [
             (
                 "apply",
-                held(body(KubernetesVerb::Apply, r#"{"data": {"a": "b"}}"#)),
+                with_precondition(body(KubernetesVerb::Apply, r#"{"data": {"a": "b"}}"#)),
             ),
             (
                 "json",
-                held(patch(
+                with_precondition(patch(
                     PatchType::Json,
                     r#"[{"op": "remove", "path": "/data/x"}]"#,
                 )),
             ),
             (
                 "merge",
-                held(patch(
+                with_precondition(patch(
                     PatchType::Merge,
                     r#"{"metadata": {"labels": {"a": "b"}}}"#,
                 )),
@@ -571,13 +578,14 @@ fn preconditions_have_the_form_of_the_request() {
 
 #[test]
 fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
-    let open = |text: &str| KubernetesRequest {
+    let unnamed = |text: &str| KubernetesRequest {
         name: String::new(),
         ..body(KubernetesVerb::Create, text)
     };
-    let request = open(r#"{"metadata": {"generateName": "job-"}}"#);
+    let request = unnamed(r#"{"metadata": {"generateName": "job-"}}"#);
     let name = |effect| {
-        let call = KubernetesCall::prepare(&request, "cfgr/c", effect).expect("the request is valid");
+        let call =
+            KubernetesCall::prepare(&request, "cfgr/c", effect).expect("the request is valid");
         assert!(call.is_name_generated());
         call.request().name.clone()
     };
@@ -588,17 +596,17 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
             ("a prefix", request.clone()),
             (
                 "a long prefix",
-                open(&format!(
+                unnamed(&format!(
                     r#"{{"metadata": {{"generateName": "{}"}}}}"#,
                     "n".repeat(100)
                 )),
             ),
             (
                 "a name too",
-                open(r#"{"metadata": {"generateName": "job-", "name": "admin"}}"#),
+                unnamed(r#"{"metadata": {"generateName": "job-", "name": "admin"}}"#),
             ),
-            ("a path", open(r#"{"metadata": {"generateName": "a/"}}"#)),
-            ("nothing", open(r#"{"metadata": {"generateName": ""}}"#)),
+            ("a path", unnamed(r#"{"metadata": {"generateName": "a/"}}"#)),
+            ("nothing", unnamed(r#"{"metadata": {"generateName": ""}}"#)),
         ],
         expect![[r#"
             a prefix: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"job-","name":"job-gznq864kzm","namespace":"ns"}}
@@ -611,8 +619,8 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
 }
 
 #[test]
-fn requests_that_read_have_no_body_and_pages_follow_the_first() {
-    let list = with(KubernetesVerb::List, |request| {
+fn a_list_has_no_body_and_its_pages_extend_the_first_url() {
+    let list = request_with(KubernetesVerb::List, |request| {
         request.label_selector = Some("a in (b, c)".into());
         request.field_selector = Some("metadata.name=x".into());
     });
@@ -625,19 +633,19 @@ fn requests_that_read_have_no_body_and_pages_follow_the_first() {
 #[test]
 fn a_message_stays_short_whatever_a_handler_writes() {
     let long = "x".repeat(100_000);
-    let named = format!(r#"{{"metadata": {{"name": "{long}"}}}}"#);
-    let pointed = format!(r#"[{{"op": "remove", "path": "{long}"}}]"#);
+    let long_name = format!(r#"{{"metadata": {{"name": "{long}"}}}}"#);
+    let long_pointer = format!(r#"[{{"op": "remove", "path": "{long}"}}]"#);
     for request in [
-        with(KubernetesVerb::Get, |it| it.name = format!("{long}/")),
-        with(KubernetesVerb::Get, |it| it.plural = long.clone()),
-        with(KubernetesVerb::Get, |it| {
+        request_with(KubernetesVerb::Get, |it| it.name = format!("{long}/")),
+        request_with(KubernetesVerb::Get, |it| it.plural = long.clone()),
+        request_with(KubernetesVerb::Get, |it| {
             it.subresource = Some(long.clone())
         }),
-        body(KubernetesVerb::Apply, &named),
-        patch(PatchType::Merge, &named),
-        patch(PatchType::Json, &pointed),
+        body(KubernetesVerb::Apply, &long_name),
+        patch(PatchType::Merge, &long_name),
+        patch(PatchType::Json, &long_pointer),
     ] {
-        let why = prepare(&request).expect_err("the request is invalid");
-        assert!(why.len() < 1000, "{} bytes: {why:.200}", why.len());
+        let reason = prepare(&request).expect_err("the request is invalid");
+        assert!(reason.len() < 1000, "{} bytes: {reason:.200}", reason.len());
     }
 }

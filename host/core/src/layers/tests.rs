@@ -27,7 +27,7 @@ fn conf(verb: ConfigVerb, key: &str, value: Option<&str>) -> ConfigOperation {
     })
 }
 
-fn two(verb: ConfigVerb, third: &str, value: Option<&str>) -> ConfigOperation {
+fn two_layers(verb: ConfigVerb, third: &str, value: Option<&str>) -> ConfigOperation {
     ConfigOperation::TwoLayers(ConfigTwoLayers {
         verb,
         second_path: "shop/web".into(),
@@ -52,8 +52,8 @@ fn run(store: &mut BTreeMap<String, String>, operations: &[ConfigOperation]) -> 
                     Write::DeletePrefix(prefix) => store.retain(|key, _| !key.starts_with(prefix)),
                 }
             }
-            let answers: Vec<_> = plan.answers.iter().map(Document::as_str).collect();
-            format!("{} [{} writes]", answers.join(" "), plan.writes.len())
+            let responses: Vec<_> = plan.responses.iter().map(Document::as_str).collect();
+            format!("{} [{} writes]", responses.join(" "), plan.writes.len())
         }
         Err(fault) => fault.to_string(),
     }
@@ -64,7 +64,7 @@ fn visible(store: &BTreeMap<String, String>, reads: &[Read]) -> BTreeMap<String,
         .iter()
         .filter(|(key, _)| {
             reads.iter().any(|read| match read {
-                Read::Key(wanted) => *key == wanted,
+                Read::Key(requested) => *key == requested,
                 Read::First { prefix, limit } => store
                     .range(prefix.clone()..)
                     .take(*limit)
@@ -220,11 +220,17 @@ fn deleting_a_pod_deletes_its_app_conf() {
 fn the_index_is_created_with_the_first_leaf_and_deleted_with_the_last() {
     check(
         &[
-            &[two(Create, "a", Some("1"))],
-            &[two(Create, "b", Some("2")), two(Delete, "a", None)],
-            &[two(Delete, "b", None), two(Create, "c", Some("3"))],
-            &[two(Get, "c", None)],
-            &[two(Delete, "c", None)],
+            &[two_layers(Create, "a", Some("1"))],
+            &[
+                two_layers(Create, "b", Some("2")),
+                two_layers(Delete, "a", None),
+            ],
+            &[
+                two_layers(Delete, "b", None),
+                two_layers(Create, "c", Some("3")),
+            ],
+            &[two_layers(Get, "c", None)],
+            &[two_layers(Delete, "c", None)],
         ],
         expect![[r#"
             > {"key":"two/shop%2Fweb/a","value":"1"} [2 writes]
@@ -254,7 +260,7 @@ fn any_operation() -> impl Strategy<Value = ConfigOperation> {
     (0..3, verb, uid, name, value).prop_map(|(kind, verb, uid, name, value)| match kind {
         0 => pod(verb, uid, Some(value)),
         1 => conf(verb, name, Some(value)),
-        _ => two(verb, name, Some(value)),
+        _ => two_layers(verb, name, Some(value)),
     })
 }
 
@@ -284,9 +290,9 @@ proptest! {
         let mut store = BTreeMap::new();
         for operations in &transactions {
             run(&mut store, operations);
-            let has = |prefix: &str| store.keys().any(|key| key.starts_with(prefix));
-            prop_assert_eq!(has("two/shop%2Fweb/"), store.contains_key("two/shop%2Fweb"));
-            if has("appconf/shop/a/") {
+            let has_prefix = |prefix: &str| store.keys().any(|key| key.starts_with(prefix));
+            prop_assert_eq!(has_prefix("two/shop%2Fweb/"), store.contains_key("two/shop%2Fweb"));
+            if has_prefix("appconf/shop/a/") {
                 prop_assert!(store.contains_key("resources/pod/shop/a"));
             }
         }

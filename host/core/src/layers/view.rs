@@ -20,7 +20,7 @@ struct Entry {
 }
 
 #[derive(Serialize)]
-struct AnswerDocument<'a> {
+struct ResponseDocument<'a> {
     key: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     uid: Option<&'a str>,
@@ -31,7 +31,7 @@ struct AnswerDocument<'a> {
 pub(super) struct View<'a> {
     stored: &'a BTreeMap<String, String>,
     changed: BTreeMap<String, Option<String>>,
-    dropped: Vec<String>,
+    deleted_prefixes: Vec<String>,
 }
 
 impl<'a> View<'a> {
@@ -39,7 +39,7 @@ impl<'a> View<'a> {
         Self {
             stored,
             changed: BTreeMap::new(),
-            dropped: Vec::new(),
+            deleted_prefixes: Vec::new(),
         }
     }
 
@@ -47,7 +47,7 @@ impl<'a> View<'a> {
         match self.changed.get(key) {
             Some(changed) => changed.as_deref(),
             None if self
-                .dropped
+                .deleted_prefixes
                 .iter()
                 .any(|prefix| key.starts_with(prefix.as_str())) =>
             {
@@ -70,15 +70,15 @@ impl<'a> View<'a> {
     }
 
     fn has_prefix(&self, prefix: &str) -> bool {
-        let begins = |key: &&String| key.starts_with(prefix);
+        let matches = |key: &&String| key.starts_with(prefix);
         self.changed
             .iter()
-            .any(|(key, value)| value.is_some() && begins(&key))
+            .any(|(key, value)| value.is_some() && matches(&key))
             || self
                 .stored
                 .range(prefix.to_owned()..)
                 .map(|(key, _)| key)
-                .take_while(begins)
+                .take_while(matches)
                 .any(|key| self.get(key).is_some())
     }
 
@@ -90,7 +90,7 @@ impl<'a> View<'a> {
             .next()
             .is_some_and(|(key, _)| key.starts_with(&prefix))
         {
-            self.dropped.push(prefix);
+            self.deleted_prefixes.push(prefix);
         }
     }
 
@@ -98,15 +98,15 @@ impl<'a> View<'a> {
         let Self {
             stored,
             changed,
-            dropped,
+            deleted_prefixes: dropped,
         } = self;
-        let drops = dropped.into_iter().map(Write::DeletePrefix);
+        let prefix_deletions = dropped.into_iter().map(Write::DeletePrefix);
         let puts = changed.into_iter().filter_map(|(key, value)| match value {
             Some(value) => Some(Write::Put(key, value)),
             None if stored.contains_key(&key) => Some(Write::Delete(key)),
             None => None,
         });
-        drops.chain(puts).collect()
+        prefix_deletions.chain(puts).collect()
     }
 
     fn entry(&self, key: &str) -> Result<Option<Entry>, Fault> {
@@ -131,29 +131,29 @@ impl<'a> View<'a> {
         resource: &ConfigResource,
     ) -> Result<Document, Fault> {
         let entry = self.entry(key)?;
-        let is_other = |entry: &Entry| match (&entry.uid, &resource.uid) {
-            (Some(stored), Some(wanted)) => stored != wanted,
+        let has_other_uid = |entry: &Entry| match (&entry.uid, &resource.uid) {
+            (Some(stored), Some(requested)) => stored != requested,
             _ => false,
         };
         match resource.verb {
             ConfigVerb::Get => {
-                let found = entry.filter(|entry| !is_other(entry) && entry.value.is_some());
+                let found = entry.filter(|entry| !has_other_uid(entry) && entry.value.is_some());
                 let entry = found.ok_or_else(|| not_found(key))?;
-                answer(key, entry.uid.as_deref(), entry.value.as_deref())
+                response(key, entry.uid.as_deref(), entry.value.as_deref())
             }
             ConfigVerb::Delete => {
-                if entry.is_some_and(|entry| !is_other(&entry)) {
+                if entry.is_some_and(|entry| !has_other_uid(&entry)) {
                     self.delete(key);
                     if let Some(prefix) = app_conf_prefix(key) {
                         self.delete_prefix(prefix);
                     }
                 }
-                answer(key, None, None)
+                response(key, None, None)
             }
             ConfigVerb::Create | ConfigVerb::Update => {
-                let value = needed_value(key, resource.value.as_deref())?;
+                let value = require_value(key, resource.value.as_deref())?;
                 let entry = match entry {
-                    Some(other) if is_other(&other) => {
+                    Some(other) if has_other_uid(&other) => {
                         if let Some(prefix) = app_conf_prefix(key) {
                             self.delete_prefix(prefix);
                         }
@@ -165,15 +165,15 @@ impl<'a> View<'a> {
                     .uid
                     .clone()
                     .or_else(|| entry.as_ref().and_then(|e| e.uid.clone()));
-                let kept = entry
+                let existing_value = entry
                     .and_then(|e| e.value)
                     .filter(|_| resource.verb == ConfigVerb::Create);
                 let entry = Entry {
                     uid,
-                    value: kept.or_else(|| Some(value.to_owned())),
+                    value: existing_value.or_else(|| Some(value.to_owned())),
                 };
                 self.put_entry(key, &entry)?;
-                answer(key, entry.uid.as_deref(), entry.value.as_deref())
+                response(key, entry.uid.as_deref(), entry.value.as_deref())
             }
         }
     }
@@ -195,7 +195,7 @@ impl<'a> View<'a> {
                 if is_empty && !self.has_prefix(&app_conf_of_pod(pod)) {
                     self.delete(&parent);
                 }
-                answer(key, None, None)
+                response(key, None, None)
             }
             ConfigVerb::Create | ConfigVerb::Update => {
                 if self.get(&parent).is_none() {
@@ -211,7 +211,7 @@ impl<'a> View<'a> {
             ConfigVerb::Get => self.leaf_get(key),
             ConfigVerb::Delete => {
                 self.delete(key);
-                answer(key, None, None)
+                response(key, None, None)
             }
             ConfigVerb::Create | ConfigVerb::Update => {
                 self.leaf_put(key, basic.verb, basic.value.as_deref())
@@ -222,30 +222,30 @@ impl<'a> View<'a> {
     pub(super) fn two_layers(
         &mut self,
         key: &str,
-        two: &ConfigTwoLayers,
+        leaf: &ConfigTwoLayers,
     ) -> Result<Document, Fault> {
         let index = index_of(key);
-        match two.verb {
+        match leaf.verb {
             ConfigVerb::Get => self.leaf_get(key),
             ConfigVerb::Delete => {
                 self.delete(key);
                 if !self.has_prefix(&format!("{index}/")) {
                     self.delete(&index);
                 }
-                answer(key, None, None)
+                response(key, None, None)
             }
             ConfigVerb::Create | ConfigVerb::Update => {
                 if self.get(&index).is_none() {
                     self.put(&index, "{}".to_owned());
                 }
-                self.leaf_put(key, two.verb, two.value.as_deref())
+                self.leaf_put(key, leaf.verb, leaf.value.as_deref())
             }
         }
     }
 
     fn leaf_get(&self, key: &str) -> Result<Document, Fault> {
         let value = self.get(key).ok_or_else(|| not_found(key))?;
-        answer(key, None, Some(value))
+        response(key, None, Some(value))
     }
 
     fn leaf_put(
@@ -254,19 +254,19 @@ impl<'a> View<'a> {
         verb: ConfigVerb,
         value: Option<&str>,
     ) -> Result<Document, Fault> {
-        let value = needed_value(key, value)?;
+        let value = require_value(key, value)?;
         if verb == ConfigVerb::Update || self.get(key).is_none() {
             self.put(key, value.to_owned());
         }
-        answer(key, None, self.get(key))
+        response(key, None, self.get(key))
     }
 }
 
-fn answer(key: &str, uid: Option<&str>, value: Option<&str>) -> Result<Document, Fault> {
-    Document::of(&AnswerDocument { key, uid, value }).map_err(|error| generic(error.to_string()))
+fn response(key: &str, uid: Option<&str>, value: Option<&str>) -> Result<Document, Fault> {
+    Document::of(&ResponseDocument { key, uid, value }).map_err(|error| generic(error.to_string()))
 }
 
-fn needed_value<'a>(key: &str, value: Option<&'a str>) -> Result<&'a str, Fault> {
+fn require_value<'a>(key: &str, value: Option<&'a str>) -> Result<&'a str, Fault> {
     value.ok_or_else(|| generic(format!("writing {key} needs a value")))
 }
 

@@ -162,7 +162,7 @@ pub enum Notice {
         /// The error, if the leaf failed.
         error: Option<String>,
         /// The time that the leaf took.
-        took: Duration,
+        elapsed: Duration,
     },
     /// A leaf failed and will be retried.
     StepFailed {
@@ -192,7 +192,7 @@ pub enum Notice {
         /// The uid of the command.
         uid: String,
         /// The reason.
-        why: String,
+        reason: String,
     },
     /// A command was executed.
     CommandDone {

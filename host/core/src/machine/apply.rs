@@ -1,10 +1,10 @@
 //! The transition function of a machine.
 
 mod commands;
-mod ends;
 mod flows;
+mod leaves;
 mod phases;
-mod turns;
+mod results;
 mod wakes;
 
 use super::action::{Action, Notice};
@@ -35,11 +35,11 @@ pub fn apply(
         now,
         abandoned: Vec::new(),
         notices: Vec::new(),
-        begun: Vec::new(),
+        started: Vec::new(),
         is_dirty: false,
-        moves: 0,
+        transitions: 0,
     };
-    engine.on(event);
+    engine.handle(event);
     engine.into_parts()
 }
 
@@ -72,9 +72,9 @@ struct Engine<'m> {
     now: Timestamp,
     abandoned: Vec<u64>,
     notices: Vec<Notice>,
-    begun: Vec<Action>,
+    started: Vec<Action>,
     is_dirty: bool,
-    moves: usize,
+    transitions: usize,
 }
 
 impl<'m> Engine<'m> {
@@ -85,27 +85,27 @@ impl<'m> Engine<'m> {
             .map(|token| Action::Abandon { token });
         let persist = self.is_dirty.then_some(Action::Persist);
         let notices = self.notices.into_iter().map(Action::Notify);
-        let actions = abandoned.chain(persist).chain(notices).chain(self.begun);
+        let actions = abandoned.chain(persist).chain(notices).chain(self.started);
         (self.state, actions.collect())
     }
 
-    fn on(&mut self, event: Event) {
+    fn handle(&mut self, event: Event) {
         match event {
             Event::Observed {
                 is_changed,
-                is_cancelled,
-            } => self.observed(is_changed, is_cancelled),
+                is_canceled: is_cancelled,
+            } => self.on_observed(is_changed, is_cancelled),
             Event::Deleted => {
                 self.state.checking = None;
-                self.in_tree(|engine, _, root| engine.cancel_node(root, None));
+                self.with_tree(|engine, _, root| engine.cancel_node(root, None));
             }
-            Event::Recovered => self.recovered(),
-            Event::Sending { token } => self.sending(token),
-            Event::Ended { token, end } => self.ended(token, end),
-            Event::Renewed { token } => self.renewed(token),
-            Event::Checked { token, passed } => self.checked(token, passed),
+            Event::Recovered => self.on_recovered(),
+            Event::Sending { token } => self.on_sending(token),
+            Event::Ended { token, end } => self.on_ended(token, end),
+            Event::Renewed { token } => self.on_renewed(token),
+            Event::Checked { token, passed } => self.on_checked(token, passed),
             Event::Tick => self.tick(),
-            Event::Changed(seen) => self.changed(&seen),
+            Event::Changed(seen) => self.on_changed(&seen),
             Event::Command(command) => self.command(command),
         }
     }
@@ -116,7 +116,7 @@ impl<'m> Engine<'m> {
     }
 
     /// Calls `act` with the tree of the current phase and the state of that tree.
-    fn in_tree(&mut self, act: impl FnOnce(&mut Self, &'m Node, &mut NodeState)) {
+    fn with_tree(&mut self, act: impl FnOnce(&mut Self, &'m Node, &mut NodeState)) {
         let Some(tree) = self.tree(&self.state.phase) else {
             return;
         };

@@ -15,7 +15,7 @@ pub enum Event {
         /// True if the object's content changed.
         is_changed: bool,
         /// True if the object is marked as canceled.
-        is_cancelled: bool,
+        is_canceled: bool,
     },
     /// The object is being deleted.
     Deleted,
@@ -31,7 +31,7 @@ pub enum Event {
         /// The token of the [`Entry`](super::action::Entry).
         token: u64,
         /// The result of the entry.
-        end: End,
+        end: EntryResult,
     },
     /// An entry that was waiting for objects was dropped, because the object or the module changed after the entry started. The machine
     /// enters the handler again. An entry that has already sent at-most-once requests continues.
@@ -56,7 +56,7 @@ pub enum Event {
 
 /// The result of an entry.
 #[derive(Debug, Clone, PartialEq)]
-pub enum End {
+pub enum EntryResult {
     /// The handler returned an output, and its requests succeeded.
     Output(Box<LeafOutput>),
     /// The handler or one of its requests failed.

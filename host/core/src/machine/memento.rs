@@ -20,7 +20,7 @@ use crate::document::{Document, DocumentError};
 use crate::handler::View;
 
 /// The display-only fields of a node.
-const SHOWN: [&str; 5] = ["description", "view", "progress", "details", "guidance"];
+const DISPLAY_FIELDS: [&str; 5] = ["description", "view", "progress", "details", "guidance"];
 
 /// A state as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,7 +48,7 @@ struct Engine {
 
 /// A borrowed [`Engine`], for serialization.
 #[derive(Serialize)]
-struct EngineOf<'s> {
+struct EngineRef<'s> {
     machine: &'s State,
     leaves: BTreeMap<String, &'s LeafState>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -75,12 +75,12 @@ impl Memento {
     pub fn of(machine: &Machine, state: &State) -> Result<(Self, Document), DocumentError> {
         let mut leaves = BTreeMap::new();
         for (phase, root) in &state.nodes {
-            take_leaves(root, phase, &mut leaves);
+            collect_leaves(root, phase, &mut leaves);
         }
         let roots = || state.nodes.iter().map(|(phase, root)| (&**phase, root));
         let trees = roots().filter_map(|(phase, root)| Some((phase, root.tree.as_deref()?)));
         let modules = roots().filter_map(|(phase, root)| Some((phase, root.module.as_deref()?)));
-        let engine = EngineOf {
+        let engine = EngineRef {
             machine: state,
             leaves,
             trees: trees.collect(),
@@ -88,7 +88,7 @@ impl Memento {
         };
         let sealed = Self::sealed_nodes(state)?;
         let mut nodes = sealed.to_value();
-        show_all(machine, state, &mut nodes);
+        add_display_fields(machine, state, &mut nodes);
         let memento = Self {
             phase: state.phase.clone(),
             nodes,
@@ -110,7 +110,7 @@ impl Memento {
     /// # Errors
     /// Fails if the memento is not a valid stored state.
     pub fn into_state(self) -> Result<State, MementoError> {
-        let wrong = |part: &'static str| {
+        let unreadable = |part: &'static str| {
             move |error: serde_json::Error| MementoError {
                 part,
                 message: error.to_string(),
@@ -119,8 +119,9 @@ impl Memento {
         let mut nodes = self.nodes;
         strip_display_fields(&mut nodes);
         let mut nodes: BTreeMap<String, NodeState> =
-            serde_json::from_value(nodes).map_err(wrong("nodes"))?;
-        let engine: Engine = serde_json::from_str(self.engine.as_str()).map_err(wrong("engine"))?;
+            serde_json::from_value(nodes).map_err(unreadable("nodes"))?;
+        let engine: Engine =
+            serde_json::from_str(self.engine.as_str()).map_err(unreadable("engine"))?;
         let no_node = |path: &str| MementoError {
             part: "engine",
             message: format!("there is no node {path:?}"),
@@ -145,27 +146,36 @@ impl Memento {
     }
 }
 
-fn take_leaves<'s>(node: &'s NodeState, path: &str, leaves: &mut BTreeMap<String, &'s LeafState>) {
+fn collect_leaves<'s>(
+    node: &'s NodeState,
+    path: &str,
+    leaves: &mut BTreeMap<String, &'s LeafState>,
+) {
     if node.leaf != LeafState::default() {
         leaves.insert(path.to_owned(), &node.leaf);
     }
     for (name, child) in &node.children {
-        take_leaves(child, &[path, "/", name].concat(), leaves);
+        collect_leaves(child, &[path, "/", name].concat(), leaves);
     }
 }
 
 /// Adds the display-only fields.
-fn show_all(machine: &Machine, state: &State, nodes: &mut Value) {
+fn add_display_fields(machine: &Machine, state: &State, nodes: &mut Value) {
     for (phase, root) in &state.nodes {
         if let Some(tree) = machine.tree_of(phase, Some(root))
             && let Some(Value::Object(fields)) = nodes.get_mut(phase)
         {
-            show(machine, tree, root, fields);
+            add_node_display_fields(machine, tree, root, fields);
         }
     }
 }
 
-fn show(machine: &Machine, node: &Node, state: &NodeState, fields: &mut Map<String, Value>) {
+fn add_node_display_fields(
+    machine: &Machine,
+    node: &Node,
+    state: &NodeState,
+    fields: &mut Map<String, Value>,
+) {
     if !node.description.is_empty() {
         fields.insert("description".into(), node.description.clone().into());
     }
@@ -190,14 +200,14 @@ fn show(machine: &Machine, node: &Node, state: &NodeState, fields: &mut Map<Stri
     {
         fields.insert("guidance".into(), rule.guidance.clone().into());
     }
-    let Some(Value::Object(below)) = fields.get_mut("state") else {
+    let Some(Value::Object(children)) = fields.get_mut("state") else {
         return;
     };
     for child in node.children() {
         if let Some(state) = state.children.get(&child.name)
-            && let Some(Value::Object(fields)) = below.get_mut(&child.name)
+            && let Some(Value::Object(fields)) = children.get_mut(&child.name)
         {
-            show(machine, child, state, fields);
+            add_node_display_fields(machine, child, state, fields);
         }
     }
 }
@@ -209,9 +219,9 @@ fn strip_display_fields(nodes: &mut Value) {
     };
     for node in nodes.values_mut() {
         if let Value::Object(fields) = node {
-            fields.retain(|name, _| !SHOWN.contains(&name.as_str()));
-            if let Some(below) = fields.get_mut("state") {
-                strip_display_fields(below);
+            fields.retain(|name, _| !DISPLAY_FIELDS.contains(&name.as_str()));
+            if let Some(children) = fields.get_mut("state") {
+                strip_display_fields(children);
             }
         }
     }

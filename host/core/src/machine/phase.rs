@@ -27,7 +27,7 @@ pub struct Machine {
     /// The digest of each tree that has a flow, by phase.
     digests: BTreeMap<String, String>,
     /// The trees of earlier declarations, by digest.
-    earlier: BTreeMap<String, Arc<Node>>,
+    earlier_trees: BTreeMap<String, Arc<Node>>,
 }
 
 /// A stage of an object's life.
@@ -118,10 +118,10 @@ impl Machine {
             phases,
             error_codes,
             digests: BTreeMap::new(),
-            earlier: BTreeMap::new(),
+            earlier_trees: BTreeMap::new(),
         };
         machine.digests = machine
-            .kept()
+            .flow_trees()
             .map(|(phase, digest, _)| (phase.to_owned(), digest))
             .collect();
         machine
@@ -129,7 +129,7 @@ impl Machine {
 
     /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. These trees must be stored
     /// before an object enters a phase.
-    pub fn kept(&self) -> impl Iterator<Item = (&str, String, Document)> {
+    pub fn flow_trees(&self) -> impl Iterator<Item = (&str, String, Document)> {
         self.phases.iter().filter_map(|phase| {
             let tree = self.tree(&phase.name)?;
             tree.flow()?;
@@ -147,7 +147,7 @@ impl Machine {
 
     /// Registers a tree from an earlier declaration.
     pub fn remember(&mut self, digest: String, tree: Node) {
-        self.earlier.insert(digest, Arc::new(tree));
+        self.earlier_trees.insert(digest, Arc::new(tree));
     }
 
     /// Returns the digest of the tree that this phase started with, if the machine does not know that tree.
@@ -155,7 +155,7 @@ impl Machine {
     pub fn missing_tree<'s>(&self, phase: &str, root: &'s NodeState) -> Option<&'s str> {
         let digest = root.tree.as_deref()?;
         let is_known = self.digests.get(phase).is_some_and(|known| known == digest)
-            || self.earlier.contains_key(digest);
+            || self.earlier_trees.contains_key(digest);
         (!is_known).then_some(digest)
     }
 
@@ -176,19 +176,21 @@ impl Machine {
         let mut handlers = Vec::new();
         for phase in &self.phases {
             if let Some(upkeep) = &phase.upkeep {
-                let place = format!("the upkeep of phase {:?}", phase.name);
-                handlers.extend(upkeep.names().map(|name| (place.clone(), name)));
+                let location = format!("the upkeep of phase {:?}", phase.name);
+                handlers.extend(upkeep.names().map(|name| (location.clone(), name)));
             }
             match &phase.kind {
                 PhaseKind::Active { tree, .. } => {
                     let tree = tree.as_ref();
                     tree.into_iter()
-                        .for_each(|tree| leaves(tree, &tree.name, &mut handlers));
+                        .for_each(|tree| collect_handlers(tree, &tree.name, &mut handlers));
                 }
                 PhaseKind::Stable(checks) => {
-                    let place = format!("an event of phase {:?}", phase.name);
+                    let location = format!("an event of phase {:?}", phase.name);
                     handlers.extend(checks.iter().filter_map(|check| match &check.when {
-                        When::Handler(handler) => Some((place.clone(), HandlerName::main(handler))),
+                        When::Handler(handler) => {
+                            Some((location.clone(), HandlerName::main(handler)))
+                        }
                         When::Expression(_) => None,
                     }));
                 }
@@ -211,7 +213,7 @@ impl Machine {
     pub fn tree_of(&self, phase: &str, root: Option<&NodeState>) -> Option<&Node> {
         match root.and_then(|root| root.tree.as_deref()) {
             Some(digest) if self.digest(phase) != Some(digest) => {
-                self.earlier.get(digest).map(Arc::as_ref)
+                self.earlier_trees.get(digest).map(Arc::as_ref)
             }
             _ => self.tree(phase),
         }
@@ -227,7 +229,7 @@ impl Machine {
     }
 }
 
-fn leaves<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, HandlerName<'m>)>) {
+fn collect_handlers<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, HandlerName<'m>)>) {
     if let NodeKind::Leaf { handler, .. } = &node.kind {
         handlers.extend(
             handler
@@ -236,6 +238,6 @@ fn leaves<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, HandlerNam
         );
     }
     for child in node.children() {
-        leaves(child, &[path, "/", &child.name].concat(), handlers);
+        collect_handlers(child, &[path, "/", &child.name].concat(), handlers);
     }
 }

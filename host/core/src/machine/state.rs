@@ -257,9 +257,9 @@ pub struct StepRecord {
     pub output: Option<Document>,
 }
 
-/// Appends an item, and drops the oldest one if the list already has `most` items.
-pub(super) fn push_bounded<T>(items: &mut Vec<T>, item: T, most: usize) {
-    if items.len() >= most {
+/// Appends an item, and drops the oldest one if the list already has `max_len` items.
+pub(super) fn push_bounded<T>(items: &mut Vec<T>, item: T, max_len: usize) {
+    if items.len() >= max_len {
         items.remove(0);
     }
     items.push(item);
@@ -270,8 +270,8 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 /// Deserializes a field that is present as `Some`, even if its value is `null`.
-fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Document>, D::Error> {
-    Document::deserialize(from).map(Some)
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Document>, D::Error> {
+    Document::deserialize(deserializer).map(Some)
 }
 
 impl State {

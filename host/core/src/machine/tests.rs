@@ -16,7 +16,7 @@ use expect_test::Expect;
 use super::action::{Action, Entry};
 use super::apply::{apply, deadline};
 use super::command::{APPROVED, Command, Requester, Verb};
-use super::event::{End, Event, LeafFailure, LeafOutput};
+use super::event::{EntryResult, Event, LeafFailure, LeafOutput};
 use super::phase::{Check, Machine, Phase, PhaseKind, When};
 use super::state::{NodeError, NodeState, State};
 use super::tree::{Flow, Node, NodeKind, NodeRetry, RecoverFrom, WhenUnfinished};
@@ -24,7 +24,7 @@ use crate::handler::{Outcome, Wake};
 use crate::time::Timestamp;
 
 /// A test harness around a running machine.
-struct Play {
+struct Harness {
     machine: Machine,
     state: State,
     now: Timestamp,
@@ -38,7 +38,7 @@ struct Play {
     stored: usize,
 }
 
-impl Play {
+impl Harness {
     fn new(machine: Machine) -> Self {
         Self {
             machine,
@@ -52,10 +52,10 @@ impl Play {
     }
 
     /// Creates a harness whose object has already been observed.
-    fn begun(machine: Machine) -> Self {
-        let mut play = Self::new(machine);
-        play.observe();
-        play
+    fn started(machine: Machine) -> Self {
+        let mut harness = Self::new(machine);
+        harness.observe();
+        harness
     }
 
     fn dispatch(&mut self, event: Event) {
@@ -65,8 +65,8 @@ impl Play {
         for action in actions {
             match action {
                 Action::Abandon { token } => {
-                    let is_it = |entry: &Entry| entry.token == token;
-                    let path = self.running.iter().find(|(_, entry)| is_it(entry));
+                    let matches = |entry: &Entry| entry.token == token;
+                    let path = self.running.iter().find(|(_, entry)| matches(entry));
                     let path = path.expect("the abandoned entry is in progress").0.clone();
                     self.running.remove(&path);
                     writeln!(self.log, "abandon {path}").unwrap();
@@ -99,20 +99,20 @@ impl Play {
     fn observe(&mut self) {
         self.dispatch(Event::Observed {
             is_changed: false,
-            is_cancelled: false,
+            is_canceled: false,
         });
     }
 
     fn change(&mut self) {
         self.dispatch(Event::Observed {
             is_changed: true,
-            is_cancelled: false,
+            is_canceled: false,
         });
     }
 
     /// Ends the entry at this path.
     #[track_caller]
-    fn end(&mut self, path: &str, end: End) {
+    fn end(&mut self, path: &str, end: EntryResult) {
         let running = self.running.remove(path);
         let token = running
             .unwrap_or_else(|| panic!("{path} is not in progress"))
@@ -131,12 +131,12 @@ impl Play {
     }
 
     #[track_caller]
-    fn fail_for_good(&mut self, path: &str) {
+    fn fail_permanently(&mut self, path: &str) {
         self.end(path, failed("oh no", true));
     }
 
     /// Advances the clock by `seconds`, and sends a tick whenever one is due.
-    fn pass(&mut self, seconds: u64) {
+    fn advance(&mut self, seconds: u64) {
         let until = self.now.after(Duration::from_secs(seconds));
         while let Some(at) = deadline(&self.machine, &self.state).filter(|at| *at <= until) {
             self.now = self.now.max(at);
@@ -175,8 +175,8 @@ impl Play {
 
 /// Asserts the actions since the log was last read.
 #[track_caller]
-fn check(play: &mut Play, expected: Expect) {
-    expected.assert_eq(&play.take_log());
+fn check(harness: &mut Harness, expected: Expect) {
+    expected.assert_eq(&harness.take_log());
 }
 
 fn skip(node: &str) -> Verb {
@@ -186,15 +186,15 @@ fn skip(node: &str) -> Verb {
     }
 }
 
-fn ended_with(outcome: Outcome) -> End {
-    End::Output(Box::new(LeafOutput {
+fn ended_with(outcome: Outcome) -> EntryResult {
+    EntryResult::Output(Box::new(LeafOutput {
         outcome,
         ..LeafOutput::default()
     }))
 }
 
-fn failed(message: &str, is_fatal: bool) -> End {
-    End::Failed(LeafFailure {
+fn failed(message: &str, is_fatal: bool) -> EntryResult {
+    EntryResult::Failed(LeafFailure {
         error: NodeError::new(message),
         is_fatal,
         is_unknown: false,
@@ -202,11 +202,11 @@ fn failed(message: &str, is_fatal: bool) -> End {
     })
 }
 
-fn again(seconds: u64) -> End {
+fn again(seconds: u64) -> EntryResult {
     ended_with(Outcome::Again(Some(Duration::from_secs(seconds))))
 }
 
-fn wait_for(signal: &str) -> End {
+fn wait_for(signal: &str) -> EntryResult {
     ended_with(Outcome::Wait(Wake {
         signals: vec![signal.to_owned()],
         ..Wake::default()
@@ -291,7 +291,7 @@ fn machine(phases: Vec<Phase>) -> Machine {
 }
 
 /// Creates a machine with one active phase, `Work`, which leads to `Done` or `Stopped`.
-fn at_work(tree: Node) -> Machine {
+fn single_phase(tree: Node) -> Machine {
     machine(vec![
         active("Work", Some(tree), "Done", "Stopped"),
         terminal("Done"),

@@ -101,12 +101,12 @@ pub struct NodeRetry {
 }
 
 impl NodeRetry {
-    /// Returns these settings, with unset values inherited from `above`.
+    /// Returns these settings, with unset values inherited from `parent`.
     #[must_use]
-    pub fn below(self, above: Self) -> Self {
+    pub fn inherit_from(self, parent: Self) -> Self {
         Self {
-            threshold: self.threshold.or(above.threshold),
-            delay: self.delay.or(above.delay),
+            threshold: self.threshold.or(parent.threshold),
+            delay: self.delay.or(parent.delay),
         }
     }
 }
@@ -139,8 +139,8 @@ impl Node {
     /// version of this program.
     #[must_use]
     pub fn restored(digest: &str, text: &str) -> Option<Self> {
-        let is_it = digest_of([text.as_bytes()]) == digest;
-        is_it.then(|| serde_json::from_str(text).ok()).flatten()
+        let matches = digest_of([text.as_bytes()]) == digest;
+        matches.then(|| serde_json::from_str(text).ok()).flatten()
     }
 
     /// Creates a leaf that is named after its handler.
@@ -187,23 +187,28 @@ impl Node {
     }
 
     /// Returns the paths of the leaves that pass arguments to the leaf at `path`, or `None` if that leaf does not exist. `path` starts with
-    /// this node's name. `before` lists the leaves that pass arguments to this node.
+    /// this node's name. `predecessors` lists the leaves that pass arguments to this node.
     #[must_use]
-    pub fn before(&self, path: &str, before: Vec<String>) -> Option<Vec<String>> {
-        self.before_in(&self.name, path, before)
+    pub fn predecessors(&self, path: &str, predecessors: Vec<String>) -> Option<Vec<String>> {
+        self.predecessors_in(&self.name, path, predecessors)
     }
 
-    fn before_in(&self, own: &str, path: &str, mut before: Vec<String>) -> Option<Vec<String>> {
+    fn predecessors_in(
+        &self,
+        own_path: &str,
+        path: &str,
+        mut predecessors: Vec<String>,
+    ) -> Option<Vec<String>> {
         if self.is_leaf() {
-            return (own == path).then_some(before);
+            return (own_path == path).then_some(predecessors);
         }
         for child in self.children() {
-            let below = [own, "/", &child.name].concat();
-            if is_within(path, &below) {
-                return child.before_in(&below, path, before);
+            let child_path = [own_path, "/", &child.name].concat();
+            if is_within(path, &child_path) {
+                return child.predecessors_in(&child_path, path, predecessors);
             }
             if !self.is_parallel() {
-                before = child.last_in(&below);
+                predecessors = child.last_leaves_in(&child_path);
             }
         }
         None
@@ -211,46 +216,49 @@ impl Node {
 
     /// Returns the paths of the leaves that may run concurrently with the leaf at `path`.
     #[must_use]
-    pub fn beside(&self, path: &str) -> Vec<String> {
-        let mut beside = Vec::new();
-        self.beside_in(&self.name, path, &mut beside);
-        beside
+    pub fn concurrent_leaves(&self, path: &str) -> Vec<String> {
+        let mut concurrent_leaves = Vec::new();
+        self.collect_concurrent(&self.name, path, &mut concurrent_leaves);
+        concurrent_leaves
     }
 
-    fn beside_in(&self, own: &str, path: &str, beside: &mut Vec<String>) {
+    fn collect_concurrent(&self, own_path: &str, path: &str, concurrent_leaves: &mut Vec<String>) {
         for child in self.children() {
-            let below = [own, "/", &child.name].concat();
-            if is_within(path, &below) {
-                child.beside_in(&below, path, beside);
+            let child_path = [own_path, "/", &child.name].concat();
+            if is_within(path, &child_path) {
+                child.collect_concurrent(&child_path, path, concurrent_leaves);
             } else if self.is_parallel() {
-                child.leaves_in(&below, beside);
+                child.collect_leaves(&child_path, concurrent_leaves);
             }
         }
     }
 
-    fn leaves_in(&self, own: &str, leaves: &mut Vec<String>) {
+    fn collect_leaves(&self, own_path: &str, leaves: &mut Vec<String>) {
         if self.is_leaf() {
-            leaves.push(own.to_owned());
+            leaves.push(own_path.to_owned());
         }
         for child in self.children() {
-            child.leaves_in(&[own, "/", &child.name].concat(), leaves);
+            child.collect_leaves(&[own_path, "/", &child.name].concat(), leaves);
         }
     }
 
     /// Returns the paths of the leaves that pass arguments to this node's successor.
     #[must_use]
-    pub fn last(&self) -> Vec<String> {
-        self.last_in(&self.name)
+    pub fn last_leaves(&self) -> Vec<String> {
+        self.last_leaves_in(&self.name)
     }
 
-    fn last_in(&self, own: &str) -> Vec<String> {
-        let below = |child: &Self| child.last_in(&[own, "/", &child.name].concat());
+    fn last_leaves_in(&self, own_path: &str) -> Vec<String> {
+        let last_of_child =
+            |child: &Self| child.last_leaves_in(&[own_path, "/", &child.name].concat());
         match &self.kind {
-            NodeKind::Leaf { .. } => vec![own.to_owned()],
-            NodeKind::Parallel(children) => children.iter().flat_map(below).collect(),
-            NodeKind::Serial(_) | NodeKind::Flow(_) => {
-                self.children().last().map(below).unwrap_or_default()
-            }
+            NodeKind::Leaf { .. } => vec![own_path.to_owned()],
+            NodeKind::Parallel(children) => children.iter().flat_map(last_of_child).collect(),
+            NodeKind::Serial(_) | NodeKind::Flow(_) => self
+                .children()
+                .last()
+                .map(last_of_child)
+                .unwrap_or_default(),
         }
     }
 

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::desired::DesiredSet;
 use crate::document::Document;
-use crate::fixtures::{apply, asks, document, get, key, kubernetes, post, put, secret};
+use crate::fixtures::{apply, document, get, key, kubernetes, post, put, secret, with_requests};
 use crate::handler::{Event, EventType, HandlerError, Progress, StatusUpdate, Wake};
 use crate::request::{
     ConfigAppConf, ConfigBasic, ConfigRequest, ConfigResource, ConfigTwoLayers, ConfigType,
@@ -18,7 +18,7 @@ mod applies;
 mod sinks;
 
 /// Returns the result of checking an output for a run of `ns/a` and `ns/b`, with no earlier applies.
-fn verdict(output: &HandlerOutput, is_batch: bool) -> String {
+fn check_result(output: &HandlerOutput, is_batch: bool) -> String {
     let members = [key("a"), key("b")];
     let members = if is_batch {
         &members[..]
@@ -43,12 +43,12 @@ fn verdict(output: &HandlerOutput, is_batch: bool) -> String {
 
 #[track_caller]
 fn check_one(output: &HandlerOutput, expected: Expect) {
-    expected.assert_eq(&verdict(output, false));
+    expected.assert_eq(&check_result(output, false));
 }
 
 #[track_caller]
 fn check_batch(output: &HandlerOutput, expected: Expect) {
-    expected.assert_eq(&verdict(output, true));
+    expected.assert_eq(&check_result(output, true));
 }
 
 /// Asserts one line per case, with the name of the case and the result of the check.
@@ -57,13 +57,17 @@ fn check_table<Label: AsRef<str>>(
     cases: impl IntoIterator<Item = (Label, HandlerOutput)>,
     expected: Expect,
 ) {
-    let lines = cases
-        .into_iter()
-        .map(|(what, output)| format!("{}: {}\n", what.as_ref(), verdict(&output, false)));
+    let lines = cases.into_iter().map(|(description, output)| {
+        format!(
+            "{}: {}\n",
+            description.as_ref(),
+            check_result(&output, false)
+        )
+    });
     expected.assert_eq(&lines.collect::<String>());
 }
 
-fn with(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
+fn modified(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
     change(&mut request);
     request
 }
@@ -75,7 +79,7 @@ fn to_config(operations: impl Into<Vec<ConfigOperation>>) -> HandlerOutput {
         operations: operations.into(),
         partition: None,
     };
-    asks([Request::new("r", Operation::Config(config))])
+    with_requests([Request::new("r", Operation::Config(config))])
 }
 
 /// Returns an output with a request `r` to an HTTP endpoint.
@@ -86,7 +90,7 @@ fn to_http(method: &str, url: &str) -> HandlerOutput {
         headers: Vec::new(),
         body: None,
     };
-    asks([Request::new("r", Operation::Http(http))])
+    with_requests([Request::new("r", Operation::Http(http))])
 }
 
 fn error() -> HandlerError {
@@ -125,7 +129,7 @@ fn an_output_of_every_sink_is_valid() {
         }),
         output: Some(Document::null()),
         details: Some(Document::null()),
-        ..asks([
+        ..with_requests([
             get("get"),
             apply("apply"),
             put("put", "1"),
@@ -139,30 +143,34 @@ fn an_output_of_every_sink_is_valid() {
 
 #[test]
 fn a_result_key_is_used_once() {
-    let in_group =
-        |name: &str, group: &str| with(get(name), |request| request.group_by = Some(group.into()));
+    let in_group = |name: &str, group: &str| {
+        modified(get(name), |request| request.group_by = Some(group.into()))
+    };
     check_table(
         [
             (
                 "one group of many",
-                asks([in_group("a", "g"), in_group("b", "g"), get("c")]),
+                with_requests([in_group("a", "g"), in_group("b", "g"), get("c")]),
             ),
-            ("two of one name", asks([get("a"), get("b"), get("a")])),
+            (
+                "two of one name",
+                with_requests([get("a"), get("b"), get("a")]),
+            ),
             (
                 "two of one name in two groups",
-                asks([in_group("a", "g"), in_group("a", "h")]),
+                with_requests([in_group("a", "g"), in_group("a", "h")]),
             ),
             (
                 "a request named as a later group",
-                asks([get("g"), in_group("a", "g")]),
+                with_requests([get("g"), in_group("a", "g")]),
             ),
             (
                 "a request named as an earlier group",
-                asks([in_group("a", "g"), get("g")]),
+                with_requests([in_group("a", "g"), get("g")]),
             ),
             (
                 "a request named as its own group",
-                asks([in_group("g", "g")]),
+                with_requests([in_group("g", "g")]),
             ),
         ],
         expect![[r#"
@@ -178,13 +186,18 @@ fn a_result_key_is_used_once() {
 
 #[test]
 fn a_name_has_1_to_256_bytes() {
-    let grouped = |group: String| asks([with(get("a"), |request| request.group_by = Some(group))]);
+    let grouped = |group: String| {
+        with_requests([modified(get("a"), |request| request.group_by = Some(group))])
+    };
     check_table(
         [
-            ("256 bytes", asks([get(&"n".repeat(256))])),
-            ("257 bytes", asks([get(&"n".repeat(257))])),
-            ("258 bytes in 129 letters", asks([get(&"é".repeat(129))])),
-            ("none", asks([get("")])),
+            ("256 bytes", with_requests([get(&"n".repeat(256))])),
+            ("257 bytes", with_requests([get(&"n".repeat(257))])),
+            (
+                "258 bytes in 129 letters",
+                with_requests([get(&"é".repeat(129))]),
+            ),
+            ("none", with_requests([get("")])),
             ("a group of 256 bytes", grouped("g".repeat(256))),
             ("a group of 257 bytes", grouped("g".repeat(257))),
             ("a group without a name", grouped(String::new())),
@@ -202,12 +215,12 @@ fn a_name_has_1_to_256_bytes() {
 }
 
 #[test]
-fn what_a_module_wrote_cannot_make_a_message_long() {
+fn messages_stay_short_for_long_module_output() {
     let long = "x".repeat(100_000);
     let arg = || (long.clone(), Document::null());
     for output in [
-        asks([get(&long)]),
-        asks([with(get("a"), |request| {
+        with_requests([get(&long)]),
+        with_requests([modified(get("a"), |request| {
             request.group_by = Some(long.clone())
         })]),
         HandlerOutput {
@@ -216,13 +229,13 @@ fn what_a_module_wrote_cannot_make_a_message_long() {
         },
         to_http(&format!("a{long}"), "https://a.example"),
         to_http("GET", &long),
-        asks(
+        with_requests(
             [
                 apply("a"),
-                with(apply("a"), |request| request.name = "b".into()),
+                modified(apply("a"), |request| request.name = "b".into()),
             ]
             .map(|request| {
-                with(request, |request| {
+                modified(request, |request| {
                     if let Operation::Kubernetes(kubernetes) = &mut request.operation {
                         kubernetes.name.clone_from(&long);
                     }
@@ -235,7 +248,7 @@ fn what_a_module_wrote_cannot_make_a_message_long() {
             value: None,
         })]),
     ] {
-        let message = verdict(&output, false);
+        let message = check_result(&output, false);
         assert_ne!(message, "ok");
         assert!(
             message.len() < 1000,
@@ -246,8 +259,9 @@ fn what_a_module_wrote_cannot_make_a_message_long() {
 }
 
 #[test]
-fn requests_are_counted() {
-    let many = |count: usize| asks((0..count).map(|n| get(&n.to_string())).collect::<Vec<_>>());
+fn the_number_of_requests_is_limited() {
+    let many =
+        |count: usize| with_requests((0..count).map(|n| get(&n.to_string())).collect::<Vec<_>>());
     check_table(
         [("10", many(10)), ("11", many(11))],
         expect![[r#"
@@ -259,28 +273,28 @@ fn requests_are_counted() {
 
 #[test]
 fn the_outcome_is_done_or_failed_without_requests() {
-    let ends = |outcome| HandlerOutput {
+    let with_outcome = |outcome| HandlerOutput {
         outcome,
         ..HandlerOutput::default()
     };
     check_table(
         [
-            ("done", ends(Outcome::Done)),
-            ("failed", ends(Outcome::Failed(error()))),
+            ("done", with_outcome(Outcome::Done)),
+            ("failed", with_outcome(Outcome::Failed(error()))),
             (
                 "failed with requests",
                 HandlerOutput {
                     outcome: Outcome::Failed(error()),
-                    ..asks([get("a")])
+                    ..with_requests([get("a")])
                 },
             ),
-            ("again", ends(Outcome::Again(None))),
+            ("again", with_outcome(Outcome::Again(None))),
             (
                 "again later",
-                ends(Outcome::Again(Some(Duration::from_secs(1)))),
+                with_outcome(Outcome::Again(Some(Duration::from_secs(1)))),
             ),
-            ("wait", ends(Outcome::Wait(Wake::default()))),
-            ("stop", ends(Outcome::Stop)),
+            ("wait", with_outcome(Outcome::Wait(Wake::default()))),
+            ("stop", with_outcome(Outcome::Stop)),
             (
                 "next",
                 HandlerOutput {
@@ -327,22 +341,22 @@ fn the_outcome_is_done_or_failed_without_requests() {
 }
 
 #[test]
-fn what_belongs_to_other_modes_is_refused() {
+fn options_of_other_modes_are_rejected() {
     check_table(
         [
             (
                 "once",
-                asks([with(put("a", "1"), |request| request.once = true)]),
+                with_requests([modified(put("a", "1"), |request| request.once = true)]),
             ),
             (
                 "depends-on",
-                asks([with(get("a"), |request| {
+                with_requests([modified(get("a"), |request| {
                     request.depends_on = vec!["b".into()]
                 })]),
             ),
             (
                 "ready-when",
-                asks([with(get("a"), |request| {
+                with_requests([modified(get("a"), |request| {
                     request.ready_when = Some(Readiness::Exists)
                 })]),
             ),
@@ -362,12 +376,12 @@ fn requests_of_a_graph_have_an_order() {
         request
     }
     let graph = |requests: Vec<Request>| {
-        let mut output = asks(requests);
+        let mut output = with_requests(requests);
         output.requests.execute_strategy = ExecuteStrategy::Graph;
         output
     };
-    let ready = |request| with(request, |it| it.ready_when = Some(Readiness::Exists));
-    let declarative = |request| with(request, |it: &mut Request| it.is_declarative = true);
+    let ready = |request| modified(request, |it| it.ready_when = Some(Readiness::Exists));
+    let declarative = |request| modified(request, |it: &mut Request| it.is_declarative = true);
     let delete = Request::new(
         "a",
         Operation::Kubernetes(kubernetes(KubernetesVerb::Delete, "a")),
@@ -427,7 +441,8 @@ fn requests_of_a_graph_have_an_order() {
 
 #[test]
 fn a_declarative_request_changes_something() {
-    let declarative = |request| asks([with(request, |request| request.is_declarative = true)]);
+    let declarative =
+        |request| with_requests([modified(request, |request| request.is_declarative = true)]);
     check_table(
         [
             ("apply", declarative(apply("a"))),
@@ -448,11 +463,15 @@ fn a_declarative_request_changes_something() {
 
 #[test]
 fn a_timeout_is_not_zero() {
-    let within = |timeout| asks([with(get("a"), |request| request.timeout = Some(timeout))]);
+    let with_timeout = |timeout| {
+        with_requests([modified(get("a"), |request| {
+            request.timeout = Some(timeout)
+        })])
+    };
     check_table(
         [
-            ("1 ms", within(Duration::from_millis(1))),
-            ("zero", within(Duration::ZERO)),
+            ("1 ms", with_timeout(Duration::from_millis(1))),
+            ("zero", with_timeout(Duration::ZERO)),
         ],
         expect![[r#"
             1 ms: ok
@@ -462,8 +481,8 @@ fn a_timeout_is_not_zero() {
 }
 
 #[test]
-fn pass_through_arguments_have_names_of_their_own() {
-    let passes = |names: &[&str]| HandlerOutput {
+fn pass_through_arguments_have_unique_names() {
+    let with_args = |names: &[&str]| HandlerOutput {
         pass_through_args: names
             .iter()
             .map(|name| ((*name).into(), Document::null()))
@@ -472,8 +491,8 @@ fn pass_through_arguments_have_names_of_their_own() {
     };
     check_table(
         [
-            ("two names", passes(&["a", "b"])),
-            ("a name twice", passes(&["a", "b", "a"])),
+            ("two names", with_args(&["a", "b"])),
+            ("a name twice", with_args(&["a", "b", "a"])),
         ],
         expect![[r#"
             two names: ok
@@ -505,11 +524,12 @@ fn output_with(statuses: &[Option<ObjectRef>], events: &[Option<ObjectRef>]) -> 
 
 #[test]
 fn of_names_an_object_of_the_run() {
-    let of = |name: &str| asks([with(get("r"), |request| request.of = Some(key(name)))]);
+    let request_for =
+        |name: &str| with_requests([modified(get("r"), |request| request.of = Some(key(name)))]);
     check_table(
         [
-            ("a request of it", of("a")),
-            ("a request of another", of("b")),
+            ("a request of it", request_for("a")),
+            ("a request of another", request_for("b")),
             ("a status of it", output_with(&[Some(key("a"))], &[])),
             ("a status of another", output_with(&[Some(key("b"))], &[])),
             ("an event of another", output_with(&[], &[Some(key("b"))])),
@@ -526,15 +546,16 @@ fn of_names_an_object_of_the_run() {
 
 #[test]
 fn in_a_batch_a_status_and_an_event_name_their_object() {
-    let of = |name: &str| asks([with(get("r"), |request| request.of = Some(key(name)))]);
-    check_batch(&of("b"), expect!["ok"]);
+    let request_for =
+        |name: &str| with_requests([modified(get("r"), |request| request.of = Some(key(name)))]);
+    check_batch(&request_for("b"), expect!["ok"]);
     check_batch(
-        &of("c"),
+        &request_for("c"),
         expect![[
             r#"ResourceGeneric: request "r": the output is invalid: names ns/c in `of`, which is not in this run"#
         ]],
     );
-    check_batch(&asks([get("r")]), expect!["ok"]);
+    check_batch(&with_requests([get("r")]), expect!["ok"]);
     check_batch(
         &output_with(&[Some(key("a")), Some(key("b"))], &[Some(key("b"))]),
         expect!["ok"],
@@ -590,7 +611,7 @@ fn a_status_is_an_object() {
 fn named_request() -> impl Strategy<Value = Request> {
     let word = || prop::sample::select(vec!["a", "b", "c", "d", "e", "f", "g", "h"]);
     (word(), prop::option::weighted(0.3, word())).prop_map(|(name, group)| {
-        with(get(name), |request| {
+        modified(get(name), |request| {
             request.group_by = group.map(Into::into)
         })
     })
@@ -605,7 +626,7 @@ proptest! {
         let groups: BTreeSet<&str> =
             requests.iter().filter_map(|request| request.group_by.as_deref()).collect();
         let is_valid = names.len() == requests.len() && names.is_disjoint(&groups);
-        let verdict = verdict(&asks(requests.clone()), false);
-        prop_assert_eq!(verdict == "ok", is_valid, "{}", verdict);
+        let check_result = check_result(&with_requests(requests.clone()), false);
+        prop_assert_eq!(check_result == "ok", is_valid, "{}", check_result);
     }
 }

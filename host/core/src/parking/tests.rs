@@ -9,7 +9,7 @@ const CAP: Duration = DEFAULT_MAX_RETRY_AFTER;
 
 /// A test event. Tests list one per line, with its time in milliseconds.
 #[derive(Clone, Copy)]
-enum Happening {
+enum Event {
     /// The server refuses a request. The fields are the object's namespace and name, the status, and `Retry-After` in seconds.
     Refused(&'static str, &'static str, Option<u16>, Option<u64>),
     Succeeded,
@@ -17,14 +17,14 @@ enum Happening {
     Probed(Result<(), Option<Duration>>),
 }
 
-use Happening::{Probed, Refused, Succeeded};
+use Event::{Probed, Refused, Succeeded};
 
-fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
+fn check(server: &Server, events: &[(i64, Event)], expected: Expect) {
     let mut parking = Parking::new(7, CAP);
     let mut text = String::new();
-    for (millis, happening) in happenings {
+    for (millis, event) in events {
         let now = at(*millis);
-        let (label, has_changed) = match happening {
+        let (label, has_changed) = match event {
             Refused(namespace, name, status, seconds) => {
                 let refusal = Refusal {
                     object: format!("{namespace}/{name}"),
@@ -36,17 +36,19 @@ fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
                 (label, parking.observe_failure(server, refusal, now))
             }
             Succeeded => ("succeeded".into(), parking.observe_success(server, now)),
-            Probed(answer) => {
+            Probed(result) => {
                 let due = parking.due(now);
-                let changed = due.iter().map(|due| parking.probed(due, *answer, now));
-                let changed = changed.fold(false, |any, one| any | one);
+                let changed = due
+                    .iter()
+                    .map(|due| parking.record_probe(due, *result, now));
+                let changed = changed.fold(false, |any, current| any | current);
                 (format!("probed {}", due.len()), changed)
             }
         };
         let unavailable: Vec<String> = parking
             .unavailable()
             .iter()
-            .map(|(server, why)| format!("{server} {why:?}"))
+            .map(|(server, reason)| format!("{server} {reason:?}"))
             .collect();
         let next = parking.next_deadline().map_or("never".into(), |next| {
             next.since(now).as_millis().to_string()
@@ -61,11 +63,11 @@ fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
 }
 
 fn api() -> Server {
-    Server::behind(SinkName::Kubernetes)
+    Server::main(SinkName::Kubernetes)
 }
 
 #[test]
-fn an_unanswered_request_has_the_server_probed_at_once() {
+fn a_request_without_a_response_triggers_an_immediate_probe() {
     check(
         &api(),
         &[
@@ -86,7 +88,7 @@ fn an_unanswered_request_has_the_server_probed_at_once() {
 }
 
 #[test]
-fn an_answered_probe_parks_no_run_and_is_not_repeated_within_its_period() {
+fn a_successful_probe_parks_no_run_and_is_not_repeated_within_its_period() {
     check(
         &api(),
         &[
@@ -111,7 +113,7 @@ fn an_answered_probe_parks_no_run_and_is_not_repeated_within_its_period() {
 }
 
 #[test]
-fn three_objects_of_two_namespaces_that_are_refused_alike_park_the_server() {
+fn equal_refusals_of_three_objects_in_two_namespaces_park_the_server() {
     let busy = |namespace, name| Refused(namespace, name, Some(429), Some(1));
     check(
         &api(),
@@ -135,7 +137,7 @@ fn three_objects_of_two_namespaces_that_are_refused_alike_park_the_server() {
 #[test]
 fn unrelated_refusals_park_no_run() {
     let refused = |status| move |namespace, name| Refused(namespace, name, Some(status), Some(1));
-    let (busy, gone) = (refused(429), refused(503));
+    let (busy, unavailable) = (refused(429), refused(503));
     check(
         &api(),
         &[
@@ -144,8 +146,8 @@ fn unrelated_refusals_park_no_run() {
             (1, busy("a", "one")),
             (2, busy("a", "one")),
             // These refusals have a different status.
-            (3, gone("b", "two")),
-            (4, gone("c", "three")),
+            (3, unavailable("b", "two")),
+            (4, unavailable("c", "three")),
             // These refusals fall outside the probe period.
             (3100, busy("b", "four")),
             (3200, busy("b", "five")),
@@ -172,7 +174,7 @@ fn unrelated_refusals_park_no_run() {
 }
 
 #[test]
-fn an_endpoint_is_parked_by_itself_for_a_probe_period() {
+fn an_http_endpoint_is_parked_separately_for_a_probe_period() {
     let operation = Operation::Http(HttpRequest {
         method: "GET".into(),
         url: "https://hooks.example.com:8443/a".into(),
@@ -198,13 +200,13 @@ fn an_endpoint_is_parked_by_itself_for_a_probe_period() {
 
 #[test]
 fn retry_after_is_capped() {
-    let age = Some(u64::from(u32::MAX));
+    let huge_delay = Some(u64::from(u32::MAX));
     check(
         &api(),
         &[
-            (0, Refused("a", "one", Some(429), age)),
-            (0, Refused("b", "two", Some(429), age)),
-            (0, Refused("b", "three", Some(429), age)),
+            (0, Refused("a", "one", Some(429), huge_delay)),
+            (0, Refused("b", "two", Some(429), huge_delay)),
+            (0, Refused("b", "three", Some(429), huge_delay)),
             (3_600_000, Probed(Err(Some(Duration::MAX)))),
             (7_200_000, Probed(Ok(()))),
         ],

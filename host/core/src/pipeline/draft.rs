@@ -98,12 +98,12 @@ impl Draft {
                 quoted(name)
             ));
         }
-        let gone: BTreeSet<&String> = removed.clone().chain(entry_names(edit)).collect();
+        let dropped: BTreeSet<&String> = removed.clone().chain(entry_names(edit)).collect();
         let requests = &mut self.output.requests.resource_requests;
-        requests.retain(|request| !gone.contains(&request.name));
+        requests.retain(|request| !dropped.contains(&request.name));
         if let Some(set) = &mut self.output.desired {
-            let gone: BTreeSet<&String> = removed.chain(request_names(edit)).collect();
-            set.entries.retain(|entry| !gone.contains(&entry.name));
+            let dropped: BTreeSet<&String> = removed.chain(request_names(edit)).collect();
+            set.entries.retain(|entry| !dropped.contains(&entry.name));
         }
         Ok(())
     }
@@ -175,12 +175,12 @@ fn replace_if_given<T: Default + PartialEq>(field: &mut T, value: T) {
 /// Replaces items of the same name in place, and appends the others.
 fn upsert<T>(items: &mut Vec<T>, edits: Vec<T>, name: impl Fn(&T) -> &String) {
     let index: BTreeMap<&String, usize> = items.iter().map(&name).zip(0..).collect();
-    let places: Vec<Option<usize>> = edits
+    let positions: Vec<Option<usize>> = edits
         .iter()
         .map(|edit| index.get(name(edit)).copied())
         .collect();
-    for (edit, place) in edits.into_iter().zip(places) {
-        match place.and_then(|place| items.get_mut(place)) {
+    for (edit, position) in edits.into_iter().zip(positions) {
+        match position.and_then(|position| items.get_mut(position)) {
             Some(item) => *item = edit,
             None => items.push(edit),
         }

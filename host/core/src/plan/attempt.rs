@@ -32,7 +32,7 @@ pub enum StepEnd {
 #[derive(Debug, Clone, PartialEq)]
 pub enum AttemptOutcome {
     /// The plan has finished. Holds one result for each step, in order.
-    Over(Vec<RequestResult>),
+    Finished(Vec<RequestResult>),
     /// Some requests wait for objects to become ready.
     Unready(Box<UnreadyPlan>),
 }
@@ -89,7 +89,7 @@ impl<'a> Attempt<'a> {
             None if is_waiting => AttemptOutcome::Unready(Box::new(self.unready(now))),
             culprit => {
                 let culprit = culprit.map_or("", |(step, _)| &*step.request.name);
-                AttemptOutcome::Over(self.results(culprit, now))
+                AttemptOutcome::Finished(self.results(culprit, now))
             }
         }
     }
@@ -111,7 +111,7 @@ impl<'a> Attempt<'a> {
         ) {
             (Some(StepEnd::Ready(result) | StepEnd::Failed(result)), _)
             | (Some(StepEnd::Unready { result, .. }), _) => Some(result.clone()),
-            (None, StepState::Behind(culprit)) => {
+            (None, StepState::BlockedBy(culprit)) => {
                 let culprit = self.steps.get(*culprit);
                 let culprit = culprit.map_or("", |step| &step.request.name);
                 Some(failed(&step.request, not_sent(culprit), now))
@@ -131,8 +131,8 @@ impl<'a> Attempt<'a> {
             let is_unready = matches!(end, Some(StepEnd::Unready { .. }));
             is_unready && is_sent(step) && step.request.operation.deletes_object()
         };
-        let rest = steps().zip(self.ended(now));
-        let rest = rest.map(|((step, end), result)| PlannedStep {
+        let next_steps = steps().zip(self.ended(now));
+        let next_steps = next_steps.map(|((step, end), result)| PlannedStep {
             action: next_action(&step.action, end.as_ref(), result),
             request: step.request.clone(),
             on_error: step.on_error,
@@ -141,11 +141,11 @@ impl<'a> Attempt<'a> {
             plan: Plan {
                 is_serial: false,
                 order: Some(self.order.clone()),
-                steps: rest.collect(),
+                steps: next_steps.collect(),
             },
             reason: reason.unwrap_or_default(),
             has_progressed: steps().any(|(step, end)| has_progressed(step, end.as_ref())),
-            reads_at_once: steps().any(is_deleted),
+            reads_immediately: steps().any(is_deleted),
         }
     }
 }

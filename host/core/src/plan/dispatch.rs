@@ -17,7 +17,7 @@ pub enum StepState {
     /// The step failed.
     Failed,
     /// The step cannot be sent, because the step with this index failed.
-    Behind(usize),
+    BlockedBy(usize),
 }
 
 /// A scheduler that releases steps as their dependencies become ready. Steps are identified by index. If several steps may be sent, the
@@ -28,30 +28,30 @@ pub struct Dispatch<'a> {
     states: Vec<StepState>,
     /// The number of unready dependencies of each step.
     missing: Vec<usize>,
-    free: BinaryHeap<Reverse<usize>>,
+    sendable: BinaryHeap<Reverse<usize>>,
 }
 
 impl<'a> Dispatch<'a> {
     /// Creates a scheduler in which no step has been sent.
     #[must_use]
     pub fn new(order: &'a Order) -> Self {
-        let number = order.sorted().len();
-        let missing: Vec<usize> = (0..number)
+        let count = order.sorted().len();
+        let missing: Vec<usize> = (0..count)
             .map(|index| order.dependencies(index).len())
             .collect();
-        let free = missing.iter().enumerate();
-        let free = free.filter(|(_, missing)| **missing == 0);
+        let sendable = missing.iter().enumerate();
+        let sendable = sendable.filter(|(_, missing)| **missing == 0);
         Self {
             order,
-            states: vec![StepState::Unsent; number],
-            free: free.map(|(index, _)| Reverse(index)).collect(),
+            states: vec![StepState::Unsent; count],
+            sendable: sendable.map(|(index, _)| Reverse(index)).collect(),
             missing,
         }
     }
 
     /// Returns a step that may be sent, and returns each step only once. Returns `None` if no step may be sent until another ends.
     pub fn next_index(&mut self) -> Option<usize> {
-        self.free.pop().map(|Reverse(index)| index)
+        self.sendable.pop().map(|Reverse(index)| index)
     }
 
     /// Records the result of a step. If the step failed, its direct and indirect dependents are not sent.
@@ -67,25 +67,25 @@ impl<'a> Dispatch<'a> {
                     };
                     *missing -= 1;
                     if *missing == 0 {
-                        self.free.push(Reverse(*dependent));
+                        self.sendable.push(Reverse(*dependent));
                     }
                 }
             }
-            StepState::Failed => self.cut_off(index),
-            StepState::Unsent | StepState::Unready | StepState::Behind(_) => {}
+            StepState::Failed => self.block_dependents(index),
+            StepState::Unsent | StepState::Unready | StepState::BlockedBy(_) => {}
         }
     }
 
-    fn cut_off(&mut self, culprit: usize) {
-        let mut behind = vec![culprit];
-        while let Some(index) = behind.pop() {
+    fn block_dependents(&mut self, culprit: usize) {
+        let mut stack = vec![culprit];
+        while let Some(index) = stack.pop() {
             for dependent in self.order.dependents(index) {
                 let Some(state) = self.states.get_mut(*dependent) else {
                     continue;
                 };
                 if *state == StepState::Unsent {
-                    *state = StepState::Behind(culprit);
-                    behind.push(*dependent);
+                    *state = StepState::BlockedBy(culprit);
+                    stack.push(*dependent);
                 }
             }
         }
@@ -114,8 +114,8 @@ mod tests {
             .iter()
             .map(|name| {
                 let edges = edges.split(' ').filter_map(|edge| edge.split_once('>'));
-                let own = edges.filter(|(_, to)| to == name);
-                own.map(|(from, _)| from.to_owned()).collect()
+                let incoming = edges.filter(|(_, to)| to == name);
+                incoming.map(|(from, _)| from.to_owned()).collect()
             })
             .collect();
         let nodes = names.iter().zip(&depends_on);
@@ -136,7 +136,7 @@ mod tests {
         }
         for (name, state) in names.iter().zip(dispatch.states()) {
             match state {
-                StepState::Behind(culprit) => {
+                StepState::BlockedBy(culprit) => {
                     text.push_str(&format!("{name} is behind {}\n", names[*culprit]));
                 }
                 StepState::Ready => {}
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn each_is_sent_once_after_all_that_it_depends_on() {
+    fn each_step_is_sent_once_after_its_dependencies() {
         check(
             "d b c a e",
             "a>b a>c b>d c>d",
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_depends_on_one_that_is_not_ready_waits() {
+    fn dependents_of_an_unready_step_wait() {
         check(
             "a b c d",
             "a>b b>c",
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_behind_a_failure_is_not_sent_and_everything_else_is() {
+    fn a_failure_blocks_only_its_dependents() {
         check(
             "a b c d e f",
             "a>b b>c d>c a>e",
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_behind_two_failures_names_the_first() {
+    fn a_step_blocked_by_two_failures_names_the_first() {
         check(
             "a b c",
             "a>c b>c",

@@ -8,12 +8,12 @@ use proptest::prelude::*;
 use super::*;
 use crate::capability::{ConfigstoreRule, KubernetesRule};
 use crate::ceiling::Ceiling;
-use crate::fixtures::{answered, apply, at, configurator_key, get, key, post, put, secret};
+use crate::fixtures::{apply, at, configurator_key, get, key, post, put, result_for, secret};
 use crate::request::{BatchErrorStrategy, ConfigVerb, KubernetesVerb, SecretVerb};
 
 mod laws;
 
-fn with(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
+fn modified(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
     change(&mut request);
     request
 }
@@ -26,14 +26,14 @@ fn requests(resource_requests: impl Into<Vec<Request>>) -> Requests {
 }
 
 /// Returns a plan in which everything is allowed and nothing was sent before.
-fn free(requests: Requests) -> Plan {
+fn unrestricted_plan(requests: Requests) -> Plan {
     let everything = Capabilities::everything();
-    planned(requests, &Kept::new(), &everything, &everything)
+    planned(requests, &EarlierSuccesses::new(), &everything, &everything)
 }
 
 fn planned(
     requests: Requests,
-    kept: &Kept,
+    successes: &EarlierSuccesses,
     capabilities: &Capabilities,
     ceiling: &Capabilities,
 ) -> Plan {
@@ -50,7 +50,7 @@ fn planned(
             number: 1,
         },
     };
-    Plan::of(requests, kept, rules).expect("the requests can be sent")
+    Plan::of(requests, successes, rules).expect("the requests can be sent")
 }
 
 /// Returns the result of a request that failed at its sink with a fault of this kind.
@@ -92,19 +92,23 @@ fn failure_text(failure: &Failure) -> String {
 }
 
 /// Renders a conclusion with one fact per line.
-fn shown(conclusion: &Conclusion) -> String {
-    let one = |result: &RequestResult| match &result.error {
+fn describe(conclusion: &Conclusion) -> String {
+    let describe_result = |result: &RequestResult| match &result.error {
         None => result.request_name.clone(),
         Some(fault) => format!("{} ({})", result.request_name, fault.kind),
     };
     let mut text = String::new();
     for (name, entry) in &conclusion.entries {
         text += &match entry {
-            ResultEntry::One(result) => format!("{name} = {}\n", one(result)),
+            ResultEntry::One(result) => format!("{name} = {}\n", describe_result(result)),
             ResultEntry::Group(results) => {
                 format!(
                     "{name} = [{}]\n",
-                    results.iter().map(one).collect::<Vec<_>>().join(", ")
+                    results
+                        .iter()
+                        .map(describe_result)
+                        .collect::<Vec<_>>()
+                        .join(", ")
                 )
             }
         };
@@ -124,7 +128,7 @@ fn shown(conclusion: &Conclusion) -> String {
 /// Asserts the conclusion for these requests and their faults, in a phase that is not the last. `None` means success.
 #[track_caller]
 fn check(is_batch: bool, settled: &[(Request, Option<FaultKind>)], expected: Expect) {
-    expected.assert_eq(&shown(&concluded(settled, false, is_batch)));
+    expected.assert_eq(&describe(&concluded(settled, false, is_batch)));
 }
 
 fn concluded(
@@ -132,14 +136,14 @@ fn concluded(
     is_last: bool,
     is_batch: bool,
 ) -> Conclusion {
-    let plan = free(requests(
+    let plan = unrestricted_plan(requests(
         settled
             .iter()
             .map(|(request, _)| request.clone())
             .collect::<Vec<_>>(),
     ));
     let results = settled.iter().map(|(request, fault)| match fault {
-        None => answered(request),
+        None => result_for(request),
         Some(kind) => failed_with(request, *kind),
     });
     conclude(&plan, results.collect(), is_last, is_batch)
@@ -148,7 +152,7 @@ fn concluded(
 // Authorization.
 
 #[test]
-fn nothing_is_sent_that_is_not_listed_twice() {
+fn a_request_needs_a_rule_in_both_the_capabilities_and_the_ceiling() {
     let configmaps = Capabilities {
         kubernetes: vec![KubernetesRule {
             api_groups: vec![String::new()],
@@ -170,8 +174,8 @@ fn nothing_is_sent_that_is_not_listed_twice() {
         }],
         ..Capabilities::default()
     };
-    let asked = requests([get("get"), apply("apply"), put("put", "1"), post("post")]);
-    let plan = planned(asked, &Kept::new(), &configmaps, &ceiling);
+    let requested = requests([get("get"), apply("apply"), put("put", "1"), post("post")]);
+    let plan = planned(requested, &EarlierSuccesses::new(), &configmaps, &ceiling);
     expect![[r#"
         get: send
         apply: refuse, ResourcePermission: the policy of this host has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [ns], names: [apply], verbs: [apply]}
@@ -181,20 +185,25 @@ fn nothing_is_sent_that_is_not_listed_twice() {
 }
 
 #[test]
-fn one_that_may_not_be_sent_stops_all_unless_it_is_caught() {
-    let nothing_secret = Capabilities {
+fn a_forbidden_request_stops_all_others_unless_it_is_caught() {
+    let without_secrets = Capabilities {
         secretstore: Vec::new(),
         ..Capabilities::everything()
     };
     let check = |on_error, expected: Expect| {
-        let refused = with(secret(SecretVerb::Get, "secret"), |it| {
+        let refused = modified(secret(SecretVerb::Get, "secret"), |it| {
             it.on_error = on_error
         });
         let kept = put("kept", "1");
-        let known = (kept.operation.clone(), answered(&kept));
-        let known = Kept::from([("kept".to_owned(), known)]);
-        let asked = requests([get("a"), kept, refused, put("b", "1")]);
-        let plan = planned(asked, &known, &nothing_secret, &Capabilities::everything());
+        let known = (kept.operation.clone(), result_for(&kept));
+        let known = EarlierSuccesses::from([("kept".to_owned(), known)]);
+        let requested = requests([get("a"), kept, refused, put("b", "1")]);
+        let plan = planned(
+            requested,
+            &known,
+            &without_secrets,
+            &Capabilities::everything(),
+        );
         let results = plan.refused(at(7));
         let text = results
             .as_deref()
@@ -242,17 +251,17 @@ fn a_success_is_kept_when_name_and_operation_are_unchanged() {
         post("http"),
         get("read"),
     ];
-    let earlier = free(requests(before.clone()));
-    let results: Vec<RequestResult> = before.iter().map(answered).collect();
-    let mut kept = Kept::new();
-    keep_successes(&earlier, &results, &mut kept);
+    let earlier = unrestricted_plan(requests(before.clone()));
+    let results: Vec<RequestResult> = before.iter().map(result_for).collect();
+    let mut kept = EarlierSuccesses::new();
+    record_successes(&earlier, &results, &mut kept);
     let now = [
         put("same", "1"),
         put("other-value", "2"),
-        with(put("renamed", "1"), |request| {
+        modified(put("renamed", "1"), |request| {
             request.name = "new-name".into()
         }),
-        with(put("new", "1"), |request| request.name = "renamed".into()),
+        modified(put("new", "1"), |request| request.name = "renamed".into()),
         post("http"),
         get("read"),
     ];
@@ -270,21 +279,21 @@ fn a_success_is_kept_when_name_and_operation_are_unchanged() {
 }
 
 #[test]
-fn only_a_success_is_kept_and_the_newest_one() {
+fn only_the_newest_success_is_kept() {
     let first = [put("a", "1"), put("b", "1"), get("c")];
-    let mut kept = Kept::new();
+    let mut kept = EarlierSuccesses::new();
     let results = [
-        answered(&first[0]),
+        result_for(&first[0]),
         failed_with(&first[1], FaultKind::ResourceMutation),
-        answered(&first[2]),
+        result_for(&first[2]),
     ];
-    keep_successes(&free(requests(first)), &results, &mut kept);
+    record_successes(&unrestricted_plan(requests(first)), &results, &mut kept);
     assert_eq!(kept.keys().collect::<Vec<_>>(), ["a"]);
 
     let changed = put("a", "2");
-    keep_successes(
-        &free(requests([changed.clone()])),
-        &[answered(&changed)],
+    record_successes(
+        &unrestricted_plan(requests([changed.clone()])),
+        &[result_for(&changed)],
         &mut kept,
     );
     let everything = Capabilities::everything();
@@ -298,11 +307,11 @@ fn only_a_success_is_kept_and_the_newest_one() {
 }
 
 #[test]
-fn what_was_kept_may_be_forbidden_by_now() {
+fn an_earlier_success_is_refused_if_it_is_now_forbidden() {
     let request = put("a", "1");
-    let kept = Kept::from([(
+    let kept = EarlierSuccesses::from([(
         "a".to_owned(),
-        (request.operation.clone(), answered(&request)),
+        (request.operation.clone(), result_for(&request)),
     )]);
     let nothing = Capabilities::default();
     let plan = planned(
@@ -317,10 +326,10 @@ fn what_was_kept_may_be_forbidden_by_now() {
 // Execution order.
 
 #[test]
-fn what_readiness_depends_on_goes_first() {
-    let first = |name: &str| with(get(name), |request| request.bootstrap_dep = true);
-    let check = |asked: Vec<Request>, waves: &[&[usize]]| {
-        assert_eq!(free(requests(asked)).waves(), waves);
+fn bootstrap_dependencies_are_sent_first() {
+    let first = |name: &str| modified(get(name), |request| request.bootstrap_dep = true);
+    let check = |requested: Vec<Request>, waves: &[&[usize]]| {
+        assert_eq!(unrestricted_plan(requests(requested)).waves(), waves);
     };
     check(vec![], &[]);
     check(vec![get("a"), get("b")], &[&[0, 1]]);
@@ -332,9 +341,9 @@ fn what_readiness_depends_on_goes_first() {
 }
 
 #[test]
-fn only_serial_is_serial() {
+fn only_the_serial_strategy_gives_a_serial_plan() {
     for strategy in [ExecuteStrategy::Serial, ExecuteStrategy::Parallel] {
-        let plan = free(Requests {
+        let plan = unrestricted_plan(Requests {
             execute_strategy: strategy,
             ..requests([get("a")])
         });
@@ -345,7 +354,7 @@ fn only_serial_is_serial() {
 // Interpretation of results.
 
 #[test]
-fn what_becomes_of_a_failure() {
+fn the_effect_of_a_failure_depends_on_group_error_handling_and_phase() {
     let mut table = String::new();
     for group in [None, Some("group")] {
         for on_error in [
@@ -359,21 +368,22 @@ fn what_becomes_of_a_failure() {
                 BatchErrorStrategy::DropError,
             ] {
                 for is_last in [false, true] {
-                    let request = with(put("r", "1"), |request| {
+                    let request = modified(put("r", "1"), |request| {
                         request.group_by = group.map(Into::into);
                         request.on_error = on_error;
                     });
-                    let asked = Requests {
+                    let requested = Requests {
                         batch_error_strategy: batch,
                         ..requests([request.clone()])
                     };
                     let results = vec![failed_with(&request, FaultKind::ResourceMutation)];
-                    let conclusion = conclude(&free(asked), results, is_last, false);
-                    let meaning = shown(&conclusion).trim_end().replace('\n', "; ");
+                    let conclusion =
+                        conclude(&unrestricted_plan(requested), results, is_last, false);
+                    let meaning = describe(&conclusion).trim_end().replace('\n', "; ");
                     let on_error = on_error.map_or("-".into(), |it| format!("{it:?}"));
-                    let place = if is_last { "last" } else { "not last" };
+                    let phase = if is_last { "last" } else { "not last" };
                     table += &format!(
-                        "{}, {on_error}, {batch:?}, {place}: {}\n",
+                        "{}, {on_error}, {batch:?}, {phase}: {}\n",
                         group.unwrap_or("-"),
                         if meaning.is_empty() {
                             "nothing"
@@ -422,7 +432,7 @@ fn what_becomes_of_a_failure() {
 }
 
 #[test]
-fn the_longest_wait_that_a_server_asked_for_counts_whichever_failure_is_the_strongest() {
+fn the_longest_retry_after_applies_regardless_of_severity() {
     let settled = ["a", "b", "c"].map(|name| put(name, "1"));
     let waits = [Some(1), Some(3), None];
     let kinds = [
@@ -438,14 +448,14 @@ fn the_longest_wait_that_a_server_asked_for_counts_whichever_failure_is_the_stro
         result
     });
     let results: Vec<RequestResult> = results.collect();
-    let plan = free(requests(settled.to_vec()));
+    let plan = unrestricted_plan(requests(settled.to_vec()));
     let failure = conclude(&plan, results, false, false).failure.unwrap();
     assert_eq!(failure.fault.kind, FaultKind::ApiServerUnavailable);
     assert_eq!(failure.fault.retry_after, Some(Duration::from_secs(3)));
 }
 
 #[test]
-fn the_strongest_failure_counts_and_of_equals_the_first() {
+fn the_first_of_the_most_severe_failures_counts() {
     use FaultKind::{
         ApiServerUnavailable, ConfigstoreUnavailable, ResourceConflict, ResourceMutation,
         ResourceNotFound, ResourcePermission,
@@ -479,10 +489,11 @@ fn the_strongest_failure_counts_and_of_equals_the_first() {
 }
 
 #[test]
-fn a_group_stands_where_its_first_member_stood() {
-    let grouped = |name: &str, group: &str| with(get(name), |it| it.group_by = Some(group.into()));
+fn a_group_takes_the_position_of_its_first_member() {
+    let grouped =
+        |name: &str, group: &str| modified(get(name), |it| it.group_by = Some(group.into()));
     let dropped = |name: &str, group: &str| {
-        with(grouped(name, group), |it| {
+        modified(grouped(name, group), |it| {
             it.on_error = Some(OnError::DropError)
         })
     };
@@ -494,7 +505,7 @@ fn a_group_stands_where_its_first_member_stood() {
             (dropped("h1", "h"), Some(FaultKind::ResourceNotFound)),
             (grouped("g2", "g"), None),
             (
-                with(get("b"), |it| it.on_error = Some(OnError::DropError)),
+                modified(get("b"), |it| it.on_error = Some(OnError::DropError)),
                 Some(FaultKind::ResourceNotFound),
             ),
             (dropped("g3", "g"), Some(FaultKind::ResourceGeneric)),
@@ -511,15 +522,18 @@ fn a_group_stands_where_its_first_member_stood() {
 
 #[test]
 fn in_a_batch_a_failure_is_charged_to_its_object() {
-    let of = |name: &str, object: &str| with(get(name), |it| it.of = Some(key(object)));
+    let request_for =
+        |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     let settled = [
-        (of("a1", "a"), Some(FaultKind::ResourceNotFound)),
-        (of("b1", "b"), None),
-        (of("a2", "a"), Some(FaultKind::ResourceConflict)),
-        (of("a3", "a"), None),
+        (request_for("a1", "a"), Some(FaultKind::ResourceNotFound)),
+        (request_for("b1", "b"), None),
+        (request_for("a2", "a"), Some(FaultKind::ResourceConflict)),
+        (request_for("a3", "a"), None),
         (get("shared"), None),
         (
-            with(of("b2", "b"), |it| it.on_error = Some(OnError::CatchError)),
+            modified(request_for("b2", "b"), |it| {
+                it.on_error = Some(OnError::CatchError)
+            }),
             Some(FaultKind::ResourceGeneric),
         ),
     ];
@@ -549,14 +563,18 @@ fn in_a_batch_a_failure_is_charged_to_its_object() {
 }
 
 #[test]
-fn an_outage_is_nobodys_fault() {
-    let of = |name: &str, object: &str| with(get(name), |it| it.of = Some(key(object)));
+fn in_a_batch_an_outage_is_charged_like_other_failures() {
+    let request_for =
+        |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     check(
         true,
         &[
-            (of("a1", "a"), Some(FaultKind::ApiServerUnavailable)),
-            (of("b1", "b"), Some(FaultKind::ResourcePermission)),
-            (of("c1", "c"), None),
+            (
+                request_for("a1", "a"),
+                Some(FaultKind::ApiServerUnavailable),
+            ),
+            (request_for("b1", "b"), Some(FaultKind::ResourcePermission)),
+            (request_for("c1", "c"), None),
         ],
         expect![[r#"
             c1 = c1
@@ -567,8 +585,9 @@ fn an_outage_is_nobodys_fault() {
 }
 
 #[test]
-fn what_was_not_sent_fails_nothing_by_itself() {
-    let of = |name: &str, object: &str| with(get(name), |it| it.of = Some(key(object)));
+fn an_unsent_request_is_not_a_failure_of_its_own() {
+    let request_for =
+        |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     let not_sent = Some(FaultKind::NotSent);
     check(
         false,
@@ -586,8 +605,8 @@ fn what_was_not_sent_fails_nothing_by_itself() {
     check(
         true,
         &[
-            (of("a1", "a"), Some(FaultKind::ResourceNotFound)),
-            (of("b1", "b"), not_sent),
+            (request_for("a1", "a"), Some(FaultKind::ResourceNotFound)),
+            (request_for("b1", "b"), not_sent),
         ],
         expect![[r#"
             b1 = b1 (NotSent)
@@ -598,7 +617,7 @@ fn what_was_not_sent_fails_nothing_by_itself() {
     check(
         true,
         &[
-            (of("a1", "a"), Some(FaultKind::ResourceNotFound)),
+            (request_for("a1", "a"), Some(FaultKind::ResourceNotFound)),
             (get("shared"), not_sent),
         ],
         expect![[r#"
@@ -611,13 +630,14 @@ fn what_was_not_sent_fails_nothing_by_itself() {
 
 #[test]
 fn a_batch_is_complete_when_only_the_culprits_requests_were_not_sent() {
-    let of = |name: &str, object: &str| with(get(name), |it| it.of = Some(key(object)));
+    let request_for =
+        |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     check(
         true,
         &[
-            (of("b1", "b"), None),
-            (of("a1", "a"), Some(FaultKind::ResourceNotFound)),
-            (of("a2", "a"), Some(FaultKind::NotSent)),
+            (request_for("b1", "b"), None),
+            (request_for("a1", "a"), Some(FaultKind::ResourceNotFound)),
+            (request_for("a2", "a"), Some(FaultKind::NotSent)),
         ],
         expect![[r#"
             b1 = b1
@@ -627,7 +647,7 @@ fn a_batch_is_complete_when_only_the_culprits_requests_were_not_sent() {
 }
 
 #[test]
-fn an_outage_of_a_store_is_not_caught_but_that_of_an_endpoint_is() {
+fn store_outages_cannot_be_caught_but_endpoint_failures_can() {
     for (kind, is_caught) in [
         (FaultKind::ApiServerUnavailable, false),
         (FaultKind::ConfigstoreUnavailable, false),

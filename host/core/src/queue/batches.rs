@@ -1,6 +1,6 @@
 //! Queues objects for a run, alone or in batches.
 
-use super::slot::Work;
+use super::object_state::Work;
 use super::timers::{Timer, TimerKey};
 use super::{Action, Queue};
 use crate::request::ObjectRef;
@@ -10,7 +10,7 @@ use crate::time::Timestamp;
 
 /// The objects that share one run.
 #[derive(Debug)]
-pub(super) struct Unit {
+pub(super) struct RunUnit {
     pub(super) keys: Vec<ObjectRef>,
     pub(super) chain: Chain,
 }
@@ -38,35 +38,35 @@ impl<R> Queue<R> {
         let Some(chain) = self.next_chain(key) else {
             return self.forget_empty(key);
         };
-        let Some(slot) = self.slots.get_mut(key) else {
+        let Some(state) = self.objects.get_mut(key) else {
             return;
         };
-        if slot.work != Work::Idle {
+        if state.work != Work::Idle {
             return;
         }
-        if let Some(until) = slot.quiet_until.filter(|until| *until > now) {
+        if let Some(until) = state.not_before.filter(|until| *until > now) {
             return self.delay(key, until);
         }
-        if let (Some(live), true) = (&mut slot.live, slot.gone.is_empty()) {
-            if live.awaited.is_some() {
+        if let (Some(live), true) = (&mut state.live, state.deleted.is_empty()) {
+            if live.awaited_version.is_some() {
                 return;
             }
-            let (space, changed) = live.guard.on_turn(live.pending, now);
+            let (delay, changed) = live.guard.on_due(live.pending, now);
             if let Some(is_looping) = changed {
                 self.actions.push(Action::Loop {
                     key: key.clone(),
                     is_looping,
                 });
             }
-            if !space.is_zero() {
-                self.delay(key, now.after(space));
+            if !delay.is_zero() {
+                self.delay(key, now.after(delay));
                 return;
             }
         }
         let Some(batch) = self.configurator.batch else {
             return self.enqueue_alone(key, chain, now);
         };
-        self.queued(key, chain);
+        self.mark_queued(key, chain);
         let uid = self.next_uid(key);
         let shard = uid.map_or(0, |uid| shard_of(uid, self.shards));
         let lane = self.lane(chain, shard, key);
@@ -75,9 +75,9 @@ impl<R> Queue<R> {
 
     /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `closes`.
     pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, closes: Timestamp, now: Timestamp) {
-        if !self.open.contains_key(&lane) {
+        if !self.open_batches.contains_key(&lane) {
             let closes = self.timer(closes, Timer::Close(lane));
-            self.open.insert(
+            self.open_batches.insert(
                 lane,
                 OpenBatch {
                     keys: Vec::new(),
@@ -85,10 +85,10 @@ impl<R> Queue<R> {
                 },
             );
         }
-        let most = self.configurator.batch.map_or(1, |batch| batch.max_size);
-        let is_full = self.open.get_mut(&lane).is_some_and(|open| {
+        let max_size = self.configurator.batch.map_or(1, |batch| batch.max_size);
+        let is_full = self.open_batches.get_mut(&lane).is_some_and(|open| {
             open.keys.push(key);
-            open.keys.len() >= most
+            open.keys.len() >= max_size
         });
         if is_full {
             self.close(lane, now);
@@ -98,38 +98,38 @@ impl<R> Queue<R> {
     /// Queues a run of this object alone, without waiting for a batch.
     pub(super) fn enqueue_alone(&mut self, key: &ObjectRef, chain: Chain, now: Timestamp) {
         let keys = vec![key.clone()];
-        self.push(Unit { keys, chain }, now);
-        self.queued(key, chain);
+        self.push(RunUnit { keys, chain }, now);
+        self.mark_queued(key, chain);
     }
 
-    pub(super) fn push(&mut self, unit: Unit, now: Timestamp) {
+    pub(super) fn push(&mut self, unit: RunUnit, now: Timestamp) {
         let is_suspect = self.is_suspect(&unit.keys, now);
-        self.lines.push(unit, is_suspect);
+        self.waiting.push(unit, is_suspect);
     }
 
-    pub(super) fn queued(&mut self, key: &ObjectRef, chain: Chain) {
-        if let Some(slot) = self.slots.get_mut(key) {
-            slot.work = Work::Queued(chain);
+    pub(super) fn mark_queued(&mut self, key: &ObjectRef, chain: Chain) {
+        if let Some(state) = self.objects.get_mut(key) {
+            state.work = Work::Queued(chain);
         }
     }
 
     pub(super) fn close(&mut self, lane: Lane, now: Timestamp) {
-        if let Some(open) = self.open.remove(&lane) {
+        if let Some(open) = self.open_batches.remove(&lane) {
             self.timers.remove(&open.closes);
             if !open.keys.is_empty() {
                 let (keys, chain) = (open.keys, lane.chain);
-                self.push(Unit { keys, chain }, now);
+                self.push(RunUnit { keys, chain }, now);
             }
         }
     }
 
     pub(super) fn lane(&self, chain: Chain, shard: u16, key: &ObjectRef) -> Lane {
-        let slot = self.slots.get(key);
+        let state = self.objects.get(key);
         Lane {
             chain,
             shard,
             is_canary: self.is_canary(key),
-            has_failed: slot.is_some_and(|slot| slot.has_failed),
+            has_failed: state.is_some_and(|state| state.has_failed),
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The objects that a canary handles.
 
 use super::Queue;
-use super::batches::{Lane, Unit};
-use super::slot::Work;
+use super::batches::{Lane, RunUnit};
+use super::object_state::Work;
 use crate::canary::Fraction;
 use crate::request::ObjectRef;
 use crate::run::Chain;
@@ -23,18 +23,18 @@ impl<R> Queue<R> {
     /// finished a canary run.
     pub fn set_canary(&mut self, canary: Option<Fraction>, now: Timestamp) {
         self.canary = canary;
-        for slot in self.slots.values_mut() {
-            if let Some(live) = &mut slot.live {
+        for state in self.objects.values_mut() {
+            if let Some(live) = &mut state.live {
                 live.is_canary = canary.is_some_and(|canary| canary.contains(&live.uid));
                 live.awaits_canary_run = live.is_canary;
             }
         }
-        for Unit { keys, chain } in self.lines.take_units() {
+        for RunUnit { keys, chain } in self.waiting.take_units() {
             for unit in self.split_canary(keys, chain) {
                 self.push(unit, now);
             }
         }
-        for (Lane { chain, shard, .. }, open) in std::mem::take(&mut self.open) {
+        for (Lane { chain, shard, .. }, open) in std::mem::take(&mut self.open_batches) {
             self.timers.remove(&open.closes);
             let (closes, _) = open.closes;
             for key in open.keys {
@@ -49,13 +49,13 @@ impl<R> Queue<R> {
     pub fn canary_objects(&self) -> Option<CanaryObjects> {
         self.canary.filter(|_| self.is_listed)?;
         let mut counts = CanaryObjects::default();
-        for slot in self.slots.values() {
-            let live = slot.live.as_ref();
+        for state in self.objects.values() {
+            let live = state.live.as_ref();
             let Some(live) = live.filter(|live| live.is_canary && !live.is_deleting) else {
                 continue;
             };
             counts.total = counts.total.saturating_add(1);
-            let has_work = slot.work != Work::Idle || live.pending.is_some();
+            let has_work = state.work != Work::Idle || live.pending.is_some();
             if live.awaits_canary_run && has_work {
                 counts.awaited = counts.awaited.saturating_add(1);
             }
@@ -74,19 +74,19 @@ impl<R> Queue<R> {
         &self,
         keys: Vec<ObjectRef>,
         chain: Chain,
-    ) -> impl Iterator<Item = Unit> + use<R> {
+    ) -> impl Iterator<Item = RunUnit> + use<R> {
         let (canary, others): (Vec<_>, Vec<_>) =
             keys.into_iter().partition(|key| self.is_canary(key));
         let parts = [canary, others].into_iter();
         let parts = parts.filter(|keys| !keys.is_empty());
-        parts.map(move |keys| Unit { keys, chain })
+        parts.map(move |keys| RunUnit { keys, chain })
     }
 
     /// Returns the uid of the object that runs next under this name. Deleted objects come before the live object.
     pub(super) fn next_uid(&self, key: &ObjectRef) -> Option<&str> {
-        let slot = self.slots.get(key)?;
-        let gone = slot.gone.front().map(|gone| &gone.uid);
-        let live = slot.live.as_ref().map(|live| &live.uid);
-        gone.or(live).map(String::as_str)
+        let state = self.objects.get(key)?;
+        let deleted = state.deleted.front().map(|deleted| &deleted.uid);
+        let live = state.live.as_ref().map(|live| &live.uid);
+        deleted.or(live).map(String::as_str)
     }
 }

@@ -1,7 +1,7 @@
 //! Object counts and refused objects, for status and metrics.
 
 use super::Queue;
-use super::slot::Work;
+use super::object_state::Work;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
@@ -43,11 +43,11 @@ impl<R> Queue<R> {
     #[must_use]
     pub fn counts(&self) -> Counts {
         let mut counts = Counts::default();
-        for slot in self.slots.values() {
-            counts.objects += usize::from(slot.live.is_some());
-            counts.failed += usize::from(slot.is_failed);
-            counts.delayed += usize::from(slot.refused().is_some());
-            match slot.work {
+        for state in self.objects.values() {
+            counts.objects += usize::from(state.live.is_some());
+            counts.failed += usize::from(state.is_failed);
+            counts.delayed += usize::from(state.refused().is_some());
+            match state.work {
                 Work::Idle => {}
                 Work::Queued(_) => counts.queued += 1,
                 Work::Running(_) => counts.running += 1,
@@ -57,13 +57,13 @@ impl<R> Queue<R> {
         counts
     }
 
-    /// Returns the most recently refused objects, up to `most`, with the latest refusal last.
+    /// Returns the most recently refused objects, up to `limit`, with the latest refusal last.
     #[must_use]
-    pub fn delayed(&self, most: usize) -> Vec<Delayed<'_>> {
-        let slots = self.slots.iter();
-        let mut delayed: Vec<Delayed<'_>> = slots
-            .filter_map(|(key, slot)| {
-                let (uid, refused) = slot.refused()?;
+    pub fn delayed(&self, limit: usize) -> Vec<Delayed<'_>> {
+        let objects = self.objects.iter();
+        let mut delayed: Vec<Delayed<'_>> = objects
+            .filter_map(|(key, state)| {
+                let (uid, refused) = state.refused()?;
                 Some(Delayed {
                     key,
                     uid,
@@ -74,7 +74,7 @@ impl<R> Queue<R> {
             })
             .collect();
         delayed.sort_by_key(|delayed| delayed.at);
-        delayed.drain(..delayed.len().saturating_sub(most));
+        delayed.drain(..delayed.len().saturating_sub(limit));
         delayed
     }
 }

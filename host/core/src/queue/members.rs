@@ -1,7 +1,7 @@
 //! Schedules the run of an object when members of its set change.
 
-use super::slot::Work;
-use super::{Action, AwaitedObjects, MEMBERS_PAUSE, Queue, Ticket};
+use super::object_state::Work;
+use super::{Action, AwaitedObjects, MIN_MEMBER_RUN_INTERVAL, Queue, Ticket};
 use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
@@ -17,7 +17,7 @@ impl<R> Queue<R> {
         if self.configurator.reruns_on_member_change() {
             self.supersede_paused_run(key, now);
         }
-        match self.slots.get(key).map(|slot| slot.work) {
+        match self.objects.get(key).map(|state| state.work) {
             None | Some(Work::Running(_)) => {}
             Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),
             Some(work @ (Work::Idle | Work::Queued(_) | Work::Delayed(_))) => {
@@ -44,9 +44,9 @@ impl<R> Queue<R> {
 
     /// Returns the earliest start of a run that only member changes trigger, or `None` if it may start at once.
     fn members_due(&self, key: &ObjectRef, now: Timestamp) -> Option<Timestamp> {
-        let slot = self.slots.get(key)?;
-        let [last, _] = slot.began;
-        let due = last?.after(MEMBERS_PAUSE);
+        let state = self.objects.get(key)?;
+        let [last, _] = state.recent_starts;
+        let due = last?.after(MIN_MEMBER_RUN_INTERVAL);
         (due > now).then_some(due)
     }
 
@@ -62,8 +62,12 @@ impl<R> Queue<R> {
         if let Some(timer) = paused.timer.take() {
             self.timers.remove(&timer);
         }
-        let keys: Vec<ObjectRef> = paused.members.iter().map(|one| one.key.clone()).collect();
+        let keys: Vec<ObjectRef> = paused
+            .members
+            .iter()
+            .map(|member| member.key.clone())
+            .collect();
         let is_suspect = self.is_suspect(&keys, now);
-        self.lines.push_ready(ticket, is_suspect);
+        self.waiting.push_ready(ticket, is_suspect);
     }
 }

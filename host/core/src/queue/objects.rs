@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::slot::{Gone, Live, RetryState, Slot, Work};
+use super::object_state::{DeletedObject, LiveObject, ObjectState, RetryState, Work};
 use super::timers::Timer;
 use super::{Action, Queue};
 use crate::content::ContentDigest;
@@ -49,18 +49,21 @@ impl<R> Queue<R> {
         let seen = self.listing.remove(namespace).unwrap_or_default();
         let in_scope = |key: &ObjectRef| namespace.is_empty() || key.namespace == namespace;
         let missing: Vec<(ObjectRef, String)> = self
-            .slots
+            .objects
             .iter()
             .filter(|(key, _)| in_scope(key) && !seen.contains(*key))
-            .filter_map(|(key, slot)| Some((key.clone(), slot.live.as_ref()?.uid.clone())))
+            .filter_map(|(key, state)| Some((key.clone(), state.live.as_ref()?.uid.clone())))
             .collect();
         for (key, uid) in missing {
             self.remove(&key, &uid, now);
         }
         for (key, uid) in recorded {
-            let slot = self.slots.entry(key.clone()).or_insert_with(Slot::empty);
-            let is_known = slot.live.as_ref().is_some_and(|live| live.uid == uid)
-                || slot.gone.iter().any(|gone| gone.uid == uid);
+            let state = self
+                .objects
+                .entry(key.clone())
+                .or_insert_with(ObjectState::empty);
+            let is_known = state.live.as_ref().is_some_and(|live| live.uid == uid)
+                || state.deleted.iter().any(|deleted| deleted.uid == uid);
             if !is_known {
                 self.record_deletion(&key, uid, None, now);
             }
@@ -68,9 +71,9 @@ impl<R> Queue<R> {
         if is_last && !self.is_listed {
             self.is_listed = true;
             self.unsettled = self
-                .slots
+                .objects
                 .iter()
-                .filter(|(_, slot)| slot.work != Work::Idle)
+                .filter(|(_, state)| state.work != Work::Idle)
                 .map(|(key, _)| key.clone())
                 .collect();
         }
@@ -86,9 +89,9 @@ impl<R> Queue<R> {
         }
         let key = observed.key.clone();
         let known = self
-            .slots
+            .objects
             .get(&key)
-            .and_then(|slot| slot.live.as_ref())
+            .and_then(|state| state.live.as_ref())
             .map(|live| live.uid.clone());
         if let Some(uid) = known
             && uid != observed.uid
@@ -115,8 +118,8 @@ impl<R> Queue<R> {
             } else if !starts {
                 live.completed.get_or_insert(live.content);
             } else if live.completed != Some(live.content) {
-                let first = live.completed.is_none() && live.pending == Some(WatchEvent::Added);
-                live.pending = Some(if first { WatchEvent::Added } else { event });
+                let is_first = live.completed.is_none() && live.pending == Some(WatchEvent::Added);
+                live.pending = Some(if is_first { WatchEvent::Added } else { event });
             }
         }
         self.wake(&key, now);
@@ -131,7 +134,7 @@ impl<R> Queue<R> {
 
     /// Records that an object outside this queue's responsibility now has this name. The previous object with the name counts as deleted.
     pub fn displaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
-        let known = self.slots.get(key).and_then(|slot| slot.live.as_ref());
+        let known = self.objects.get(key).and_then(|state| state.live.as_ref());
         match known.map(|live| live.uid.clone()) {
             Some(known) if known != uid => self.gone(key, &known, now),
             _ => Vec::new(),
@@ -145,26 +148,30 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) -> Vec<Action<R>> {
         let keys: Vec<ObjectRef> = self
-            .slots
+            .objects
             .iter()
-            .filter(|(_, slot)| {
-                slot.live
+            .filter(|(_, state)| {
+                state
+                    .live
                     .as_ref()
                     .is_some_and(|live| is_released(&live.uid))
-                    || slot.gone.iter().any(|gone| is_released(&gone.uid))
+                    || state
+                        .deleted
+                        .iter()
+                        .any(|deleted| is_released(&deleted.uid))
             })
             .map(|(key, _)| key.clone())
             .collect();
         for key in keys {
-            let Some(slot) = self.slots.get_mut(&key) else {
+            let Some(state) = self.objects.get_mut(&key) else {
                 continue;
             };
-            slot.gone.retain(|gone| !is_released(&gone.uid));
-            let live = slot.live.take_if(|live| is_released(&live.uid));
-            if live.is_some() && std::mem::take(&mut slot.is_failed) {
+            state.deleted.retain(|deleted| !is_released(&deleted.uid));
+            let live = state.live.take_if(|live| is_released(&live.uid));
+            if live.is_some() && std::mem::take(&mut state.is_failed) {
                 self.actions.push(Action::Recover { key: key.clone() });
             }
-            if !matches!(slot.work, Work::Running(_)) {
+            if !matches!(state.work, Work::Running(_)) {
                 self.abandon(&key, now);
             }
             if let Some(live) = live {
@@ -187,10 +194,10 @@ impl<R> Queue<R> {
     /// Returns the uids of existing objects, and of objects whose deletion has not been handled yet.
     #[must_use]
     pub fn uids(&self) -> BTreeSet<&str> {
-        let slots = self.slots.values();
-        let uids = slots.flat_map(|slot| {
-            let gone = slot.gone.iter().map(|gone| gone.uid.as_str());
-            gone.chain(slot.live.as_ref().map(|live| live.uid.as_str()))
+        let objects = self.objects.values();
+        let uids = objects.flat_map(|state| {
+            let deleted = state.deleted.iter().map(|deleted| deleted.uid.as_str());
+            deleted.chain(state.live.as_ref().map(|live| live.uid.as_str()))
         });
         uids.collect()
     }
@@ -198,33 +205,36 @@ impl<R> Queue<R> {
     /// Returns the uid and content digest of the object with this name, or `None` if it is unknown.
     #[must_use]
     pub fn known(&self, key: &ObjectRef) -> Option<(&str, ContentDigest)> {
-        let live = self.slots.get(key)?.live.as_ref()?;
+        let live = self.objects.get(key)?.live.as_ref()?;
         Some((&live.uid, live.content))
     }
 
     /// Stores an observed object, and returns the kind of event.
     pub(super) fn update(&mut self, observed: Observed) -> WatchEvent {
         let canary = self.canary;
-        let slot = self.slots.entry(observed.key).or_insert_with(Slot::empty);
-        match &mut slot.live {
+        let state = self
+            .objects
+            .entry(observed.key)
+            .or_insert_with(ObjectState::empty);
+        match &mut state.live {
             Some(live) => {
                 if live.content != observed.content {
                     live.retry_state = RetryState::default();
                 }
                 if live
-                    .awaited
+                    .awaited_version
                     .is_some_and(|awaited| observed.version.is_none_or(|seen| seen >= awaited))
                 {
-                    live.awaited = None;
+                    live.awaited_version = None;
                 }
                 live.version = observed.version;
                 live.content = observed.content;
                 live.object = observed.object;
                 WatchEvent::Modified
             }
-            none => {
+            vacant => {
                 let is_canary = canary.is_some_and(|canary| canary.contains(&observed.uid));
-                *none = Some(Live {
+                *vacant = Some(LiveObject {
                     is_canary,
                     awaits_canary_run: is_canary,
                     uid: observed.uid,
@@ -235,16 +245,16 @@ impl<R> Queue<R> {
                     pending: Some(WatchEvent::Added),
                     completed: None,
                     retry_state: RetryState::default(),
-                    awaited: None,
+                    awaited_version: None,
                     guard: LoopGuard::default(),
                     resync: None,
                     requeue: None,
                     occasion: observed.appeared,
                     deletion_done: false,
-                    renews: false,
+                    needs_rerun: false,
                 });
                 if !self.configurator.watch.starts_run(WatchEvent::Added)
-                    && let Some(live) = none
+                    && let Some(live) = vacant
                 {
                     live.pending = None;
                 }
@@ -254,19 +264,19 @@ impl<R> Queue<R> {
     }
 
     pub(super) fn remove(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) {
-        let Some(slot) = self.slots.get_mut(key) else {
+        let Some(state) = self.objects.get_mut(key) else {
             return;
         };
-        let Some(live) = slot.live.take_if(|live| live.uid == uid) else {
+        let Some(live) = state.live.take_if(|live| live.uid == uid) else {
             return;
         };
-        if std::mem::take(&mut slot.is_failed) {
+        if std::mem::take(&mut state.is_failed) {
             self.actions.push(Action::Recover { key: key.clone() });
         }
         for timer in live.resync.iter().chain(&live.requeue) {
             self.timers.remove(timer);
         }
-        let was_running = matches!(slot.work, Work::Running(_));
+        let was_running = matches!(state.work, Work::Running(_));
         if !was_running {
             self.abandon(key, now);
         }
@@ -298,8 +308,11 @@ impl<R> Queue<R> {
         }
         let (object, content) =
             last.unwrap_or_else(|| (self.identity_of(key, &uid), ContentDigest::default()));
-        let slot = self.slots.entry(key.clone()).or_insert_with(Slot::empty);
-        slot.gone.push_back(Gone {
+        let state = self
+            .objects
+            .entry(key.clone())
+            .or_insert_with(ObjectState::empty);
+        state.deleted.push_back(DeletedObject {
             uid,
             object,
             content,

@@ -2,17 +2,19 @@
 
 use std::time::Duration;
 
-use super::slot::{Refused, RetryState, Work};
+use super::object_state::{Refused, RetryState, Work};
 use super::timers::Timer;
-use super::{Action, AwaitedObjects, BUSY, OWN_WRITE_PATIENCE, PausedRun, Queue, Ticket};
+use super::{
+    Action, AwaitedObjects, OWN_WRITE_TIMEOUT, PausedRun, Queue, SUSPECT_THRESHOLD, Ticket,
+};
 use crate::backoff::{jittered, mix};
 use crate::fault::Reaction;
 use crate::handler::WatchEvent;
 use crate::parking::Unavailable;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
-use crate::retry::{self, Decision, Tries, Verdict};
-use crate::run::{Chain, Departed, Finish, LONGEST_WAIT, Member, Pause, RunEnd, RunOutcome};
+use crate::retry::{self, Attempts, Decision, Verdict};
+use crate::run::{Chain, Departed, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
@@ -24,10 +26,10 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) -> Vec<Action<R>> {
         let keys = outcome.members.iter().map(|member| &member.key);
-        let Some(chain) = self.leave(ticket, keys, now) else {
+        let Some(chain) = self.release_slot(ticket, keys, now) else {
             return self.finish_call(now);
         };
-        self.note_writes(&outcome, now);
+        self.record_writes(&outcome, now);
         let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         for member in &outcome.members {
             self.schedule_requeue(member, outcome.requeue_at.filter(|_| !has_failed));
@@ -50,7 +52,7 @@ impl<R> Queue<R> {
                         self.settle(&member.key, false);
                     }
                 }
-                let rests = PausedRun {
+                let paused = PausedRun {
                     members,
                     chain,
                     run,
@@ -58,7 +60,7 @@ impl<R> Queue<R> {
                     timer: None,
                     awaits: AwaitedObjects::None,
                 };
-                self.pause_run(ticket, rests, pause, now);
+                self.pause_run(ticket, paused, pause, now);
             }
         }
         self.finish_call(now)
@@ -78,7 +80,7 @@ impl<R> Queue<R> {
                     self.succeed(chain, &member, None, now);
                 }
             }
-            Finish::Rest { after } => {
+            Finish::Idle { after } => {
                 for member in members {
                     self.succeed(chain, &member, after, now);
                 }
@@ -86,7 +88,7 @@ impl<R> Queue<R> {
             Finish::Restart {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             } => {
                 for member in members {
                     if may_settle {
@@ -121,17 +123,17 @@ impl<R> Queue<R> {
         let awaits_objects = matches!(pause, Pause::Members { .. } | Pause::Unready { .. });
         let is_renewed = |member: &Member| {
             let live = self
-                .slots
+                .objects
                 .get(&member.key)
-                .and_then(|slot| slot.live.as_ref());
-            awaits_objects && live.is_some_and(|live| live.renews)
+                .and_then(|state| state.live.as_ref());
+            awaits_objects && live.is_some_and(|live| live.needs_rerun)
         };
         let restarts = |member: &Member| has_changed(member) || is_renewed(member);
         if paused.members.iter().any(restarts) {
             for member in &paused.members {
-                self.idle(&member.key);
+                self.mark_idle(&member.key);
                 if let Some(live) = self.live_mut(&member.key)
-                    && std::mem::take(&mut live.renews)
+                    && std::mem::take(&mut live.needs_rerun)
                 {
                     live.pending.get_or_insert(WatchEvent::Resync);
                 }
@@ -145,7 +147,7 @@ impl<R> Queue<R> {
                 after
             }
             Pause::Unready { after, .. } => {
-                let is_stalled = after >= LONGEST_WAIT;
+                let is_stalled = after >= MAX_POLL_INTERVAL;
                 paused.awaits = AwaitedObjects::Polled { is_stalled };
                 Some(after)
             }
@@ -153,10 +155,10 @@ impl<R> Queue<R> {
             Pause::Park {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             } => {
                 for member in &paused.members {
-                    self.note_refusal(member, tries, &failure, now);
+                    self.record_refusal(member, tries, &failure, now);
                 }
                 paused.server = failure.server.map(|server| *server);
                 Some(after)
@@ -164,15 +166,15 @@ impl<R> Queue<R> {
         };
         paused.timer = after.map(|after| self.timer(now.after(after), Timer::Paused(ticket)));
         for member in &paused.members {
-            if let Some(slot) = self.slots.get_mut(&member.key) {
-                slot.work = Work::Paused(ticket);
+            if let Some(state) = self.objects.get_mut(&member.key) {
+                state.work = Work::Paused(ticket);
             }
         }
         self.paused.insert(ticket, paused);
     }
 
     /// Frees the slot of a run, and records for its objects whether the run was slow. Returns the run's chain.
-    pub(super) fn leave<'a>(
+    pub(super) fn release_slot<'a>(
         &mut self,
         ticket: Ticket,
         keys: impl IntoIterator<Item = &'a ObjectRef>,
@@ -180,8 +182,8 @@ impl<R> Queue<R> {
     ) -> Option<Chain> {
         let (chain, held) = self.running.remove(ticket, now)?;
         for key in keys {
-            if let Some(slot) = self.slots.get_mut(key) {
-                slot.was_slow = held >= BUSY;
+            if let Some(state) = self.objects.get_mut(key) {
+                state.was_slow = held >= SUSPECT_THRESHOLD;
             }
         }
         Some(chain)
@@ -195,17 +197,18 @@ impl<R> Queue<R> {
         after: Duration,
         now: Timestamp,
     ) {
-        let has_asked = failure.reaction == Reaction::Park && failure.fault.retry_after.is_some();
-        if let (true, Some(slot)) = (has_asked, self.slots.get_mut(key)) {
-            slot.quiet_until = Some(now.after(after));
+        let has_retry_after =
+            failure.reaction == Reaction::Park && failure.fault.retry_after.is_some();
+        if let (true, Some(state)) = (has_retry_after, self.objects.get_mut(key)) {
+            state.not_before = Some(now.after(after));
         }
     }
 
     /// Records that a server temporarily refused an object.
-    pub(super) fn note_refusal(
+    pub(super) fn record_refusal(
         &mut self,
         member: &Member,
-        tries: Tries,
+        attempts: Attempts,
         failure: &Failure,
         now: Timestamp,
     ) {
@@ -216,12 +219,12 @@ impl<R> Queue<R> {
             .server
             .as_ref()
             .is_some_and(|server| self.unavailable.get(server) == Some(&Unavailable::Down));
-        if let Some(slot) = self.slots.get_mut(&member.key) {
-            slot.was_refused = !is_down;
+        if let Some(state) = self.objects.get_mut(&member.key) {
+            state.was_refused = !is_down;
         }
         if let Some(retry_state) = self.retry_state_mut(member) {
             retry_state.refused = Some(Box::new(Refused {
-                refusals: tries.refusals,
+                refusals: attempts.refusals,
                 failure: failure.clone(),
                 at: now,
             }));
@@ -229,23 +232,27 @@ impl<R> Queue<R> {
     }
 
     fn retry_state_mut(&mut self, member: &Member) -> Option<&mut RetryState> {
-        let slot = self.slots.get_mut(&member.key)?;
-        if let Some(gone) = slot.gone.front_mut() {
-            return Some(&mut gone.retry_state);
+        let state = self.objects.get_mut(&member.key)?;
+        if let Some(deleted) = state.deleted.front_mut() {
+            return Some(&mut deleted.retry_state);
         }
-        slot.live.as_mut().map(|live| &mut live.retry_state)
+        state.live.as_mut().map(|live| &mut live.retry_state)
     }
 
     /// Returns whether the object has changed since the run saw it, in a way that triggers another run. The next attempt picks up a change
     /// that triggers no run.
     pub(super) fn has_changed(&self, chain: Chain, member: &Member) -> bool {
-        let Some(slot) = self.slots.get(&member.key) else {
+        let Some(state) = self.objects.get(&member.key) else {
             return true;
         };
-        if slot.gone.front().is_some_and(|gone| gone.uid == member.uid) {
+        if state
+            .deleted
+            .front()
+            .is_some_and(|deleted| deleted.uid == member.uid)
+        {
             return Some(chain) != self.deletion_chain() || member.event != WatchEvent::Deleted;
         }
-        match &slot.live {
+        match &state.live {
             Some(live) if live.uid == member.uid => {
                 live.content != member.content && live.pending.is_some()
                     || (live.pending == Some(WatchEvent::Deleted))
@@ -255,17 +262,17 @@ impl<R> Queue<R> {
         }
     }
 
-    pub(super) fn note_writes(&mut self, outcome: &RunOutcome<R>, now: Timestamp) {
+    pub(super) fn record_writes(&mut self, outcome: &RunOutcome<R>, now: Timestamp) {
         for (key, version) in &outcome.own_writes {
             let is_ahead = self.live_mut(key).is_some_and(|live| {
                 let is_ahead = live.version.is_some_and(|seen| seen < *version);
                 if is_ahead {
-                    live.awaited = Some(*version);
+                    live.awaited_version = Some(*version);
                 }
                 is_ahead
             });
             if is_ahead {
-                self.timer(now.after(OWN_WRITE_PATIENCE), Timer::OwnWrite(key.clone()));
+                self.timer(now.after(OWN_WRITE_TIMEOUT), Timer::OwnWrite(key.clone()));
             }
         }
         if outcome.has_written {
@@ -280,11 +287,11 @@ impl<R> Queue<R> {
     pub(super) fn depart(&mut self, chain: Chain, departed: Vec<Departed>, now: Timestamp) {
         for Departed { member, failure } in departed {
             let jitter = self.seed ^ u64::from_be_bytes(first_half(member.content.bytes()));
-            let before = self.tries(chain, &member);
+            let before = self.attempts(chain, &member);
             let Verdict {
                 decision,
                 failure,
-                tries,
+                attempts: tries,
             } = retry::decide(failure, before, &self.configurator.retry, jitter);
             match decision {
                 Decision::Resend { after }
@@ -309,32 +316,35 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) {
         let period = self.configurator.watch.resync_period;
-        self.idle(&member.key);
-        let Some(slot) = self.slots.get_mut(&member.key) else {
+        self.mark_idle(&member.key);
+        let Some(state) = self.objects.get_mut(&member.key) else {
             return;
         };
-        slot.has_failed = false;
-        slot.was_refused = false;
-        if slot
-            .gone
+        state.has_failed = false;
+        state.was_refused = false;
+        if state
+            .deleted
             .front()
-            .is_some_and(|gone| gone.uid == member.uid && member.event == WatchEvent::Deleted)
+            .is_some_and(|deleted| deleted.uid == member.uid && member.event == WatchEvent::Deleted)
         {
-            slot.gone.pop_front();
+            state.deleted.pop_front();
             self.actions.push(Action::Forget {
                 key: member.key.clone(),
                 uid: member.uid.clone(),
             });
         }
-        if slot.live.as_ref().is_none_or(|live| live.uid == member.uid)
-            && std::mem::take(&mut slot.is_failed)
+        if state
+            .live
+            .as_ref()
+            .is_none_or(|live| live.uid == member.uid)
+            && std::mem::take(&mut state.is_failed)
         {
             self.actions.push(Action::Recover {
                 key: member.key.clone(),
             });
         }
         let mut resync = false;
-        if let Some(live) = slot.live.as_mut().filter(|live| live.uid == member.uid) {
+        if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {
             live.retry_state = RetryState::default();
             if chain == Chain::Deletion {
                 live.deletion_done = true;
@@ -355,7 +365,7 @@ impl<R> Queue<R> {
         match (after, period) {
             _ if !resync => {}
             (Some(after), period) if period.is_none_or(|period| after < period) => {
-                self.turn_at(&member.key, now.after(after));
+                self.schedule_run(&member.key, now.after(after));
             }
             (_, Some(period)) => self.resync(&member.key, period, now),
             (_, None) => {}
@@ -367,11 +377,11 @@ impl<R> Queue<R> {
     pub(super) fn resync(&mut self, key: &ObjectRef, period: Duration, now: Timestamp) {
         self.sequence += 1;
         let at = now.after(jittered(period, mix(self.seed ^ self.sequence)));
-        self.turn_at(key, at);
+        self.schedule_run(key, at);
     }
 
     /// Schedules a run at `at`, which takes place only if the object is idle then.
-    pub(super) fn turn_at(&mut self, key: &ObjectRef, at: Timestamp) {
+    pub(super) fn schedule_run(&mut self, key: &ObjectRef, at: Timestamp) {
         let timer = self.timer(at, Timer::Resync(key.clone()));
         let previous = self
             .live_mut(key)
@@ -385,27 +395,27 @@ impl<R> Queue<R> {
         &mut self,
         chain: Chain,
         member: &Member,
-        tries: Tries,
+        attempts: Attempts,
         failure: &Failure,
         after: Duration,
         now: Timestamp,
     ) {
-        self.idle(&member.key);
+        self.mark_idle(&member.key);
         self.record_retry_after(&member.key, failure, after, now);
         if self.has_changed(chain, member) {
             self.wake(&member.key, now);
             return;
         }
         if failure.reaction == Reaction::Park {
-            self.note_refusal(member, tries, failure, now);
-        } else if let Some(slot) = self.slots.get_mut(&member.key) {
-            slot.has_failed = true;
+            self.record_refusal(member, attempts, failure, now);
+        } else if let Some(state) = self.objects.get_mut(&member.key) {
+            state.has_failed = true;
         }
         if let Some(retry_state) = self.retry_state_mut(member) {
-            retry_state.failures = tries.failures;
+            retry_state.failures = attempts.failures;
         }
-        if let Some(slot) = self.slots.get_mut(&member.key)
-            && let (true, Some(live)) = (slot.gone.is_empty(), &mut slot.live)
+        if let Some(state) = self.objects.get_mut(&member.key)
+            && let (true, Some(live)) = (state.deleted.is_empty(), &mut state.live)
         {
             live.pending.get_or_insert(member.event);
         }
@@ -420,22 +430,26 @@ impl<R> Queue<R> {
         failures: u32,
         now: Timestamp,
     ) {
-        self.idle(&member.key);
+        self.mark_idle(&member.key);
         if self.has_changed(chain, member) {
             self.wake(&member.key, now);
             return;
         }
         let period = self.configurator.watch.resync_period;
-        let Some(slot) = self.slots.get_mut(&member.key) else {
+        let Some(state) = self.objects.get_mut(&member.key) else {
             return;
         };
-        slot.is_failed = true;
-        slot.has_failed = true;
+        state.is_failed = true;
+        state.has_failed = true;
         let mut resync = false;
-        if slot.gone.front().is_some_and(|gone| gone.uid == member.uid) {
+        if state
+            .deleted
+            .front()
+            .is_some_and(|deleted| deleted.uid == member.uid)
+        {
             // The object's ledger record remains, so a new listing finds it again.
-            slot.gone.pop_front();
-        } else if let Some(live) = &mut slot.live {
+            state.deleted.pop_front();
+        } else if let Some(live) = &mut state.live {
             live.completed = Some(member.content);
             live.pending = None;
             live.end_run();
@@ -460,11 +474,11 @@ impl<R> Queue<R> {
         for half in [right, left] {
             let mut keys = Vec::new();
             for member in half {
-                self.idle(&member.key);
-                if let Some(slot) = self.slots.get_mut(&member.key) {
+                self.mark_idle(&member.key);
+                if let Some(state) = self.objects.get_mut(&member.key) {
                     // The runs of the two halves count as part of this run.
-                    let [_, before] = slot.began;
-                    slot.began = [before, None];
+                    let [_, before] = state.recent_starts;
+                    state.recent_starts = [before, None];
                 }
                 if let Some(live) = self.live_mut(&member.key)
                     && live.uid == member.uid
@@ -472,7 +486,7 @@ impl<R> Queue<R> {
                     live.pending.get_or_insert(member.event);
                 }
                 if self.next_chain(&member.key) == Some(chain) {
-                    self.queued(&member.key, chain);
+                    self.mark_queued(&member.key, chain);
                     keys.push(member.key.clone());
                 } else {
                     self.wake(&member.key, now);
@@ -481,7 +495,7 @@ impl<R> Queue<R> {
             // The canary may have changed since the run started.
             for unit in self.split_canary(keys, chain) {
                 let is_suspect = self.is_suspect(&unit.keys, now);
-                self.lines.push_front(unit, is_suspect);
+                self.waiting.push_front(unit, is_suspect);
             }
         }
     }

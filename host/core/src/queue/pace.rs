@@ -24,7 +24,7 @@ impl<R> Queue<R> {
     }
 
     /// Returns whether a run may start now. If not, sets a timer for the reserved start time.
-    pub(super) fn may_begin(&mut self, now: Timestamp) -> bool {
+    pub(super) fn may_start(&mut self, now: Timestamp) -> bool {
         let Some(pace) = &self.pace else {
             return true;
         };

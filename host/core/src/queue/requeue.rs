@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::slot::Work;
+use super::object_state::Work;
 use super::timers::Timer;
 use super::{Action, AwaitedObjects, PausedRun, Queue};
 use crate::handler::WatchEvent;
@@ -17,13 +17,13 @@ impl<R> Queue<R> {
         let mut keys = BTreeSet::new();
         for affected in affected {
             match affected {
-                Affected::All => keys.extend(self.slots.keys().cloned()),
+                Affected::All => keys.extend(self.objects.keys().cloned()),
                 Affected::Namespace(namespace) => {
                     let first = ObjectRef {
                         namespace,
                         name: String::new(),
                     };
-                    let following = self.slots.range(&first..).map(|(key, _)| key);
+                    let following = self.objects.range(&first..).map(|(key, _)| key);
                     keys.extend(
                         following
                             .take_while(|key| key.namespace == first.namespace)
@@ -35,11 +35,11 @@ impl<R> Queue<R> {
         }
         for key in &keys {
             self.cancel_wait(key, now);
-            let work = self.slots.get(key).map(|slot| slot.work);
+            let work = self.objects.get(key).map(|state| state.work);
             if !matches!(work, Some(Work::Running(_) | Work::Paused(_))) {
                 self.requeue(key, now);
             } else if let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
-                live.renews = true;
+                live.needs_rerun = true;
             }
         }
         self.finish_call(now)
@@ -66,9 +66,9 @@ impl<R> Queue<R> {
     pub(super) fn requeue(&mut self, key: &ObjectRef, now: Timestamp) {
         self.cancel_wait(key, now);
         let is_idle = self
-            .slots
+            .objects
             .get(key)
-            .is_some_and(|slot| slot.work == Work::Idle);
+            .is_some_and(|state| state.work == Work::Idle);
         if is_idle && let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
             live.pending.get_or_insert(WatchEvent::Resync);
             self.wake(key, now);
@@ -81,7 +81,7 @@ impl<R> Queue<R> {
         if self.paused_run(key).is_some()
             && let Some(live) = self.live_mut(key)
         {
-            live.renews = true;
+            live.needs_rerun = true;
         }
     }
 
@@ -96,7 +96,7 @@ impl<R> Queue<R> {
 
     /// Returns the paused run of an object, unless it is a deletion.
     fn paused_run(&self, key: &ObjectRef) -> Option<&PausedRun<R>> {
-        let Work::Paused(ticket) = self.slots.get(key)?.work else {
+        let Work::Paused(ticket) = self.objects.get(key)?.work else {
             return None;
         };
         self.paused

@@ -1,6 +1,6 @@
 //! Runs that the caller requests: after new input, for a renewal, or to retry a permanent failure.
 
-use super::slot::{RetryState, Work};
+use super::object_state::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue};
 use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
@@ -10,7 +10,7 @@ impl<R> Queue<R> {
     /// Schedules a run of the object as soon as possible, because it has new input. Does nothing if the object is running. In that case the
     /// caller must call this again after the run ends.
     pub fn nudge(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
-        let work = self.slots.get(key).map(|slot| slot.work);
+        let work = self.objects.get(key).map(|state| state.work);
         if let Some(Work::Idle | Work::Delayed(_) | Work::Paused(_)) = work
             && let Some(live) = self.live_mut(key)
             && !live.is_deleting
@@ -27,13 +27,13 @@ impl<R> Queue<R> {
     /// Immediately retries every object that failed permanently, at a person's request.
     pub fn retry_failed(&mut self, now: Timestamp) -> Vec<Action<R>> {
         let failed: Vec<ObjectRef> = self
-            .slots
+            .objects
             .iter()
-            .filter(|(_, slot)| slot.is_failed)
+            .filter(|(_, state)| state.is_failed)
             .map(|(key, _)| key.clone())
             .collect();
-        let again = failed.iter().flat_map(|key| self.retry_now(key, now));
-        again.collect()
+        let actions = failed.iter().flat_map(|key| self.retry_now(key, now));
+        actions.collect()
     }
 
     /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects that
@@ -41,15 +41,16 @@ impl<R> Queue<R> {
     /// abandoned, because those objects may never become ready.
     pub fn renew(&mut self, is_selected: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
         self.restart_waits(&is_selected, now);
-        let all = self.slots.iter();
-        let all: Vec<(ObjectRef, Work)> = all.map(|(key, slot)| (key.clone(), slot.work)).collect();
+        let all = self.objects.iter();
+        let all: Vec<(ObjectRef, Work)> =
+            all.map(|(key, state)| (key.clone(), state.work)).collect();
         for (key, work) in all {
             if let Some(live) = self.live_mut(&key)
                 && !live.is_deleting
                 && is_selected(&live.uid)
             {
                 match work {
-                    Work::Running(_) | Work::Paused(_) => live.renews = true,
+                    Work::Running(_) | Work::Paused(_) => live.needs_rerun = true,
                     Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
                         live.retry_state = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
@@ -93,13 +94,13 @@ impl<R> Queue<R> {
             live.completed = None;
             live.pending = Some(WatchEvent::Resync);
         }
-        if let Some(slot) = self.slots.get_mut(key) {
-            slot.quiet_until = None;
+        if let Some(state) = self.objects.get_mut(key) {
+            state.not_before = None;
         }
         if self
-            .slots
+            .objects
             .get(key)
-            .is_some_and(|slot| matches!(slot.work, Work::Delayed(_) | Work::Paused(_)))
+            .is_some_and(|state| matches!(state.work, Work::Delayed(_) | Work::Paused(_)))
         {
             self.abandon(key, now);
         }

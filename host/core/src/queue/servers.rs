@@ -17,13 +17,13 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) -> Vec<Action<R>> {
         let before = std::mem::replace(&mut self.unavailable, servers);
-        let fell = self.unavailable.iter().any(|(server, why)| {
-            *why == Unavailable::Down && before.get(server) != Some(&Unavailable::Down)
+        let went_down = self.unavailable.iter().any(|(server, reason)| {
+            *reason == Unavailable::Down && before.get(server) != Some(&Unavailable::Down)
         });
-        if fell {
+        if went_down {
             // A server that is down refuses all objects, so its refusals do not make an object a suspect.
-            for slot in self.slots.values_mut() {
-                slot.was_refused = false;
+            for state in self.objects.values_mut() {
+                state.was_refused = false;
             }
         }
         for server in before.keys() {

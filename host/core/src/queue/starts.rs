@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::batches::Unit;
-use super::lines::{Next, Permitted};
-use super::slot::Work;
-use super::{Action, PausedRun, Queue, RESERVED, Ticket};
-use crate::configurator::DeletionBy;
+use super::batches::RunUnit;
+use super::object_state::Work;
+use super::wait_queues::{Next, Permitted};
+use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, Ticket};
+use crate::configurator::DeletionDetection;
 use crate::handler::WatchEvent;
 use crate::parking::{Server, Unavailable};
 use crate::request::ObjectRef;
-use crate::retry::Tries;
+use crate::retry::Attempts;
 use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
@@ -20,15 +20,16 @@ impl<R> Queue<R> {
             return;
         }
         let is_suspended = self.configurator.suspend;
-        let deletes_though_suspended = self.configurator.deletion.by == DeletionBy::Finalizer;
-        while let Some(suspects) = self.free_place(now) {
-            let is_held = self.is_held() || !self.may_begin(now);
+        let deletes_though_suspended =
+            self.configurator.deletion.detection == DeletionDetection::Finalizer;
+        while let Some(suspects) = self.free_slot(now) {
+            let is_held = self.is_held() || !self.may_start(now);
             let permitted = Permitted {
                 suspects,
                 deletions: !is_held && (!is_suspended || deletes_though_suspended),
                 phases: !is_held && !is_suspended,
             };
-            match self.lines.next(permitted) {
+            match self.waiting.next(permitted) {
                 Some(Next::Ready(ticket)) => self.resume_run(ticket, now),
                 Some(Next::Unit(unit)) => self.start(unit, now),
                 None => break,
@@ -37,17 +38,18 @@ impl<R> Queue<R> {
     }
 
     /// Returns whether suspects may take a slot, or `None` if none is free.
-    fn free_place(&self, now: Timestamp) -> Option<bool> {
-        let places = self.configurator.concurrency;
-        let is_recent = |began: Timestamp| now.since(began) < RESERVED;
-        let is_reserved = self.lines.has_regular() || self.regular_began.is_some_and(is_recent);
-        let for_suspects = match is_reserved {
-            true => places / 2,
+    fn free_slot(&self, now: Timestamp) -> Option<bool> {
+        let concurrency = self.configurator.concurrency;
+        let is_recent = |started_at: Timestamp| now.since(started_at) < RESERVATION_PERIOD;
+        let is_reserved =
+            self.waiting.has_regular() || self.last_regular_start.is_some_and(is_recent);
+        let suspect_limit = match is_reserved {
+            true => concurrency / 2,
             // One slot stays free for the next regular run.
-            false => places.saturating_sub(1),
+            false => concurrency.saturating_sub(1),
         };
-        let for_suspects = for_suspects.max(1);
-        self.running.free(places, for_suspects)
+        let suspect_limit = suspect_limit.max(1);
+        self.running.free_slot(concurrency, suspect_limit)
     }
 
     /// Continues a run that was paused or has lent its slot.
@@ -66,8 +68,8 @@ impl<R> Queue<R> {
         } = paused;
         let is_suspect = self.is_suspect(members.iter().map(|member| &member.key), now);
         for member in &members {
-            if let Some(slot) = self.slots.get_mut(&member.key) {
-                slot.work = Work::Running(ticket);
+            if let Some(state) = self.objects.get_mut(&member.key) {
+                state.work = Work::Running(ticket);
             }
         }
         self.running.insert(ticket, chain, is_suspect, now);
@@ -79,11 +81,11 @@ impl<R> Queue<R> {
         });
     }
 
-    fn start(&mut self, unit: Unit, now: Timestamp) {
+    fn start(&mut self, unit: RunUnit, now: Timestamp) {
         let is_queued = |key: &&ObjectRef| {
-            self.slots
+            self.objects
                 .get(*key)
-                .is_some_and(|slot| slot.work == Work::Queued(unit.chain))
+                .is_some_and(|state| state.work == Work::Queued(unit.chain))
         };
         // An object that was removed from its unit and added again appears twice.
         let keys: BTreeSet<&ObjectRef> = unit.keys.iter().collect();
@@ -95,27 +97,27 @@ impl<R> Queue<R> {
         if members.is_empty() {
             return;
         }
-        let tries = members
+        let attempts = members
             .iter()
-            .map(|member| self.tries(unit.chain, member))
-            .fold(Tries::default(), |most, tries| Tries {
-                failures: most.failures.max(tries.failures),
-                refusals: most.refusals.max(tries.refusals),
+            .map(|member| self.attempts(unit.chain, member))
+            .fold(Attempts::default(), |highest, attempts| Attempts {
+                failures: highest.failures.max(attempts.failures),
+                refusals: highest.refusals.max(attempts.refusals),
             });
         let is_suspect = self.is_suspect(members.iter().map(|member| &member.key), now);
         if !is_suspect {
-            self.regular_began = Some(now);
+            self.last_regular_start = Some(now);
         }
         self.sequence += 1;
         let ticket = Ticket(self.sequence);
         for member in &members {
-            if let Some(slot) = self.slots.get_mut(&member.key) {
-                slot.work = Work::Running(ticket);
-                let [last, _] = slot.began;
-                slot.began = [Some(now), last];
-                if let Some(live) = slot.live.as_mut().filter(|live| live.uid == member.uid) {
+            if let Some(state) = self.objects.get_mut(&member.key) {
+                state.work = Work::Running(ticket);
+                let [last, _] = state.recent_starts;
+                state.recent_starts = [Some(now), last];
+                if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {
                     live.pending = None;
-                    live.renews = false;
+                    live.needs_rerun = false;
                     // Forget the completion of other content, so that the object runs again if it returns to that content.
                     live.completed = live.completed.filter(|done| *done == member.content);
                     live.guard.on_start(now);
@@ -128,24 +130,24 @@ impl<R> Queue<R> {
             ticket,
             members,
             chain: unit.chain,
-            tries,
+            attempts,
             is_suspect,
         });
     }
 
     fn member(&self, chain: Chain, key: &ObjectRef) -> Option<Member> {
-        let slot = self.slots.get(key)?;
-        if let Some(gone) = slot.gone.front() {
+        let state = self.objects.get(key)?;
+        if let Some(deleted) = state.deleted.front() {
             return (Some(chain) == self.deletion_chain()).then(|| Member {
                 key: key.clone(),
-                uid: gone.uid.clone(),
-                object: gone.object.clone(),
+                uid: deleted.uid.clone(),
+                object: deleted.object.clone(),
                 event: WatchEvent::Deleted,
-                content: gone.content,
+                content: deleted.content,
                 occasion: None,
             });
         }
-        let live = slot.live.as_ref()?;
+        let live = state.live.as_ref()?;
         Some(Member {
             key: key.clone(),
             uid: live.uid.clone(),
@@ -156,33 +158,35 @@ impl<R> Queue<R> {
         })
     }
 
-    pub(super) fn tries(&self, chain: Chain, member: &Member) -> Tries {
-        let Some(slot) = self.slots.get(&member.key) else {
-            return Tries::default();
+    pub(super) fn attempts(&self, chain: Chain, member: &Member) -> Attempts {
+        let Some(state) = self.objects.get(&member.key) else {
+            return Attempts::default();
         };
         if Some(chain) == self.deletion_chain()
-            && let Some(gone) = slot.gone.front()
-            && gone.uid == member.uid
+            && let Some(deleted) = state.deleted.front()
+            && deleted.uid == member.uid
         {
-            return gone.retry_state.tries();
+            return deleted.retry_state.attempts();
         }
-        let live = slot.live.as_ref();
-        live.map_or(Tries::default(), |live| live.retry_state.tries())
+        let live = state.live.as_ref();
+        live.map_or(Attempts::default(), |live| live.retry_state.attempts())
     }
 
     /// Returns whether new runs are held because they would need a server that is down.
     fn is_held(&self) -> bool {
         let mut servers = self.unavailable.iter();
-        servers.any(|(server, why)| {
-            *why == Unavailable::Down && server.is_shared() && self.relied_on.contains(&server.sink)
+        servers.any(|(server, reason)| {
+            *reason == Unavailable::Down
+                && server.is_shared()
+                && self.relied_on.contains(&server.sink)
         })
     }
 
     /// Returns whether a run waits for an unavailable server.
     pub(super) fn is_waiting(&self, paused: &PausedRun<R>) -> bool {
         let is_unavailable = |server: &Server| {
-            let behind = Server::behind(server.sink);
-            self.unavailable.contains_key(server) || self.unavailable.contains_key(&behind)
+            let main_server = Server::main(server.sink);
+            self.unavailable.contains_key(server) || self.unavailable.contains_key(&main_server)
         };
         paused.server.as_ref().is_some_and(is_unavailable)
     }
@@ -194,8 +198,8 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) -> bool {
         keys.into_iter().any(|key| {
-            let slot = self.slots.get(key);
-            slot.is_some_and(|slot| slot.is_suspect(now))
+            let state = self.objects.get(key);
+            state.is_some_and(|state| state.is_suspect(now))
         })
     }
 }

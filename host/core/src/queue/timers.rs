@@ -1,7 +1,7 @@
 //! The timers of the queue.
 
 use super::batches::Lane;
-use super::slot::{RetryState, Work};
+use super::object_state::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue, Ticket};
 use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
@@ -33,27 +33,27 @@ impl<R> Queue<R> {
 
     /// Fires all timers that are due.
     pub fn tick(&mut self, now: Timestamp) -> Vec<Action<R>> {
-        while let Some((&at, _)) = self.timers.first_key_value() {
-            if at.0 > now {
+        while let Some((&timer_key, _)) = self.timers.first_key_value() {
+            if timer_key.0 > now {
                 break;
             }
-            let Some((at, timer)) = self.timers.pop_first() else {
+            let Some((timer_key, timer)) = self.timers.pop_first() else {
                 break;
             };
-            self.fire(at, timer, now);
+            self.fire(timer_key, timer, now);
         }
         self.finish_call(now)
     }
 
-    pub(super) fn fire(&mut self, at: TimerKey, timer: Timer, now: Timestamp) {
+    pub(super) fn fire(&mut self, timer_key: TimerKey, timer: Timer, now: Timestamp) {
         match timer {
             Timer::Delay(key) => {
                 if self
-                    .slots
+                    .objects
                     .get(&key)
-                    .is_some_and(|slot| slot.work == Work::Delayed(at))
+                    .is_some_and(|state| state.work == Work::Delayed(timer_key))
                 {
-                    self.idle(&key);
+                    self.mark_idle(&key);
                     if let Some(chain) = self.next_chain(&key) {
                         self.enqueue_alone(&key, chain, now);
                     }
@@ -61,15 +61,15 @@ impl<R> Queue<R> {
             }
             Timer::Resync(key) => {
                 let is_idle = self
-                    .slots
+                    .objects
                     .get(&key)
-                    .is_some_and(|slot| slot.work == Work::Idle);
+                    .is_some_and(|state| state.work == Work::Idle);
                 if let Some(live) = self.live_mut(&key)
-                    && live.resync == Some(at)
+                    && live.resync == Some(timer_key)
                 {
                     live.resync = None;
                     if is_idle {
-                        live.occasion = Some(at.0);
+                        live.occasion = Some(timer_key.0);
                         live.retry_state = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);
@@ -79,7 +79,7 @@ impl<R> Queue<R> {
             Timer::Requeue(key) => self.requeue(&key, now),
             Timer::OwnWrite(key) => {
                 if let Some(live) = self.live_mut(&key) {
-                    live.awaited = None;
+                    live.awaited_version = None;
                 }
                 self.wake(&key, now);
             }
@@ -97,8 +97,8 @@ impl<R> Queue<R> {
             }
             Timer::Paused(ticket) => {
                 let paused = self.paused.get(&ticket);
-                let is_due = paused.filter(|paused| paused.timer == Some(at));
-                match is_due.map(|paused| self.is_waiting(paused)) {
+                let due = paused.filter(|paused| paused.timer == Some(timer_key));
+                match due.map(|paused| self.is_waiting(paused)) {
                     None => {}
                     Some(false) => {
                         if let Some(paused) = self.paused.get_mut(&ticket) {
@@ -109,7 +109,7 @@ impl<R> Queue<R> {
                             let members = paused.members.iter();
                             self.is_suspect(members.map(|member| &member.key), now)
                         });
-                        self.lines.push_ready(ticket, is_suspect);
+                        self.waiting.push_ready(ticket, is_suspect);
                     }
                     Some(true) => {
                         if let Some(paused) = self.paused.get_mut(&ticket) {
@@ -121,7 +121,11 @@ impl<R> Queue<R> {
             // Nothing to do, because every call ends by starting runs.
             Timer::ReservedStart => {}
             Timer::Close(lane) => {
-                if self.open.get(&lane).is_some_and(|open| open.closes == at) {
+                if self
+                    .open_batches
+                    .get(&lane)
+                    .is_some_and(|open| open.closes == timer_key)
+                {
                     self.close(lane, now);
                 }
             }

@@ -7,18 +7,18 @@ use super::*;
 use crate::backoff::mix;
 
 const LEASE: Duration = Duration::from_secs(10);
-const PATIENCE: Duration = Duration::from_secs(3);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 fn at(millis: u64) -> Timestamp {
     Timestamp::from_millis(i64::try_from(millis).unwrap())
 }
 
 #[test]
-fn shards_are_spread_evenly_and_few_change_hands() {
-    let of = |members: &[&'static str]| assign(&members.iter().copied().collect(), 64);
-    assert!(of(&[]).is_empty());
-    let three = of(&["a", "b", "c"]);
-    let four = of(&["a", "b", "c", "d"]);
+fn shards_are_spread_evenly_and_few_move() {
+    let assignment = |members: &[&'static str]| assign(&members.iter().copied().collect(), 64);
+    assert!(assignment(&[]).is_empty());
+    let three = assignment(&["a", "b", "c"]);
+    let four = assignment(&["a", "b", "c", "d"]);
     let loads = |spread: &[&str]| {
         let mut loads: BTreeMap<String, usize> = BTreeMap::new();
         for member in spread {
@@ -36,7 +36,7 @@ fn shards_are_spread_evenly_and_few_change_hands() {
 }
 
 #[test]
-fn objects_fall_evenly_on_shards() {
+fn objects_are_spread_evenly_over_shards() {
     let mut loads = [0_u32; 16];
     for number in 0..16_000 {
         loads[usize::from(shard_of(&format!("uid-{number}"), 16))] += 1;
@@ -50,12 +50,12 @@ fn objects_fall_evenly_on_shards() {
 }
 
 #[test]
-fn a_claim_that_is_answered_with_an_old_version_is_retried_after_a_tick() {
+fn a_claim_that_returns_an_old_version_is_retried_after_a_tick() {
     let mut ring = Ring::new(RingOptions {
         host: "b".to_owned(),
         shards: 1,
         lease: LEASE,
-        patience: PATIENCE,
+        request_timeout: REQUEST_TIMEOUT,
     });
     let held_by = |host: &str, version: &str| Lease {
         holder: Some(host.to_owned()),
@@ -63,12 +63,12 @@ fn a_claim_that_is_answered_with_an_old_version_is_retried_after_a_tick() {
         duration: LEASE,
         transitions: 0,
     };
-    let (own, shard) = (LeaseId::Host("b".to_owned()), LeaseId::Shard(0));
-    let asked = ring.asked();
-    ring.listed(vec![(shard.clone(), held_by("a", "12"))], asked, at(0));
-    let expired = at(0).after(LEASE + PATIENCE);
+    let (host_lease, shard) = (LeaseId::Host("b".to_owned()), LeaseId::Shard(0));
+    let marker = ring.query_marker();
+    ring.listed(vec![(shard.clone(), held_by("a", "12"))], marker, at(0));
+    let expired = at(0).after(LEASE + REQUEST_TIMEOUT);
     ring.act(expired);
-    ring.wrote(&own, Some(held_by("b", "13")), expired, expired);
+    ring.on_written(&host_lease, Some(held_by("b", "13")), expired, expired);
     let claims = |ring: &mut Ring, now: Timestamp| {
         let actions = ring.act(now).into_iter();
         let is_claim = |action: &RingAction| {
@@ -83,7 +83,7 @@ fn a_claim_that_is_answered_with_an_old_version_is_retried_after_a_tick() {
         actions.filter(is_claim).count()
     };
     assert_eq!(claims(&mut ring, expired), 1);
-    ring.wrote(&shard, Some(held_by("b", "12")), expired, expired);
+    ring.on_written(&shard, Some(held_by("b", "12")), expired, expired);
     assert_eq!(claims(&mut ring, expired), 0);
     let later = expired.after(ring.tick());
     assert_eq!(claims(&mut ring, later), 1);
@@ -104,7 +104,7 @@ struct Host {
     /// The time until which the host is frozen. It keeps its state in the meantime.
     paused_until: u64,
     /// The shards that the host has started and not yet stopped.
-    begun: BTreeSet<u16>,
+    started: BTreeSet<u16>,
     /// The shards in which another host may still act, each with the time until which it may, and a flag that is true if this host was asked
     /// to stop the shard in the meantime.
     unsettled: BTreeMap<u16, (u64, bool)>,
@@ -153,18 +153,18 @@ impl World {
             host: name.to_owned(),
             shards,
             lease: LEASE,
-            patience: PATIENCE,
+            request_timeout: REQUEST_TIMEOUT,
         });
         let all = self.server.leases.iter();
         let all = all.map(|(id, lease)| (id.clone(), lease.clone())).collect();
-        let asked = ring.asked();
-        ring.listed(all, asked, at(self.now));
+        let marker = ring.query_marker();
+        ring.listed(all, marker, at(self.now));
         self.hosts.push(Host {
             name: name.to_owned(),
             ring,
             inbox: VecDeque::new(),
             paused_until: 0,
-            begun: BTreeSet::new(),
+            started: BTreeSet::new(),
             unsettled: BTreeMap::new(),
         });
     }
@@ -179,18 +179,18 @@ impl World {
                     self.send(index, 0, Message::Failed(id));
                 }
             }
-            let asked = self.hosts[index].ring.asked();
+            let marker = self.hosts[index].ring.query_marker();
             let all = self.server.leases.clone().into_iter().collect();
-            let delay = self.chance(300);
-            self.send(index, delay, Message::Listed(all, asked));
+            let delay = self.random_below(300);
+            self.send(index, delay, Message::Listed(all, marker));
         }
     }
 
     /// Advances the clock by some seconds, and may freeze one host afterward.
-    fn stumble(&mut self) {
-        let until = self.now + 2_000 + self.chance(20_000);
-        let host = usize::try_from(self.chance(3)).unwrap();
-        let length = self.chance(40_000);
+    fn advance_and_freeze(&mut self) {
+        let until = self.now + 2_000 + self.random_below(20_000);
+        let host = usize::try_from(self.random_below(3)).unwrap();
+        let length = self.random_below(40_000);
         if let Some(host) = self.hosts.get_mut(host) {
             host.paused_until = until + length;
         }
@@ -198,13 +198,13 @@ impl World {
     }
 
     /// Runs two minutes without faults. Returns the owners of eight shards.
-    fn owners_in_the_end(&mut self) -> Vec<&str> {
+    fn final_owners(&mut self) -> Vec<&str> {
         self.loss_percent = 0;
         self.run_until(self.now + 120_000);
         self.owners(8)
     }
 
-    fn chance(&mut self, limit: u64) -> u64 {
+    fn random_below(&mut self, limit: u64) -> u64 {
         self.seed = mix(self.seed);
         self.seed % limit
     }
@@ -224,57 +224,59 @@ impl World {
                 match message {
                     Message::Changed(id, Some(lease)) => ring.observe(id, lease, at(now)),
                     Message::Changed(id, None) => ring.gone(&id),
-                    Message::Wrote(id, lease, sent) => ring.wrote(&id, lease, at(sent), at(now)),
-                    Message::Found(id, Some(lease), asked) => {
-                        ring.found(id, lease, asked, at(now));
+                    Message::Wrote(id, lease, sent) => {
+                        ring.on_written(&id, lease, at(sent), at(now))
+                    }
+                    Message::Found(id, Some(lease), marker) => {
+                        ring.on_read(id, lease, marker, at(now));
                     }
                     Message::Found(id, None, _) => ring.gone(&id),
-                    Message::Listed(all, asked) => ring.listed(all, asked, at(now)),
-                    Message::Failed(id) => ring.failed(&id, at(now)),
+                    Message::Listed(all, marker) => ring.listed(all, marker, at(now)),
+                    Message::Failed(id) => ring.on_write_failed(&id, at(now)),
                 }
             }
             for action in self.hosts[index].ring.act(at(now)) {
-                self.carry_out(index, action);
+                self.execute(index, action);
             }
             let host = &mut self.hosts[index];
             let settled = host.unsettled.extract_if(.., |_, (until, _)| *until <= now);
             for (shard, (_, is_ending)) in settled {
                 match is_ending {
-                    true => host.ring.quiet(shard),
-                    false => drop(host.begun.insert(shard)),
+                    true => host.ring.mark_idle(shard),
+                    false => drop(host.started.insert(shard)),
                 }
             }
         }
-        self.hosts.retain(|host| !host.ring.is_gone(at(now)));
+        self.hosts.retain(|host| !host.ring.has_left(at(now)));
         self.check();
     }
 
-    fn carry_out(&mut self, index: usize, action: RingAction) {
+    fn execute(&mut self, index: usize, action: RingAction) {
         let now = self.now;
-        let me = self.hosts[index].name.clone();
+        let name = self.hosts[index].name.clone();
         let mut has_changed = false;
         let (id, expected, lease) = match action {
-            RingAction::Begin { shard, transitions } => {
-                self.text += &format!("{now} {me} begins {shard}\n");
-                let fence = self.fences.insert(shard, (me.clone(), transitions));
+            RingAction::Start { shard, transitions } => {
+                self.text += &format!("{now} {name} begins {shard}\n");
+                let fence = self.fences.insert(shard, (name.clone(), transitions));
                 let is_behind =
-                    fence.is_some_and(|(holder, term)| holder != me && term >= transitions);
+                    fence.is_some_and(|(holder, term)| holder != name && term >= transitions);
                 let host = &mut self.hosts[index];
                 if is_behind {
-                    let span = u64::try_from((LEASE + PATIENCE).as_millis()).unwrap();
+                    let span = u64::try_from((LEASE + REQUEST_TIMEOUT).as_millis()).unwrap();
                     host.unsettled.insert(shard, (now + span, false));
                 } else {
-                    host.begun.insert(shard);
+                    host.started.insert(shard);
                 }
                 return;
             }
             RingAction::Drain(shard) | RingAction::Lose(shard) => {
-                self.text += &format!("{now} {me} ends {shard}\n");
+                self.text += &format!("{now} {name} ends {shard}\n");
                 let host = &mut self.hosts[index];
-                host.begun.remove(&shard);
+                host.started.remove(&shard);
                 match host.unsettled.get_mut(&shard) {
                     Some((_, is_ending)) => *is_ending = true,
-                    None => host.ring.quiet(shard),
+                    None => host.ring.mark_idle(shard),
                 }
                 return;
             }
@@ -283,10 +285,10 @@ impl World {
                 seen,
                 transitions,
             } => {
-                let is_takeover = matches!(lease, LeaseId::Shard(shard) if self.hosts[index].ring.ends(shard).is_none());
+                let is_takeover = matches!(lease, LeaseId::Shard(shard) if self.hosts[index].ring.expires_at(shard).is_none());
                 has_changed = is_takeover && self.server.leases.get(&lease) != seen.as_ref();
                 let claimed = Lease {
-                    holder: Some(me),
+                    holder: Some(name),
                     version: String::new(),
                     duration: LEASE,
                     transitions,
@@ -308,17 +310,17 @@ impl World {
             }
             RingAction::Remove { lease, version } => (lease, Some(version), None),
         };
-        let roll = self.chance(100);
+        let roll = self.random_below(100);
         let is_executed = roll >= self.loss_percent;
-        let is_answered = roll < 100 - self.loss_percent;
-        let there = self
+        let has_response = roll < 100 - self.loss_percent;
+        let stored_version = self
             .server
             .leases
             .get(&id)
             .map(|lease| lease.version.clone());
-        let is_right = there == expected && !has_changed;
-        let mut answer = Message::Failed(id.clone());
-        if is_executed && is_right {
+        let precondition_holds = stored_version == expected && !has_changed;
+        let mut response = Message::Failed(id.clone());
+        if is_executed && precondition_holds {
             self.server.version += 1;
             let lease = lease.map(|lease| Lease {
                 version: self.server.version.to_string(),
@@ -329,20 +331,20 @@ impl World {
                 None => drop(self.server.leases.remove(&id)),
             }
             for other in 0..self.hosts.len() {
-                let delay = self.chance(800);
+                let delay = self.random_below(800);
                 self.send(other, delay, Message::Changed(id.clone(), lease.clone()));
             }
-            if is_answered {
-                answer = Message::Wrote(id, lease, now);
+            if has_response {
+                response = Message::Wrote(id, lease, now);
             }
         } else if is_executed {
             let found = self.server.leases.get(&id).cloned();
-            let asked = self.hosts[index].ring.asked();
-            let delay = self.chance(300);
-            self.send(index, delay, Message::Found(id, found, asked));
+            let marker = self.hosts[index].ring.query_marker();
+            let delay = self.random_below(300);
+            self.send(index, delay, Message::Found(id, found, marker));
         }
-        let delay = self.chance(300);
-        self.send(index, delay, answer);
+        let delay = self.random_below(300);
+        self.send(index, delay, response);
     }
 
     /// Sends a message to a host. Messages to one host arrive in order.
@@ -356,10 +358,10 @@ impl World {
     fn check(&self) {
         let mut entitled: BTreeMap<u16, &str> = BTreeMap::new();
         for host in &self.hosts {
-            for shard in &host.begun {
+            for shard in &host.started {
                 let is_entitled = host
                     .ring
-                    .ends(*shard)
+                    .expires_at(*shard)
                     .is_some_and(|ends| at(self.now) < ends);
                 if is_entitled && let Some(other) = entitled.insert(*shard, &host.name) {
                     panic!(
@@ -382,10 +384,10 @@ impl World {
     fn owners(&self, shards: u16) -> Vec<&str> {
         let owner = |shard: u16| {
             let found = self.hosts.iter().find(|host| {
-                host.begun.contains(&shard)
+                host.started.contains(&shard)
                     && host
                         .ring
-                        .ends(shard)
+                        .expires_at(shard)
                         .is_some_and(|ends| at(self.now) < ends)
             });
             found.map_or("", |host| host.name.as_str())
@@ -449,9 +451,9 @@ fn a_lease_that_is_renewed_is_never_taken() {
     let mut world = World::new(&["one"], 1, 0, 1);
     world.run_until(1_000).join("two", 1);
     world.run_until(120_000);
-    let begun = world.text.matches("begins").count();
+    let started = world.text.matches("begins").count();
     let ended = world.text.matches("ends").count();
-    assert!(begun <= 2 && ended < begun, "{}", world.text);
+    assert!(started <= 2 && ended < started, "{}", world.text);
 }
 
 proptest! {
@@ -463,8 +465,8 @@ proptest! {
         let spread = assign(&members, shards);
         prop_assert_eq!(spread.len(), usize::from(shards));
         let loads = members.iter().map(|member| spread.iter().filter(|owner| *owner == member).count());
-        let (least, most) = (loads.clone().min().unwrap(), loads.max().unwrap());
-        prop_assert!(most - least <= 1, "{:?}", spread);
+        let (min_load, max_load) = (loads.clone().min().unwrap(), loads.max().unwrap());
+        prop_assert!(max_load - min_load <= 1, "{:?}", spread);
     }
 }
 
@@ -474,12 +476,12 @@ const NAMES: [&str; 3] = ["a", "b", "c"];
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_is_never_in_two_hands_and_ends_up_where_it_belongs(seed: u64, loss_percent in 0_u64..30) {
+    fn a_shard_never_has_two_owners_and_converges_to_its_assigned_host(seed: u64, loss_percent in 0_u64..30) {
         let mut world = World::new(&NAMES, 8, loss_percent, seed);
         for _ in 0..12 {
-            world.stumble();
+            world.advance_and_freeze();
         }
-        prop_assert_eq!(world.owners_in_the_end(), assign(&NAMES.into(), 8));
+        prop_assert_eq!(world.final_owners(), assign(&NAMES.into(), 8));
     }
 }
 
@@ -526,28 +528,28 @@ fn a_refused_renewal_shows_that_the_server_was_restored() {
 }
 
 #[test]
-fn an_answer_on_its_way_for_long_is_not_taken_for_a_restored_server() {
+fn a_delayed_response_is_not_mistaken_for_a_restored_server() {
     let mut world = World::new(&["one"], 1, 0, 1);
     world.run_until(3_000);
     let ring = &mut world.hosts[0].ring;
     let id = LeaseId::Shard(0);
-    let asked = ring.asked();
+    let marker = ring.query_marker();
     let before = world.server.leases[&id].clone();
     let newer = Lease {
         version: "1000".into(),
         ..before.clone()
     };
     ring.observe(id.clone(), newer, at(3_000));
-    ring.found(id.clone(), before.clone(), asked, at(3_000));
-    ring.listed(vec![(id.clone(), before)], asked, at(3_000));
+    ring.on_read(id.clone(), before.clone(), marker, at(3_000));
+    ring.listed(vec![(id.clone(), before)], marker, at(3_000));
     assert_eq!(ring.take_rolled_back(), []);
-    assert!(ring.ends(0).is_some());
+    assert!(ring.expires_at(0).is_some());
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_is_never_in_two_hands_though_the_server_is_restored(seed: u64, loss_percent in 0_u64..30) {
+    fn a_shard_never_has_two_owners_even_if_the_server_is_restored(seed: u64, loss_percent in 0_u64..30) {
         check_restores(seed, loss_percent);
     }
 }
@@ -558,7 +560,7 @@ fn a_version_that_a_restored_server_reuses_does_not_hand_over_a_shard() {
 }
 
 #[test]
-fn a_late_renewal_does_not_begin_a_shard_whose_runs_are_still_ending() {
+fn a_late_renewal_does_not_start_a_shard_whose_runs_are_still_ending() {
     check_restores(3656, 26);
 }
 
@@ -567,14 +569,14 @@ fn check_restores(seed: u64, loss_percent: u64) {
     let mut backups = Vec::new();
     for _ in 0..12 {
         backups.push(world.server.clone());
-        world.stumble();
-        if world.chance(3) == 0 {
+        world.advance_and_freeze();
+        if world.random_below(3) == 0 {
             // Later backups belong to a history that no longer exists.
-            let kept = world.chance(u64::try_from(backups.len()).unwrap());
-            backups.truncate(usize::try_from(kept).unwrap() + 1);
+            let last_kept = world.random_below(u64::try_from(backups.len()).unwrap());
+            backups.truncate(usize::try_from(last_kept).unwrap() + 1);
             let backup = backups.last().cloned().unwrap();
             world.restore(backup);
         }
     }
-    assert_eq!(world.owners_in_the_end(), assign(&NAMES.into(), 8));
+    assert_eq!(world.final_owners(), assign(&NAMES.into(), 8));
 }

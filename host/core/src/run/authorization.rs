@@ -8,7 +8,9 @@ use crate::authorization::{
 };
 use crate::fault::Fault;
 use crate::handler::Wake;
-use crate::plan::{EntryId, InvalidRequest, Kept, Plan, PlanRules, PlannedAction, PlannedStep};
+use crate::plan::{
+    EarlierSuccesses, EntryId, InvalidRequest, Plan, PlanRules, PlannedAction, PlannedStep,
+};
 use crate::request::{KubernetesRequest, KubernetesVerb, ObjectKey, Operation, Request, Requests};
 
 impl Run {
@@ -42,7 +44,7 @@ impl Run {
             resource_requests: requests,
             ..Requests::default()
         };
-        Plan::of(requests, &Kept::default(), rules)
+        Plan::of(requests, &EarlierSuccesses::default(), rules)
     }
 
     /// Returns the step with another operation, authorized like any other.

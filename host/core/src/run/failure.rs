@@ -16,20 +16,20 @@ impl Run {
         match failure.reaction {
             Reaction::Park => self.react(failure),
             Reaction::Resend | Reaction::Restart | Reaction::Fail => {
-                Step::Finish(self.begin_again(failure))
+                Step::Finish(self.restart(failure))
             }
         }
     }
 
     /// Restarts a run after all its phases succeeded, because the host failed to write the handlers' output to the objects.
-    pub fn begin_again(&mut self, failure: Failure) -> Finish {
+    pub fn restart(&mut self, failure: Failure) -> Finish {
         if self.leaf.is_some() {
             return match self.fail_leaf(failure) {
                 Step::Finish(finish) => finish,
                 Step::Call(_)
                 | Step::Execute(_)
                 | Step::Reconcile(_)
-                | Step::Dismantle
+                | Step::DeleteMembers
                 | Step::Pause(_) => Finish::Succeeded,
             };
         }
@@ -39,14 +39,14 @@ impl Run {
         let Verdict {
             decision,
             failure,
-            tries,
+            attempts: tries,
         } = self.decide(failure);
         match decision {
             Decision::Resend { after } | Decision::Restart { after } | Decision::Park { after } => {
                 Finish::Restart {
                     after,
                     failure,
-                    tries,
+                    attempts: tries,
                 }
             }
             Decision::Fail => Finish::Failed {
@@ -58,31 +58,31 @@ impl Run {
 
     /// Ends a run that the host cannot keep in memory during a pause. A chain restarts after the same delay. An entry of a machine fails,
     /// and its phase decides about a retry.
-    pub fn end_in_place_of(&mut self, pause: Pause) -> Finish {
-        let (after, failure, tries) = match pause {
+    pub fn finish_instead_of(&mut self, pause: Pause) -> Finish {
+        let (after, failure, attempts) = match pause {
             Pause::Resend {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             }
             | Pause::Park {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             } => (after, failure, tries),
             Pause::Members { .. } | Pause::Unready { .. } => {
                 let message = "the run cannot wait for objects to become ready, because the host has no memory for its results; raise the setting answer_memory";
                 let fault = Fault::new(FaultKind::ResourceGeneric, message);
-                return self.begin_again(host_failure(fault, Reaction::Restart));
+                return self.restart(host_failure(fault, Reaction::Restart));
             }
         };
         match &mut self.leaf {
             None => Finish::Restart {
                 after,
                 failure,
-                tries,
+                attempts,
             },
-            Some(leaf) => leaf.fail(failure, Some(after), tries),
+            Some(leaf) => leaf.fail(failure, Some(after), attempts),
         }
     }
 
@@ -119,10 +119,10 @@ impl Run {
             Some(_) => fault.to_string(),
             None => format!("phase {:?}: {fault}", self.phase()),
         };
-        let is_of_module = !matches!(fault, CallFault::Host { .. });
+        let is_caused_by_module = !matches!(fault, CallFault::Host { .. });
         let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
         self.react(Failure {
-            is_of_module,
+            is_caused_by_module,
             ..handler_failure(fault, reaction)
         })
     }
@@ -137,7 +137,7 @@ impl Run {
             && (leaf.is_sent || !is_parked)
         {
             let retry_after = failure.retry_after(&self.configurator.retry);
-            return Step::Finish(leaf.fail(failure, retry_after, self.tries));
+            return Step::Finish(leaf.fail(failure, retry_after, self.attempts));
         }
         if self.members.len() > 1 && !is_parked {
             return Step::Finish(Finish::Split { failure });
@@ -145,23 +145,23 @@ impl Run {
         let Verdict {
             decision,
             failure,
-            tries,
+            attempts: tries,
         } = self.decide(failure);
         match decision {
             Decision::Resend { after } => Step::Pause(Pause::Resend {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             }),
             Decision::Restart { after } => Step::Finish(Finish::Restart {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             }),
             Decision::Park { after } => Step::Pause(Pause::Park {
                 after,
                 failure,
-                tries,
+                attempts: tries,
             }),
             Decision::Fail => Step::Finish(Finish::Failed {
                 failure,
@@ -171,9 +171,9 @@ impl Run {
     }
 
     fn decide(&mut self, failure: Failure) -> Verdict {
-        let jitter = jitter(&self.id, self.tries);
-        let verdict = retry::decide(failure, self.tries, &self.configurator.retry, jitter);
-        self.tries = verdict.tries;
+        let jitter = jitter(&self.id, self.attempts);
+        let verdict = retry::decide(failure, self.attempts, &self.configurator.retry, jitter);
+        self.attempts = verdict.attempts;
         verdict
     }
 }
@@ -181,10 +181,10 @@ impl Run {
 fn handler_failure(fault: Fault, reaction: Reaction) -> Failure {
     Failure {
         request_name: String::new(),
-        server: fault.kind.sink().map(Server::behind).map(Box::new),
+        server: fault.kind.sink().map(Server::main).map(Box::new),
         fault,
         reaction,
-        is_of_module: true,
+        is_caused_by_module: true,
     }
 }
 
@@ -192,7 +192,7 @@ fn handler_failure(fault: Fault, reaction: Reaction) -> Failure {
 #[must_use]
 pub fn host_failure(fault: Fault, reaction: Reaction) -> Failure {
     Failure {
-        is_of_module: false,
+        is_caused_by_module: false,
         ..handler_failure(fault, reaction)
     }
 }

@@ -4,7 +4,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Chain, Member};
 use crate::digest::digest_of;
-use crate::retry::Tries;
+use crate::retry::Attempts;
 
 pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[Member]) -> String {
     let chain: &[u8] = match chain {
@@ -48,8 +48,8 @@ pub(super) fn handler_seed(run_id: &str, node: &str, entry: u32) -> u64 {
 }
 
 /// Returns the seed that varies the delay after the next failure.
-pub(super) fn jitter(run_id: &str, tries: Tries) -> u64 {
-    seed(run_id, "backoff", tries.failures.saturating_add(1))
+pub(super) fn jitter(run_id: &str, attempts: Attempts) -> u64 {
+    seed(run_id, "backoff", attempts.failures.saturating_add(1))
 }
 
 fn seed(run_id: &str, node: &str, entry: u32) -> u64 {

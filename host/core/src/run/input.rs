@@ -25,10 +25,10 @@ impl Run {
             return Step::Finish(Finish::Succeeded);
         }
         let Some(phase) = self.phases().get(self.position) else {
-            let is_dismantled = matches!(self.set, SetProgress::Dismantled);
+            let are_members_deleted = matches!(self.set, SetProgress::MembersDeleted);
             let has_set = self.chain == Chain::Deletion && self.configurator.sets.is_some();
-            return match has_set && !is_dismantled {
-                true => Step::Dismantle,
+            return match has_set && !are_members_deleted {
+                true => Step::DeleteMembers,
                 false => Step::Finish(Finish::Succeeded),
             };
         };
@@ -75,13 +75,13 @@ impl Run {
             phase: phase.name.clone(),
             node: phase.name.clone(),
             entry: 1,
-            attempt: self.tries.failures.saturating_add(1),
-            cause: if self.tries.failures == 0 {
+            attempt: self.attempts.failures.saturating_add(1),
+            cause: if self.attempts.failures == 0 {
                 Cause::Entered
             } else {
                 Cause::Retry
             },
-            now: self.entered,
+            now: self.entered_at,
             seed: handler_seed(&self.id, &phase.name, 1),
             parameters: self.configurator.parameters.clone(),
             run_id: self.id.clone(),
@@ -97,7 +97,7 @@ impl Run {
             entry: entry.entry,
             attempt: entry.attempt,
             cause: entry.cause.clone(),
-            now: self.entered,
+            now: self.entered_at,
             seed: handler_seed(&self.id, &entry.path, entry.entry),
             parameters: overlaid(&self.configurator.parameters, &entry.parameters),
             run_id: self.id.clone(),
@@ -106,8 +106,8 @@ impl Run {
 }
 
 /// Merges parameters. The last value of a name wins.
-pub(super) fn overlaid(parameters: &Document, over: &[Document]) -> Document {
-    if over.is_empty() {
+pub(super) fn overlaid(parameters: &Document, overrides: &[Document]) -> Document {
+    if overrides.is_empty() {
         return parameters.clone();
     }
     let fields = |document: &Document| match document.to_value() {
@@ -115,7 +115,7 @@ pub(super) fn overlaid(parameters: &Document, over: &[Document]) -> Document {
         _ => Map::new(),
     };
     let mut all = fields(parameters);
-    for document in over {
+    for document in overrides {
         all.extend(fields(document));
     }
     Document::of(&all).unwrap_or_else(|_| parameters.clone())

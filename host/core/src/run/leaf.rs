@@ -8,11 +8,11 @@ use crate::configurator::Phase;
 use crate::fault::{FaultKind, Reaction};
 use crate::handler::Outcome;
 use crate::machine::action::{Entry, Role};
-use crate::machine::event::{End, LeafFailure, LeafOutput};
+use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
 use crate::machine::state::NodeError;
 use crate::plan::{Failure, Plan, PlannedStep};
 use crate::result::ResultEntry;
-use crate::retry::Tries;
+use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 /// The entry of a machine's leaf that a run is for.
@@ -34,18 +34,18 @@ impl LeafRun {
         &mut self,
         failure: Failure,
         retry_after: Option<Duration>,
-        tries: Tries,
+        attempts: Attempts,
     ) -> Finish {
         let fault = &failure.fault;
         // An unavailable server may have executed a request without responding.
-        let may_be_done = self.is_sent && failure.reaction == Reaction::Park;
+        let may_have_executed = self.is_sent && failure.reaction == Reaction::Park;
         self.failure.get_or_insert_with(|| LeafFailure {
             error: NodeError::new(fault.to_string()),
             is_fatal: failure.reaction == Reaction::Fail,
-            is_unknown: fault.kind == FaultKind::OutcomeUnknown || may_be_done,
+            is_unknown: fault.kind == FaultKind::OutcomeUnknown || may_have_executed,
             retry_after,
         });
-        let failures = tries.failures.saturating_add(1);
+        let failures = attempts.failures.saturating_add(1);
         Finish::Failed { failure, failures }
     }
 }
@@ -66,7 +66,7 @@ impl Run {
     ) -> (Self, Step) {
         let id = visit_id(&start.configurator.uid, phase, entry.visit, &start.members);
         let mut run = Self::new(start, id, now);
-        run.tries = Tries {
+        run.attempts = Attempts {
             failures: entry.attempt.saturating_sub(1),
             refusals: 0,
         };
@@ -88,16 +88,16 @@ impl Run {
     }
 
     /// Takes the result of the entry, and the results for the next leaf. Returns `None` in a chain, and before the run has finished.
-    pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
+    pub fn take_entry_result(&mut self) -> Option<(EntryResult, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
         let end = match (leaf.output.take(), leaf.failure.take()) {
             // The outcome `failed` keeps the handler's data, which a plain error does not carry.
             (Some(output), failure)
                 if failure.is_none() || matches!(output.outcome, Outcome::Failed(_)) =>
             {
-                End::Output(Box::new(output))
+                EntryResult::Output(Box::new(output))
             }
-            (_, failure) => End::Failed(failure?),
+            (_, failure) => EntryResult::Failed(failure?),
         };
         Some((end, std::mem::take(&mut self.results)))
     }
@@ -112,7 +112,7 @@ impl Run {
     }
 
     /// Records that the host is about to send the requests of a leaf with `once`. The run retries nothing after that.
-    pub fn note_sending(&mut self) {
+    pub fn mark_sending(&mut self) {
         if let Some(leaf) = &mut self.leaf {
             leaf.is_sent = true;
         }
@@ -141,10 +141,10 @@ impl Run {
 
     /// Returns whether the entry has succeeded, and its handler asks for the next one without a delay.
     #[must_use]
-    pub fn continues_at_once(&self) -> bool {
+    pub fn continues_immediately(&self) -> bool {
         self.leaf.as_ref().is_some_and(|leaf| {
             let outcome = leaf.output.as_ref().map(|output| &output.outcome);
-            leaf.failure.is_none() && outcome.is_some_and(Outcome::continues_at_once)
+            leaf.failure.is_none() && outcome.is_some_and(Outcome::continues_immediately)
         })
     }
 
@@ -156,7 +156,7 @@ impl Run {
 
     /// Returns whether the run is an entry of a machine's leaf.
     #[must_use]
-    pub fn is_of_leaf(&self) -> bool {
+    pub fn is_leaf(&self) -> bool {
         self.leaf.is_some()
     }
 

@@ -6,7 +6,7 @@ use super::Member;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::result::ResultEntry;
-use crate::retry::Tries;
+use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 /// The reason why a run is paused.
@@ -19,7 +19,7 @@ pub enum Pause {
         /// The failure.
         failure: Failure,
         /// The unsuccessful attempts, including this one.
-        tries: Tries,
+        attempts: Attempts,
     },
     /// A server temporarily refused a request or did not respond. The run waits for a delay, and for as long as the server is unavailable.
     Park {
@@ -28,7 +28,7 @@ pub enum Pause {
         /// The failure.
         failure: Failure,
         /// The unsuccessful attempts, including this one.
-        tries: Tries,
+        attempts: Attempts,
     },
     /// Members of the run's set are not ready. The run resumes when a member changes, or after the delay at the latest.
     Members {
@@ -65,7 +65,7 @@ pub enum Finish {
     /// Every phase succeeded.
     Succeeded,
     /// The machine is idle until the delay has passed, the object changes, or the machine receives new input.
-    Rest {
+    Idle {
         /// The delay. If `None`, the machine is idle until the next event.
         after: Option<Duration>,
     },
@@ -76,7 +76,7 @@ pub enum Finish {
         /// The failure.
         failure: Failure,
         /// The unsuccessful attempts, including this one.
-        tries: Tries,
+        attempts: Attempts,
     },
     /// The run failed permanently. The host stops retrying until the object changes.
     Failed {
@@ -107,7 +107,7 @@ impl RunEnd {
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Finished(Finish::Succeeded) => "succeeded",
-            Self::Finished(Finish::Rest { .. }) => "rest",
+            Self::Finished(Finish::Idle { .. }) => "rest",
             Self::Finished(Finish::Restart { .. }) => "restart",
             Self::Finished(Finish::Failed { .. }) => "failed",
             Self::Finished(Finish::Split { .. }) => "split",

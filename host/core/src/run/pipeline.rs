@@ -11,7 +11,7 @@ use crate::module::RunModule;
 use crate::output::{self, invalid, unsupported};
 use crate::pipeline::draft::Draft;
 use crate::pipeline::{HandlerRef, MAX_READ_ROUNDS, MIN_REQUEUE, PipelineStep};
-use crate::plan::{self, Kept, Plan};
+use crate::plan::{self, EarlierSuccesses, Plan};
 use crate::request::{Request, Requests};
 use crate::result::RequestResult;
 use crate::time::Timestamp;
@@ -161,7 +161,7 @@ impl Run {
             resource_requests: reads,
             ..Requests::default()
         };
-        let plan = Plan::of(requests, &Kept::new(), self.plan_rules());
+        let plan = Plan::of(requests, &EarlierSuccesses::new(), self.plan_rules());
         Ok(self.execute(Arc::new(plan.map_err(output::invalid_request)?), now))
     }
 

@@ -23,7 +23,7 @@ impl Run {
         };
         // Without a failure, this phase's entry is complete, and its requests are never sent again.
         if results.iter().any(|result| result.error.is_some()) {
-            plan::keep_successes(&plan, &results, &mut self.kept);
+            plan::record_successes(&plan, &results, &mut self.successes);
         }
         self.waiting = None;
         self.learn_secrets(&results);
@@ -62,26 +62,30 @@ impl Run {
         if let Some(failure) = concluded.failure {
             return self.react(failure);
         }
-        self.tries.refusals = 0;
+        self.attempts.refusals = 0;
         for (_, request) in output::applies_of(&plan) {
             let phase = self.phase().to_owned();
             self.applied
                 .insert((request.object_key(), request.subresource.clone()), phase);
         }
-        self.kept.clear();
+        self.successes.clear();
         if let SetProgress::Returned(request) = &self.set {
             let request = request.clone();
             self.set = SetProgress::Reconciling(request.clone(), concluded.entries);
             return Step::Reconcile(request);
         }
-        self.leave(concluded.entries, now)
+        self.next_phase(concluded.entries, now)
     }
 
     /// Continues with the next phase, which receives these results.
-    pub(super) fn leave(&mut self, results: Vec<(String, ResultEntry)>, now: Timestamp) -> Step {
+    pub(super) fn next_phase(
+        &mut self,
+        results: Vec<(String, ResultEntry)>,
+        now: Timestamp,
+    ) -> Step {
         self.settle_effects();
         self.position += 1;
-        self.entered = now;
+        self.entered_at = now;
         self.results = results;
         self.args = std::mem::take(&mut self.next_args);
         self.enter()

@@ -15,7 +15,7 @@ pub struct SetRequest {
     /// The set, which has not been checked.
     pub set: DesiredSet,
     /// The names of the requests and groups of the same output.
-    pub taken: Vec<String>,
+    pub taken_names: Vec<String>,
     /// True if the next handler receives the members as results.
     pub needs_results: bool,
     /// True if a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
@@ -35,7 +35,7 @@ pub(super) enum SetProgress {
     /// The members match the set that the named phase returned. No other phase may return a set.
     Ready(String),
     /// All members of a deleted object have been deleted.
-    Dismantled,
+    MembersDeleted,
 }
 
 impl Run {
@@ -54,12 +54,12 @@ impl Run {
             SetOutcome::Ready(members) => match std::mem::take(&mut self.set) {
                 SetProgress::Reconciling(_, mut results) => {
                     self.set = SetProgress::Ready(self.phase().to_owned());
-                    self.tries.refusals = 0;
+                    self.attempts.refusals = 0;
                     results.extend(members);
-                    self.leave(results, now)
+                    self.next_phase(results, now)
                 }
                 _ => {
-                    self.set = SetProgress::Dismantled;
+                    self.set = SetProgress::MembersDeleted;
                     self.enter()
                 }
             },
@@ -70,7 +70,7 @@ impl Run {
     pub(super) fn set_rule(&self) -> SetRule<'_> {
         let leaf = self.leaf.as_ref().map(|leaf| &leaf.entry);
         match &self.set {
-            SetProgress::Ready(phase) => SetRule::Taken(phase),
+            SetProgress::Ready(phase) => SetRule::AlreadyReturned(phase),
             _ if self.configurator.sets.is_none() => SetRule::Undeclared,
             _ if self.chain == Chain::Deletion => SetRule::Deletion,
             _ if leaf.is_some_and(|leaf| leaf.role == Role::Check) => SetRule::Check,

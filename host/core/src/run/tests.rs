@@ -9,7 +9,8 @@ use crate::backoff::RetryPolicy;
 use crate::configurator::BatchOptions;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::fixtures::{
-    answered, apply, asks, at, configurator, content, document, get, key, member, post, put, secret,
+    apply, at, configurator, content, document, get, key, member, post, put, result_for, secret,
+    with_requests,
 };
 use crate::graph::order::Order;
 use crate::handler::{Cause, EventType, HandlerError, ResourceObject};
@@ -34,7 +35,7 @@ mod sets;
 #[derive(Default)]
 struct Sinks {
     faults: BTreeMap<String, Vec<Fault>>,
-    answers: BTreeMap<String, Vec<Document>>,
+    responses: BTreeMap<String, Vec<Document>>,
     /// For each request of a graph, the number of times that its object is reported as not ready.
     unready: BTreeMap<String, u32>,
 }
@@ -62,9 +63,9 @@ impl Sinks {
         if let Some(faults) = faults {
             return plan::failed(request, faults.remove(0), now);
         }
-        let mut result = answered(request);
-        if let Some(answers) = self.answers.get(&request.name) {
-            result.query_objects.clone_from(answers);
+        let mut result = result_for(request);
+        if let Some(responses) = self.responses.get(&request.name) {
+            result.query_objects.clone_from(responses);
         }
         result.finished = Some(now);
         if request.is_declarative {
@@ -79,7 +80,7 @@ type Handler<'a> = Box<dyn FnMut(&Call) -> Result<HandlerOutput, CallFault> + 'a
 
 /// A test harness that drives a run like the host, with a scripted handler and scripted sinks. It logs what happens and asserts the
 /// invariants of every run. Each step takes one second.
-struct Stage<'a> {
+struct Harness<'a> {
     run: Run,
     step: Option<Step>,
     now: Timestamp,
@@ -94,7 +95,7 @@ struct Stage<'a> {
     text: String,
 }
 
-impl<'a> Stage<'a> {
+impl<'a> Harness<'a> {
     fn new(
         configurator: Configurator,
         names: &[&str],
@@ -134,7 +135,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Drives the run until it finishes.
-    fn play(&mut self) -> Finish {
+    fn run_to_end(&mut self) -> Finish {
         for _ in 0..1000 {
             if let Some(finish) = self.advance() {
                 return finish;
@@ -156,10 +157,10 @@ impl<'a> Stage<'a> {
                 let names: Vec<&str> = names.collect();
                 self.set(&format!("set of {}", names.join(", ")))
             }
-            Step::Dismantle => self.set("dismantle"),
+            Step::DeleteMembers => self.set("dismantle"),
             Step::Pause(pause) => self.pause(&pause),
             Step::Finish(finish) => {
-                self.note(&finish_text(&finish));
+                self.log(&finish_text(&finish));
                 return Some(finish);
             }
         };
@@ -169,7 +170,7 @@ impl<'a> Stage<'a> {
                 departed.member.key,
                 failure_text(&departed.failure)
             );
-            self.note(&text);
+            self.log(&text);
             self.departed.push(departed);
         }
         let is_parked = matches!(&step, Step::Pause(Pause::Park { .. }));
@@ -190,13 +191,13 @@ impl<'a> Stage<'a> {
     }
 
     fn call(&mut self, call: Call) -> Step {
-        self.note(&call_text(&call));
-        let called = (self.handler)(&call);
-        if let Err(fault) = &called {
-            self.note(&format!("  {fault}"));
+        self.log(&call_text(&call));
+        let result = (self.handler)(&call);
+        if let Err(fault) = &result {
+            self.log(&format!("  {fault}"));
         }
         self.calls.push(call);
-        self.run.on_call(called, self.now)
+        self.run.on_call(result, self.now)
     }
 
     fn execute_graph(&mut self, plan: &Plan, order: &Order) -> Step {
@@ -205,7 +206,7 @@ impl<'a> Stage<'a> {
             let result = match &step.action {
                 PlannedAction::Await(awaited) => awaited.result.clone(),
                 PlannedAction::Keep(result) => {
-                    self.note(&format!("  keep {}", step.request.name));
+                    self.log(&format!("  keep {}", step.request.name));
                     result.clone()
                 }
                 _ => self.settle(step, None),
@@ -216,7 +217,7 @@ impl<'a> Stage<'a> {
                 _ if result.error.is_some() => StepEnd::Failed(result),
                 Some(times) if !is_kept => {
                     *times -= 1;
-                    self.note(&format!("  {} is not ready", step.request.name));
+                    self.log(&format!("  {} is not ready", step.request.name));
                     StepEnd::Unready {
                         result,
                         written_status: None,
@@ -228,7 +229,7 @@ impl<'a> Stage<'a> {
             attempt.end(index, end);
         }
         match attempt.finish(self.now) {
-            AttemptOutcome::Over(results) => self.run.on_results(results, self.now),
+            AttemptOutcome::Finished(results) => self.run.on_results(results, self.now),
             AttemptOutcome::Unready(unready) => self.run.on_unready(*unready),
         }
     }
@@ -257,12 +258,12 @@ impl<'a> Stage<'a> {
 
     fn settle(&mut self, step: &PlannedStep, culprit: Option<&str>) -> RequestResult {
         let request = &step.request;
-        let place = (self.run.phase().to_owned(), request.name.clone());
+        let request_key = (self.run.phase().to_owned(), request.name.clone());
         let result = match (&step.action, culprit) {
             (PlannedAction::Keep(result), _) => {
                 assert!(request.operation.is_mutating(), "a read was not repeated");
-                assert_eq!(self.done.get(&place), Some(&request.operation));
-                self.note(&format!("  keep {}", request.name));
+                assert_eq!(self.done.get(&request_key), Some(&request.operation));
+                self.log(&format!("  keep {}", request.name));
                 return result.clone();
             }
             (_, Some(culprit)) => plan::failed(request, plan::not_sent(culprit), self.now),
@@ -270,7 +271,7 @@ impl<'a> Stage<'a> {
             (PlannedAction::Refuse(fault), None) => plan::failed(request, fault.clone(), self.now),
             (PlannedAction::Send(_), None) => {
                 assert_ne!(
-                    self.done.get(&place),
+                    self.done.get(&request_key),
                     Some(&request.operation),
                     "{} was sent again after it had succeeded",
                     request.name
@@ -279,11 +280,11 @@ impl<'a> Stage<'a> {
             }
         };
         match &result.error {
-            Some(fault) => self.note(&format!("  {}: {}", request.name, fault.kind)),
-            None => self.note(&format!("  {}", request.name)),
+            Some(fault) => self.log(&format!("  {}: {}", request.name, fault.kind)),
+            None => self.log(&format!("  {}", request.name)),
         }
         if result.error.is_none() && request.operation.is_mutating() {
-            self.done.insert(place, request.operation.clone());
+            self.done.insert(request_key, request.operation.clone());
         }
         result
     }
@@ -296,7 +297,7 @@ impl<'a> Stage<'a> {
             SetOutcome::Waiting { .. } => "waiting".to_owned(),
             SetOutcome::Failed(failure) => failure_text(failure),
         };
-        self.note(&format!("{text}: {summary}"));
+        self.log(&format!("{text}: {summary}"));
         self.run.on_set(outcome, self.now)
     }
 
@@ -325,11 +326,11 @@ impl<'a> Stage<'a> {
                 )
             }
         };
-        self.note(&text);
+        self.log(&text);
         self.run.resume()
     }
 
-    fn note(&mut self, line: &str) {
+    fn log(&mut self, line: &str) {
         self.text += line;
         self.text.push('\n');
     }
@@ -337,7 +338,7 @@ impl<'a> Stage<'a> {
     /// Drives the run to its end and asserts the log.
     #[track_caller]
     fn check(&mut self, expected: Expect) -> Finish {
-        let finish = self.play();
+        let finish = self.run_to_end();
         expected.assert_eq(&self.text);
         finish
     }
@@ -365,7 +366,7 @@ fn start(configurator: Configurator, names: &[&str]) -> RunStart {
         ceiling: Arc::new(Ceiling::unlimited()),
         members: names.iter().map(|name| member(name)).collect(),
         chain: Chain::Phases,
-        tries: Tries::default(),
+        attempts: Attempts::default(),
         module: RunModule::default(),
     }
 }
@@ -375,22 +376,22 @@ fn millis(wait: Duration) -> String {
 }
 
 fn failure_text(failure: &Failure) -> String {
-    let who = if failure.request_name.is_empty() {
+    let source = if failure.request_name.is_empty() {
         "the handler"
     } else {
         &failure.request_name
     };
-    format!("{who}: {}", failure.fault.kind)
+    format!("{source}: {}", failure.fault.kind)
 }
 
 fn finish_text(finish: &Finish) -> String {
     match finish {
         Finish::Succeeded => "succeeded".into(),
-        Finish::Rest { after } => format!("rest for {after:?}"),
+        Finish::Idle { after } => format!("rest for {after:?}"),
         Finish::Restart {
             after,
             failure,
-            tries,
+            attempts: tries,
         } => {
             format!(
                 "restart after {}, {} failed, {}",
@@ -423,7 +424,7 @@ fn call_text(call: &Call) -> String {
     for (name, document) in pass_through_args {
         text += &format!(" {name}={document}");
     }
-    let one = |result: &RequestResult| {
+    let describe_result = |result: &RequestResult| {
         let fault = result
             .error
             .as_ref()
@@ -432,11 +433,15 @@ fn call_text(call: &Call) -> String {
     };
     for (name, entry) in request_results {
         text += &match entry {
-            ResultEntry::One(result) => format!(" {}", one(result)),
+            ResultEntry::One(result) => format!(" {}", describe_result(result)),
             ResultEntry::Group(members) => {
                 format!(
                     " {name}[{}]",
-                    members.iter().map(one).collect::<Vec<_>>().join(" ")
+                    members
+                        .iter()
+                        .map(describe_result)
+                        .collect::<Vec<_>>()
+                        .join(" ")
                 )
             }
         };
@@ -444,13 +449,13 @@ fn call_text(call: &Call) -> String {
     text
 }
 
-fn with(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
+fn modified(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
     change(&mut request);
     request
 }
 
 fn of(request: Request, object: &str) -> Request {
-    with(request, |request| request.of = Some(key(object)))
+    modified(request, |request| request.of = Some(key(object)))
 }
 
 fn serial(mut output: HandlerOutput) -> HandlerOutput {
@@ -458,7 +463,7 @@ fn serial(mut output: HandlerOutput) -> HandlerOutput {
     output
 }
 
-fn nothing() -> HandlerOutput {
+fn empty_output() -> HandlerOutput {
     HandlerOutput::default()
 }
 
@@ -484,7 +489,7 @@ fn in_batches(configurator: Configurator) -> Configurator {
     }
 }
 
-fn attempts(max_attempts: u32) -> Configurator {
+fn with_max_attempts(max_attempts: u32) -> Configurator {
     let retry = RetryPolicy {
         max_attempts,
         ..RetryPolicy::default()

@@ -9,9 +9,9 @@ use crate::plan::{Plan, PlannedAction};
 use crate::result::RequestResult;
 
 /// The delay between sending requests and first reading their objects. The delay doubles each time that no object has become ready.
-const FIRST_READ: Duration = Duration::from_secs(1);
+const FIRST_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The longest wait between two reads of an object that requests wait for.
-pub const LONGEST_WAIT: Duration = Duration::from_secs(30);
+pub const MAX_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The rest of a plan whose requests cannot all be sent yet.
 #[derive(Debug, Clone, PartialEq)]
@@ -23,7 +23,7 @@ pub struct UnreadyPlan {
     /// True if a request was sent or an object became ready since the last wait.
     pub has_progressed: bool,
     /// True if the plan deleted objects that are probably gone by now, so the host reads them without a delay.
-    pub reads_at_once: bool,
+    pub reads_immediately: bool,
 }
 
 /// The progress of a run whose plan waits for objects.
@@ -41,7 +41,7 @@ impl Run {
             plan,
             reason,
             has_progressed,
-            reads_at_once,
+            reads_immediately: reads_at_once,
         } = unready;
         self.learn_secrets(results_of(&plan));
         self.settle_effects();
@@ -54,7 +54,11 @@ impl Run {
         if reads_at_once {
             return Step::Execute(plan);
         }
-        let after = doubled(FIRST_READ, waiting.stalled_reads, LONGEST_WAIT);
+        let after = doubled(
+            FIRST_POLL_INTERVAL,
+            waiting.stalled_reads,
+            MAX_POLL_INTERVAL,
+        );
         waiting.stalled_reads = waiting.stalled_reads.saturating_add(1);
         Step::Pause(Pause::Unready { after, reason })
     }

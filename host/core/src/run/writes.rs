@@ -13,7 +13,7 @@ impl Run {
         &self.writes
     }
 
-    pub(super) fn note_writes(&mut self, plan: &Plan) {
+    pub(super) fn record_writes(&mut self, plan: &Plan) {
         if self.configurator.undo().is_none() {
             return;
         }

@@ -14,7 +14,7 @@ use super::bindings::configurator::handler::types as wit_types;
 use super::bindings::exports::configurator::handler::handler as wit;
 
 /// The size that each list element counts for in addition to its strings, in bytes.
-const ELEMENT: u64 = 16;
+const ELEMENT_SIZE: u64 = 16;
 
 pub(super) fn handler_output(
     output: Result<wit::HandlerOutput, wit::HandlerError>,
@@ -52,10 +52,10 @@ struct Reader {
     status_limit: u64,
 }
 
-type Read<T> = Result<T, CallFault>;
+type ReadResult<T> = Result<T, CallFault>;
 
 impl Reader {
-    fn handler_output(&mut self, output: wit::HandlerOutput) -> Read<core::HandlerOutput> {
+    fn handler_output(&mut self, output: wit::HandlerOutput) -> ReadResult<core::HandlerOutput> {
         Ok(core::HandlerOutput {
             requests: self.requests(output.requests)?,
             pass_through_args: self.list(output.pass_through_args, |reader, (name, value)| {
@@ -85,7 +85,7 @@ impl Reader {
         })
     }
 
-    fn outcome(&mut self, outcome: wit::Outcome) -> Read<core::Outcome> {
+    fn outcome(&mut self, outcome: wit::Outcome) -> ReadResult<core::Outcome> {
         Ok(match outcome {
             wit::Outcome::Done => core::Outcome::Done,
             wit::Outcome::Again(after) => core::Outcome::Again(after.map(Duration::from_millis)),
@@ -99,7 +99,7 @@ impl Reader {
         })
     }
 
-    fn handler_error(&mut self, error: wit::HandlerError) -> Read<core::HandlerError> {
+    fn handler_error(&mut self, error: wit::HandlerError) -> ReadResult<core::HandlerError> {
         Ok(core::HandlerError {
             message: self.text(error.message)?,
             fatal: error.fatal,
@@ -108,7 +108,7 @@ impl Reader {
         })
     }
 
-    fn event(&mut self, event: wit::Event) -> Read<core::Event> {
+    fn event(&mut self, event: wit::Event) -> ReadResult<core::Event> {
         Ok(core::Event {
             of: self.optional(event.of, Self::object_ref)?,
             event_type: match event.event_type {
@@ -120,7 +120,7 @@ impl Reader {
         })
     }
 
-    fn progress(&mut self, progress: wit::Progress) -> Read<core::Progress> {
+    fn progress(&mut self, progress: wit::Progress) -> ReadResult<core::Progress> {
         if progress.percent > 100 {
             return Err(invalid(format!(
                 "progress: percent is {}, and must be 0 to 100",
@@ -136,7 +136,7 @@ impl Reader {
     fn handler_description(
         &mut self,
         handler: wit::HandlerDescription,
-    ) -> Read<core::HandlerDescription> {
+    ) -> ReadResult<core::HandlerDescription> {
         let name = self.text(handler.name)?;
         Ok(core::HandlerDescription {
             description: self.text(handler.description)?,
@@ -160,14 +160,14 @@ impl Reader {
         })
     }
 
-    fn object_ref(&mut self, object: wit_types::ObjectRef) -> Read<req::ObjectRef> {
+    fn object_ref(&mut self, object: wit_types::ObjectRef) -> ReadResult<req::ObjectRef> {
         Ok(req::ObjectRef {
             namespace: self.text(object.namespace)?,
             name: self.text(object.name)?,
         })
     }
 
-    fn object_key(&mut self, key: wit_types::ObjectKey) -> Read<req::ObjectKey> {
+    fn object_key(&mut self, key: wit_types::ObjectKey) -> ReadResult<req::ObjectKey> {
         Ok(req::ObjectKey {
             group: self.text(key.group)?,
             version: self.text(key.version)?,
@@ -177,46 +177,46 @@ impl Reader {
         })
     }
 
-    fn json(&mut self, text: String, place: impl FnOnce() -> String) -> Read<Document> {
+    fn json(&mut self, text: String, location: impl FnOnce() -> String) -> ReadResult<Document> {
         self.count(text.len() as u64)?;
-        Document::parse(text).map_err(|error| invalid(format!("{} is {error}", place())))
+        Document::parse(text).map_err(|error| invalid(format!("{} is {error}", location())))
     }
 
     fn optional_json(
         &mut self,
         text: Option<String>,
-        place: impl FnOnce() -> String,
-    ) -> Read<Option<Document>> {
-        self.optional(text, |reader, text| reader.json(text, place))
+        location: impl FnOnce() -> String,
+    ) -> ReadResult<Option<Document>> {
+        self.optional(text, |reader, text| reader.json(text, location))
     }
 
-    fn text(&mut self, text: String) -> Read<String> {
+    fn text(&mut self, text: String) -> ReadResult<String> {
         self.count(text.len() as u64)?;
         Ok(text)
     }
 
-    fn optional_text(&mut self, text: Option<String>) -> Read<Option<String>> {
+    fn optional_text(&mut self, text: Option<String>) -> ReadResult<Option<String>> {
         self.optional(text, Self::text)
     }
 
     fn optional<T, U>(
         &mut self,
         value: Option<T>,
-        read: impl FnOnce(&mut Self, T) -> Read<U>,
-    ) -> Read<Option<U>> {
+        read: impl FnOnce(&mut Self, T) -> ReadResult<U>,
+    ) -> ReadResult<Option<U>> {
         value.map(|value| read(self, value)).transpose()
     }
 
     fn list<T, U>(
         &mut self,
         items: Vec<T>,
-        mut read: impl FnMut(&mut Self, T) -> Read<U>,
-    ) -> Read<Vec<U>> {
-        self.count((items.len() as u64).saturating_mul(ELEMENT))?;
+        mut read: impl FnMut(&mut Self, T) -> ReadResult<U>,
+    ) -> ReadResult<Vec<U>> {
+        self.count((items.len() as u64).saturating_mul(ELEMENT_SIZE))?;
         items.into_iter().map(|item| read(self, item)).collect()
     }
 
-    fn count(&mut self, bytes: u64) -> Read<()> {
+    fn count(&mut self, bytes: u64) -> ReadResult<()> {
         self.size = self.size.saturating_add(bytes);
         if self.size > self.limit {
             return Err(CallFault::OutputTooLarge {

@@ -10,7 +10,7 @@ use crate::state::CallState;
 const PERMIT: u64 = 64 << 10;
 
 /// The maximum number of pollables in one call of `poll`.
-const POLLED: usize = 1000;
+const MAX_POLLABLES: usize = 1000;
 
 /// Something to wait for.
 #[derive(Debug, Clone, Copy)]
@@ -44,9 +44,9 @@ impl error::HostError for CallState {
 
 impl poll::Host for CallState {
     fn poll(&mut self, pollables: Vec<Resource<Pollable>>) -> wasmtime::Result<Vec<u32>> {
-        if pollables.is_empty() || pollables.len() > POLLED {
+        if pollables.is_empty() || pollables.len() > MAX_POLLABLES {
             return Err(wasmtime::Error::msg(format!(
-                "the guest waits for {} things at once; it must be 1 to {POLLED}",
+                "the guest waits for {} things at once; it must be 1 to {MAX_POLLABLES}",
                 pollables.len()
             )));
         }

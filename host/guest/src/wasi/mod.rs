@@ -67,7 +67,7 @@ const SERVED: [&str; 18] = [
 pub(crate) const VERSION: &str = "0.2";
 
 /// The maximum number of handles that a guest may hold at a time.
-const HANDLES: usize = 1000;
+const MAX_HANDLES: usize = 1000;
 
 /// The WASI state of a guest.
 pub(crate) struct Wasi {
@@ -80,7 +80,7 @@ impl Wasi {
     /// Creates the state for a run with this time and random seed.
     pub(crate) fn new(now: Timestamp, seed: u64) -> Self {
         let mut table = ResourceTable::new();
-        table.set_max_capacity(HANDLES);
+        table.set_max_capacity(MAX_HANDLES);
         Self {
             table,
             clock: VirtualClock::new(now),
@@ -96,7 +96,9 @@ impl Wasi {
 
     fn push<T: Send + 'static>(&mut self, entry: T) -> wasmtime::Result<Resource<T>> {
         self.table.push(entry).map_err(|_| {
-            wasmtime::Error::msg(format!("the guest holds more than {HANDLES} WASI handles"))
+            wasmtime::Error::msg(format!(
+                "the guest holds more than {MAX_HANDLES} WASI handles"
+            ))
         })
     }
 

@@ -4,7 +4,7 @@ use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use crate::state::CallState;
 
 /// The maximum number of bytes that one call may request.
-const MOST: u64 = 1 << 20;
+const MAX_BYTES: u64 = 1 << 20;
 
 /// A SplitMix64 generator. It is unsuitable for keys. The host generates those, because a pure function must not.
 pub(super) struct Random(u64);
@@ -23,9 +23,9 @@ impl Random {
     }
 
     fn bytes(&mut self, len: u64) -> wasmtime::Result<Vec<u8>> {
-        if len > MOST {
+        if len > MAX_BYTES {
             return Err(wasmtime::Error::msg(format!(
-                "the guest asked for {len} random bytes at once; at most {MOST} are given"
+                "the guest asked for {len} random bytes at once; at most {MAX_BYTES} are given"
             )));
         }
         let len = usize::try_from(len).unwrap_or(0);

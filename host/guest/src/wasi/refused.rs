@@ -52,14 +52,16 @@ pub(super) fn stub(component: &Component, linker: &mut Linker<CallState>) -> was
                     stubs.resource(name, resource(name), |_, _| Ok(()))?;
                 }
                 ComponentItem::ComponentFunc(function) => {
-                    let answer = answer(interface, &function);
+                    let stub_result = stub_result(interface, &function);
                     let message = format!("{import} {name}: a module has no files and no network");
-                    stubs.func_new(name, move |_, _, _, results| match (results, &answer) {
-                        ([result], Some(answer)) => {
-                            *result = answer.clone();
-                            Ok(())
+                    stubs.func_new(name, move |_, _, _, results| {
+                        match (results, &stub_result) {
+                            ([result], Some(stub_result)) => {
+                                *result = stub_result.clone();
+                                Ok(())
+                            }
+                            _ => Err(wasmtime::Error::msg(message.clone())),
                         }
-                        _ => Err(wasmtime::Error::msg(message.clone())),
                     })?;
                 }
                 _ => {}
@@ -81,7 +83,7 @@ fn resource(name: &str) -> ResourceType {
 }
 
 /// Returns the result of a stub: an empty list of folders, or a denial if the function's type has one. `None` means that the stub traps.
-fn answer(interface: &str, function: &ComponentFunc) -> Option<Val> {
+fn stub_result(interface: &str, function: &ComponentFunc) -> Option<Val> {
     match function.results().next()? {
         Type::List(_) if interface == PREOPENS => Some(Val::List(Vec::new())),
         Type::Result(result) => match result.err()? {

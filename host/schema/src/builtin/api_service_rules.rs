@@ -11,12 +11,12 @@ impl Report {
     pub(super) fn api_service(&mut self, object: &Value, spec: &Value) {
         let (group, version) = (text(spec, "group"), text(spec, "version"));
         let name = object.pointer("/metadata/name").unwrap_or(&Value::Null);
-        let wanted = format!("{version}.{group}");
-        if name.as_str() != Some(&wanted) {
+        let expected_name = format!("{version}.{group}");
+        if name.as_str() != Some(&expected_name) {
             self.invalid(
                 "metadata.name",
                 name,
-                format!("must be `spec.version+\".\"+spec.group`: {wanted:?}"),
+                format!("must be `spec.version+\".\"+spec.group`: {expected_name:?}"),
             );
         }
         if group.is_empty() {
@@ -26,19 +26,19 @@ impl Report {
                     "only v1 may have an empty group and it better be legacy kube",
                 );
             }
-        } else if let Some(why) = metadata::dns_name(group) {
-            self.invalid("spec.group", &json!(group), why);
+        } else if let Some(detail) = metadata::dns_name_error(group) {
+            self.invalid("spec.group", &json!(group), detail);
         }
-        if let Some(why) = metadata::dns_1035_label(version) {
-            self.invalid("spec.version", &json!(version), why);
+        if let Some(detail) = metadata::dns_1035_label_error(version) {
+            self.invalid("spec.version", &json!(version), detail);
         }
-        for (name, most) in [("groupPriorityMinimum", 20_000), ("versionPriority", 1000)] {
+        for (name, max) in [("groupPriorityMinimum", 20_000), ("versionPriority", 1000)] {
             let number = spec.get(name).and_then(Value::as_i64).unwrap_or_default();
-            if !(1..=most).contains(&number) {
+            if !(1..=max).contains(&number) {
                 self.invalid(
                     format!("spec.{name}"),
                     &json!(number),
-                    format!("must be positive and less than {most}"),
+                    format!("must be positive and less than {max}"),
                 );
             }
         }

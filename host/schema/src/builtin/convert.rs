@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::lists::{self, MergeRule};
 use crate::schema::{Kind, ListType, Node, PatchStrategy};
 
-const REFERENCE: &str = "#/components/schemas/";
+const REFERENCE_PREFIX: &str = "#/components/schemas/";
 const QUANTITY: &str = "io.k8s.apimachinery.pkg.api.resource.Quantity";
 
 /// Returns whether a definition holds arbitrary JSON or is recursive. The contents of such a definition are not checked here.
@@ -47,7 +47,7 @@ pub(super) fn node(definition: &str, definitions: &Map<String, Value>) -> Arc<No
 }
 
 fn object(definition: &str, schema: &Value, definitions: &Map<String, Value>) -> Node {
-    let mut node = plain(schema, definitions);
+    let mut node = inline_node(schema, definitions);
     let mut parts = definition.rsplit('.');
     if let (Some(name), Some(package)) = (parts.next(), parts.next()) {
         node.go_name = Some(format!("{package}.{name}").into());
@@ -56,19 +56,19 @@ fn object(definition: &str, schema: &Value, definitions: &Map<String, Value>) ->
     let rules = lists::rules(definition);
     for (name, field) in &mut node.properties {
         if let Some(default) = lists::key_default(definition, name) {
-            let mut own = Node::new(field.kind);
-            own.default = Some(Box::new(Value::from(default)));
-            *field = Arc::new(own);
+            let mut with_default = Node::new(field.kind);
+            with_default.default = Some(Box::new(Value::from(default)));
+            *field = Arc::new(with_default);
         }
         if let Some((_, rule)) = rules.iter().find(|(n, _)| *n == name.as_ref()) {
-            *field = Arc::new(ruled(field, *rule));
+            *field = Arc::new(with_merge_rule(field, *rule));
         }
     }
     node
 }
 
 /// Returns a copy of the field with its merge rule. Only lists and maps have rules, so the child nodes are shared.
-fn ruled(field: &Node, rule: MergeRule) -> Node {
+fn with_merge_rule(field: &Node, rule: MergeRule) -> Node {
     let mut node = Node::new(field.kind);
     node.preserve_unknown = field.preserve_unknown;
     node.properties = field.properties.clone();
@@ -108,7 +108,7 @@ fn ruled(field: &Node, rule: MergeRule) -> Node {
     node
 }
 
-fn plain(schema: &Value, definitions: &Map<String, Value>) -> Node {
+fn inline_node(schema: &Value, definitions: &Map<String, Value>) -> Node {
     let kind = match schema.get("type").and_then(Value::as_str) {
         _ if schema.get("x-kubernetes-int-or-string").is_some() => Kind::IntOrString,
         Some("object") => Kind::Object,
@@ -124,28 +124,28 @@ fn plain(schema: &Value, definitions: &Map<String, Value>) -> Node {
     if let Some(properties) = schema.get("properties").and_then(Value::as_object) {
         node.properties = properties
             .iter()
-            .map(|(name, s)| (name.as_str().into(), place(s, definitions)))
+            .map(|(name, s)| (name.as_str().into(), resolve(s, definitions)))
             .collect();
         node.properties.sort_by(|a, b| a.0.cmp(&b.0));
     }
     node.additional = schema
         .get("additionalProperties")
         .filter(|a| a.is_object())
-        .map(|s| place(s, definitions));
-    node.items = schema.get("items").map(|s| place(s, definitions));
+        .map(|s| resolve(s, definitions));
+    node.items = schema.get("items").map(|s| resolve(s, definitions));
     node.preserve_unknown |=
         kind == Kind::Object && node.properties.is_empty() && node.additional.is_none();
     node
 }
 
-fn place(schema: &Value, definitions: &Map<String, Value>) -> Arc<Node> {
+fn resolve(schema: &Value, definitions: &Map<String, Value>) -> Arc<Node> {
     match schema
         .get("$ref")
         .and_then(Value::as_str)
-        .and_then(|r| r.strip_prefix(REFERENCE))
+        .and_then(|r| r.strip_prefix(REFERENCE_PREFIX))
     {
         Some(name) => node(name, definitions),
-        None => Arc::new(plain(schema, definitions)),
+        None => Arc::new(inline_node(schema, definitions)),
     }
 }
 
@@ -156,47 +156,48 @@ pub(super) fn annotate(definitions: &mut Map<String, Value>) {
             set(schema, "x-kubernetes-map-type", json!("atomic"));
         }
         for (field, rule) in lists::rules(definition) {
-            let Some(place) = schema.get_mut("properties").and_then(|p| p.get_mut(*field)) else {
+            let Some(property) = schema.get_mut("properties").and_then(|p| p.get_mut(*field))
+            else {
                 continue;
             };
-            describe(place, *rule);
+            annotate_property(property, *rule);
         }
     }
 }
 
-fn describe(place: &mut Value, rule: MergeRule) {
+fn annotate_property(property: &mut Value, rule: MergeRule) {
     let (keys, patch) = match rule {
         MergeRule::Keys(keys) => (Some(keys), None),
         MergeRule::Merged(keys, key) => (Some(keys), Some(("merge", key))),
         MergeRule::MergedRetain(key) => {
-            set(place, "x-kubernetes-list-map-keys", json!([key]));
-            set(place, "x-kubernetes-list-type", json!("map"));
+            set(property, "x-kubernetes-list-map-keys", json!([key]));
+            set(property, "x-kubernetes-list-type", json!("map"));
             (None, Some(("merge,retainKeys", key)))
         }
         MergeRule::PatchOnly(key) => (None, Some(("merge", key))),
         MergeRule::Set => {
-            set(place, "x-kubernetes-list-type", json!("set"));
+            set(property, "x-kubernetes-list-type", json!("set"));
             (None, None)
         }
         MergeRule::MergedSet => {
-            set(place, "x-kubernetes-list-type", json!("set"));
+            set(property, "x-kubernetes-list-type", json!("set"));
             (None, Some(("merge", "")))
         }
         MergeRule::AtomicMap => {
-            set(place, "x-kubernetes-map-type", json!("atomic"));
+            set(property, "x-kubernetes-map-type", json!("atomic"));
             (None, None)
         }
         MergeRule::RetainKeys => (None, Some(("retainKeys", ""))),
         MergeRule::Replace => (None, Some(("replace", ""))),
     };
     if let Some(keys) = keys {
-        set(place, "x-kubernetes-list-map-keys", json!(keys));
-        set(place, "x-kubernetes-list-type", json!("map"));
+        set(property, "x-kubernetes-list-map-keys", json!(keys));
+        set(property, "x-kubernetes-list-type", json!("map"));
     }
     if let Some((strategy, key)) = patch {
-        set(place, "x-kubernetes-patch-strategy", json!(strategy));
+        set(property, "x-kubernetes-patch-strategy", json!(strategy));
         if !key.is_empty() {
-            set(place, "x-kubernetes-patch-merge-key", json!(key));
+            set(property, "x-kubernetes-patch-merge-key", json!(key));
         }
     }
 }

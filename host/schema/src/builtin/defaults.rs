@@ -21,37 +21,37 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
             job_spec(object_at(object, "spec"));
             let labels = at(object, "/spec/template/metadata/labels").cloned();
             copy_labels(object, labels);
-            set(object, "status", json!({}));
+            set_if_absent(object, "status", json!({}));
         }
         ("batch", "CronJob") => cron_job(object),
         ("rbac.authorization.k8s.io", "RoleBinding" | "ClusterRoleBinding") => role_binding(object),
         // This is the only optional field that is serialized even when it is absent.
         ("rbac.authorization.k8s.io", "Role" | "ClusterRole") => {
-            set(object, "rules", Value::Null);
+            set_if_absent(object, "rules", Value::Null);
         }
         ("apiregistration.k8s.io", "APIService") => {
-            set(object, "status", json!({}));
+            set_if_absent(object, "status", json!({}));
             if let Some(service) = object.pointer_mut("/spec/service") {
-                set(service, "port", json!(443));
+                set_if_absent(service, "port", json!(443));
             }
         }
         ("networking.k8s.io", _) => networking(kind, object),
         ("autoscaling", "HorizontalPodAutoscaler") => autoscaler(version, object),
-        ("policy", "PodDisruptionBudget") => set(
+        ("policy", "PodDisruptionBudget") => set_if_absent(
             object,
             "status",
             json!({"currentHealthy": 0, "desiredHealthy": 0, "disruptionsAllowed": 0, "expectedPods": 0}),
         ),
         ("storage.k8s.io", _) => storage(kind, object),
         ("scheduling.k8s.io", "PriorityClass") => {
-            set(object, "preemptionPolicy", json!("PreemptLowerPriority"))
+            set_if_absent(object, "preemptionPolicy", json!("PreemptLowerPriority"))
         }
         ("discovery.k8s.io", "EndpointSlice") => {
             for port in items(object, "ports") {
                 if port.get("name").is_none() {
                     set_always(port, "name", json!(""));
                 }
-                set(port, "protocol", json!("TCP"));
+                set_if_absent(port, "protocol", json!("TCP"));
             }
         }
         ("admissionregistration.k8s.io", _) => admission(kind, object),
@@ -77,7 +77,7 @@ fn condition_times(group: &str, kind: &str, object: &mut Value) {
     };
     for condition in items(status, "conditions") {
         for name in names {
-            set(condition, name, Value::Null);
+            set_if_absent(condition, name, Value::Null);
         }
     }
 }
@@ -90,11 +90,11 @@ fn core(kind: &str, object: &mut Value) {
             pod_defaults::pod_only(spec);
             let class = pod_defaults::qos_class(spec);
             let status = object_at(object, "status");
-            set(status, "phase", json!("Pending"));
-            set(status, "qosClass", json!(class));
+            set_if_absent(status, "phase", json!("Pending"));
+            set_if_absent(status, "qosClass", json!(class));
             let address = text(status, "podIP");
             if !address.is_empty() {
-                set(status, "podIPs", json!([{"ip": address}]));
+                set_if_absent(status, "podIPs", json!([{"ip": address}]));
             }
         }
         "PodTemplate" => pod_defaults::template(object_at(object, "template")),
@@ -103,11 +103,11 @@ fn core(kind: &str, object: &mut Value) {
             copy_labels(object, labels.clone());
             let spec = object_at(object, "spec");
             if let Some(labels) = labels {
-                set(spec, "selector", labels);
+                set_if_absent(spec, "selector", labels);
             }
-            set(spec, "replicas", json!(1));
+            set_if_absent(spec, "replicas", json!(1));
             template(spec);
-            set(object, "status", json!({"replicas": 0}));
+            set_if_absent(object, "status", json!({"replicas": 0}));
         }
         "Service" => service(object),
         "Secret" => secret(object),
@@ -120,32 +120,32 @@ fn core(kind: &str, object: &mut Value) {
                 );
             }
             let spec = object_at(object, "spec");
-            set(spec, "finalizers", json!(["kubernetes"]));
-            set(object_at(object, "status"), "phase", json!("Active"));
+            set_if_absent(spec, "finalizers", json!(["kubernetes"]));
+            set_if_absent(object_at(object, "status"), "phase", json!("Active"));
         }
         "PersistentVolume" => {
             let spec = object_at(object, "spec");
-            set(spec, "persistentVolumeReclaimPolicy", json!("Retain"));
-            set(spec, "volumeMode", json!("Filesystem"));
+            set_if_absent(spec, "persistentVolumeReclaimPolicy", json!("Retain"));
+            set_if_absent(spec, "volumeMode", json!("Filesystem"));
             pod_defaults::volume_source(spec);
-            set(object_at(object, "status"), "phase", json!("Pending"));
+            set_if_absent(object_at(object, "status"), "phase", json!("Pending"));
         }
         "PersistentVolumeClaim" => {
-            set(object_at(object, "spec"), "volumeMode", json!("Filesystem"));
-            set(object_at(object, "status"), "phase", json!("Pending"));
+            set_if_absent(object_at(object, "spec"), "volumeMode", json!("Filesystem"));
+            set_if_absent(object_at(object, "status"), "phase", json!("Pending"));
         }
         "Endpoints" => {
             for subset in items(object, "subsets") {
                 for port in items(subset, "ports") {
-                    set(port, "protocol", json!("TCP"));
+                    set_if_absent(port, "protocol", json!("TCP"));
                 }
             }
         }
         "Node" => {
             object_at(object, "spec");
             let status = object_at(object, "status");
-            set(status, "daemonEndpoints", json!({}));
-            set(
+            set_if_absent(status, "daemonEndpoints", json!({}));
+            set_if_absent(
                 object_at(status, "daemonEndpoints"),
                 "kubeletEndpoint",
                 json!({"Port": 0}),
@@ -163,20 +163,20 @@ fn core(kind: &str, object: &mut Value) {
                 "osImage",
                 "systemUUID",
             ] {
-                set(info, name, json!(""));
+                set_if_absent(info, name, json!(""));
             }
             if status.get("allocatable").is_none()
                 && let Some(capacity) = status.get("capacity").cloned()
             {
-                set(status, "allocatable", capacity);
+                set_if_absent(status, "allocatable", capacity);
             }
         }
         "Event" => {
             for name in ["eventTime", "firstTimestamp", "lastTimestamp"] {
-                set(object, name, Value::Null);
+                set_if_absent(object, name, Value::Null);
             }
             for name in ["reportingComponent", "reportingInstance"] {
-                set(object, name, json!(""));
+                set_if_absent(object, name, json!(""));
             }
             object_at(object, "source");
         }
@@ -204,19 +204,19 @@ fn limit_range_item(item: &mut Value) {
             .unwrap_or_default();
         let to = object_at(item, to);
         for (name, value) in from {
-            set(to, &name, value);
+            set_if_absent(to, &name, value);
         }
     }
 }
 
 fn service(object: &mut Value) {
     let spec = object_at(object, "spec");
-    set(spec, "type", json!("ClusterIP"));
-    set(spec, "sessionAffinity", json!("None"));
+    set_if_absent(spec, "type", json!("ClusterIP"));
+    set_if_absent(spec, "sessionAffinity", json!("None"));
     let kind = text(spec, "type");
     match text(spec, "sessionAffinity").as_str() {
         "None" => remove(spec, "sessionAffinityConfig"),
-        "ClientIP" => set(
+        "ClientIP" => set_if_absent(
             object_at(object_at(spec, "sessionAffinityConfig"), "clientIP"),
             "timeoutSeconds",
             json!(10800),
@@ -224,7 +224,7 @@ fn service(object: &mut Value) {
         _ => {}
     }
     for port in items(spec, "ports") {
-        set(port, "protocol", json!("TCP"));
+        set_if_absent(port, "protocol", json!("TCP"));
         if port
             .get("targetPort")
             .is_none_or(|t| *t == json!(0) || *t == json!(""))
@@ -238,36 +238,36 @@ fn service(object: &mut Value) {
         .and_then(Value::as_array)
         .is_some_and(|a| !a.is_empty());
     if matches!(kind.as_str(), "NodePort" | "LoadBalancer") || (kind == "ClusterIP" && external) {
-        set(spec, "externalTrafficPolicy", json!("Cluster"));
+        set_if_absent(spec, "externalTrafficPolicy", json!("Cluster"));
     }
     if kind != "ExternalName" {
-        set(spec, "internalTrafficPolicy", json!("Cluster"));
+        set_if_absent(spec, "internalTrafficPolicy", json!("Cluster"));
     }
     if kind == "LoadBalancer" {
-        set(spec, "allocateLoadBalancerNodePorts", json!(true));
+        set_if_absent(spec, "allocateLoadBalancerNodePorts", json!(true));
     }
     // `clusterIP` defaults to the first of `clusterIPs`. The list itself is set when addresses are allocated.
     if spec.get("clusterIP").is_none()
-        && let Some(one) = spec.get("clusterIPs").and_then(|list| list.get(0)).cloned()
+        && let Some(first) = spec.get("clusterIPs").and_then(|list| list.get(0)).cloned()
     {
-        set(spec, "clusterIP", one);
+        set_if_absent(spec, "clusterIP", first);
     }
-    set(object_at(object, "status"), "loadBalancer", json!({}));
+    set_if_absent(object_at(object, "status"), "loadBalancer", json!({}));
 }
 
 /// Sets the defaults of a Secret. `stringData` is write-only and overrides `data`.
 fn secret(object: &mut Value) {
     use base64::Engine;
-    set(object, "type", json!("Opaque"));
+    set_if_absent(object, "type", json!("Opaque"));
     let Value::Object(map) = object else { return };
-    let Some(Value::Object(plain)) = map.remove("stringData") else {
+    let Some(Value::Object(string_data)) = map.remove("stringData") else {
         return;
     };
-    if plain.is_empty() {
+    if string_data.is_empty() {
         return;
     }
     let data = object_at(object, "data");
-    for (name, value) in plain {
+    for (name, value) in string_data {
         if let Value::String(text) = value {
             set_always(
                 data,
@@ -289,20 +289,20 @@ fn apps(kind: &str, object: &mut Value) {
     template(spec);
     let status = match kind {
         "Deployment" => {
-            set(spec, "replicas", json!(1));
-            set(spec, "revisionHistoryLimit", json!(10));
-            set(spec, "progressDeadlineSeconds", json!(600));
+            set_if_absent(spec, "replicas", json!(1));
+            set_if_absent(spec, "revisionHistoryLimit", json!(10));
+            set_if_absent(spec, "progressDeadlineSeconds", json!(600));
             let strategy = object_at(spec, "strategy");
-            set(strategy, "type", json!("RollingUpdate"));
+            set_if_absent(strategy, "type", json!("RollingUpdate"));
             if text(strategy, "type") == "RollingUpdate" {
                 let rolling = object_at(strategy, "rollingUpdate");
-                set(rolling, "maxUnavailable", json!("25%"));
-                set(rolling, "maxSurge", json!("25%"));
+                set_if_absent(rolling, "maxUnavailable", json!("25%"));
+                set_if_absent(rolling, "maxSurge", json!("25%"));
             }
             json!({})
         }
         "ReplicaSet" => {
-            set(spec, "replicas", json!(1));
+            set_if_absent(spec, "replicas", json!(1));
             json!({"replicas": 0})
         }
         "StatefulSet" => {
@@ -310,89 +310,89 @@ fn apps(kind: &str, object: &mut Value) {
             json!({"replicas": 0, "availableReplicas": 0})
         }
         _ => {
-            set(spec, "revisionHistoryLimit", json!(10));
+            set_if_absent(spec, "revisionHistoryLimit", json!(10));
             let strategy = object_at(spec, "updateStrategy");
-            set(strategy, "type", json!("RollingUpdate"));
+            set_if_absent(strategy, "type", json!("RollingUpdate"));
             if text(strategy, "type") == "RollingUpdate" {
                 let rolling = object_at(strategy, "rollingUpdate");
-                set(rolling, "maxUnavailable", json!(1));
-                set(rolling, "maxSurge", json!(0));
+                set_if_absent(rolling, "maxUnavailable", json!(1));
+                set_if_absent(rolling, "maxSurge", json!(0));
             }
             json!({"currentNumberScheduled": 0, "desiredNumberScheduled": 0, "numberMisscheduled": 0, "numberReady": 0})
         }
     };
-    set(object, "status", status);
+    set_if_absent(object, "status", status);
 }
 
 fn stateful_set(spec: &mut Value) {
-    set(spec, "podManagementPolicy", json!("OrderedReady"));
-    set(spec, "replicas", json!(1));
-    set(spec, "revisionHistoryLimit", json!(10));
+    set_if_absent(spec, "podManagementPolicy", json!("OrderedReady"));
+    set_if_absent(spec, "replicas", json!(1));
+    set_if_absent(spec, "revisionHistoryLimit", json!(10));
     let strategy = object_at(spec, "updateStrategy");
     if text(strategy, "type").is_empty() {
-        set(strategy, "type", json!("RollingUpdate"));
-        set(strategy, "rollingUpdate", json!({}));
+        set_if_absent(strategy, "type", json!("RollingUpdate"));
+        set_if_absent(strategy, "rollingUpdate", json!({}));
     }
     if text(strategy, "type") == "RollingUpdate"
         && let Some(rolling) = strategy.get_mut("rollingUpdate")
     {
-        set(rolling, "partition", json!(0));
+        set_if_absent(rolling, "partition", json!(0));
     }
     let retention = object_at(spec, "persistentVolumeClaimRetentionPolicy");
-    set(retention, "whenDeleted", json!("Retain"));
-    set(retention, "whenScaled", json!("Retain"));
+    set_if_absent(retention, "whenDeleted", json!("Retain"));
+    set_if_absent(retention, "whenScaled", json!("Retain"));
     for claim in items(spec, "volumeClaimTemplates") {
-        set(claim, "apiVersion", json!("v1"));
-        set(claim, "kind", json!("PersistentVolumeClaim"));
-        set(object_at(claim, "spec"), "volumeMode", json!("Filesystem"));
-        set(object_at(claim, "status"), "phase", json!("Pending"));
+        set_if_absent(claim, "apiVersion", json!("v1"));
+        set_if_absent(claim, "kind", json!("PersistentVolumeClaim"));
+        set_if_absent(object_at(claim, "spec"), "volumeMode", json!("Filesystem"));
+        set_if_absent(object_at(claim, "status"), "phase", json!("Pending"));
     }
 }
 
 fn job_spec(spec: &mut Value) {
     if spec.get("completions").is_none() && spec.get("parallelism").is_none() {
-        set(spec, "completions", json!(1));
+        set_if_absent(spec, "completions", json!(1));
     }
-    set(spec, "parallelism", json!(1));
+    set_if_absent(spec, "parallelism", json!(1));
     let limit = if spec.get("backoffLimitPerIndex").is_some() {
         i32::MAX
     } else {
         6
     };
-    set(spec, "backoffLimit", json!(limit));
-    set(spec, "completionMode", json!("NonIndexed"));
-    set(spec, "suspend", json!(false));
+    set_if_absent(spec, "backoffLimit", json!(limit));
+    set_if_absent(spec, "completionMode", json!("NonIndexed"));
+    set_if_absent(spec, "suspend", json!(false));
     let replacement = if spec.get("podFailurePolicy").is_some() {
         "Failed"
     } else {
         "TerminatingOrFailed"
     };
-    set(spec, "podReplacementPolicy", json!(replacement));
-    set(spec, "manualSelector", json!(false));
+    set_if_absent(spec, "podReplacementPolicy", json!(replacement));
+    set_if_absent(spec, "manualSelector", json!(false));
     template(spec);
 }
 
 fn cron_job(object: &mut Value) {
     let spec = object_at(object, "spec");
-    set(spec, "concurrencyPolicy", json!("Allow"));
-    set(spec, "suspend", json!(false));
-    set(spec, "successfulJobsHistoryLimit", json!(3));
-    set(spec, "failedJobsHistoryLimit", json!(1));
+    set_if_absent(spec, "concurrencyPolicy", json!("Allow"));
+    set_if_absent(spec, "suspend", json!(false));
+    set_if_absent(spec, "successfulJobsHistoryLimit", json!(3));
+    set_if_absent(spec, "failedJobsHistoryLimit", json!(1));
     // Only the Job's Pod template gets defaults here. The other defaults are set when the Job is created.
     if let Some(job) = spec.get_mut("jobTemplate") {
-        set(job, "metadata", json!({}));
+        set_if_absent(job, "metadata", json!({}));
         let inner = object_at(job, "spec");
         template(inner);
     }
-    set(object, "status", json!({}));
+    set_if_absent(object, "status", json!({}));
 }
 
 fn role_binding(object: &mut Value) {
     const GROUP: &str = "rbac.authorization.k8s.io";
-    set(object_at(object, "roleRef"), "apiGroup", json!(GROUP));
+    set_if_absent(object_at(object, "roleRef"), "apiGroup", json!(GROUP));
     for subject in items(object, "subjects") {
         if matches!(text(subject, "kind").as_str(), "User" | "Group") {
-            set(subject, "apiGroup", json!(GROUP));
+            set_if_absent(subject, "apiGroup", json!(GROUP));
         }
     }
 }
@@ -410,19 +410,20 @@ fn networking(kind: &str, object: &mut Value) {
             } else {
                 json!(["Ingress"])
             };
-            set(spec, "policyTypes", types);
+            set_if_absent(spec, "policyTypes", types);
             for direction in ["ingress", "egress"] {
                 for rule in items(spec, direction) {
-                    items(rule, "ports").for_each(|port| set(port, "protocol", json!("TCP")));
+                    items(rule, "ports")
+                        .for_each(|port| set_if_absent(port, "protocol", json!("TCP")));
                 }
             }
         }
         "IngressClass" => {
             if let Some(parameters) = object.pointer_mut("/spec/parameters") {
-                set(parameters, "scope", json!("Cluster"));
+                set_if_absent(parameters, "scope", json!("Cluster"));
             }
         }
-        "Ingress" => set(object_at(object, "status"), "loadBalancer", json!({})),
+        "Ingress" => set_if_absent(object_at(object, "status"), "loadBalancer", json!({})),
         _ => {}
     }
 }
@@ -430,7 +431,7 @@ fn networking(kind: &str, object: &mut Value) {
 /// Sets the template generation annotation, which DaemonSets used before they had revisions.
 fn template_generation(object: &mut Value) {
     let metadata = object_at(object, "metadata");
-    set(
+    set_if_absent(
         object_at(metadata, "annotations"),
         "deprecated.daemonset.template.generation",
         json!("1"),
@@ -439,45 +440,45 @@ fn template_generation(object: &mut Value) {
 
 fn autoscaler(version: &str, object: &mut Value) {
     let spec = object_at(object, "spec");
-    set(spec, "minReplicas", json!(1));
+    set_if_absent(spec, "minReplicas", json!(1));
     if version == "v1" {
-        set(spec, "targetCPUUtilizationPercentage", json!(80));
-        set(
+        set_if_absent(spec, "targetCPUUtilizationPercentage", json!(80));
+        set_if_absent(
             object,
             "status",
             json!({"currentReplicas": 0, "desiredReplicas": 0}),
         );
         return;
     }
-    set(
+    set_if_absent(
         spec,
         "metrics",
         json!([{"type": "Resource", "resource": {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}}]),
     );
     if let Some(behavior) = spec.get_mut("behavior") {
         let up = object_at(behavior, "scaleUp");
-        set(up, "stabilizationWindowSeconds", json!(0));
-        set(up, "selectPolicy", json!("Max"));
+        set_if_absent(up, "stabilizationWindowSeconds", json!(0));
+        set_if_absent(up, "selectPolicy", json!("Max"));
         let pods = json!([{"type": "Pods", "value": 4, "periodSeconds": 15}, {"type": "Percent", "value": 100, "periodSeconds": 15}]);
-        set(up, "policies", pods);
+        set_if_absent(up, "policies", pods);
         let down = object_at(behavior, "scaleDown");
-        set(down, "selectPolicy", json!("Max"));
-        set(
+        set_if_absent(down, "selectPolicy", json!("Max"));
+        set_if_absent(
             down,
             "policies",
             json!([{"type": "Percent", "value": 100, "periodSeconds": 15}]),
         );
     }
     let status = object_at(object, "status");
-    set(status, "desiredReplicas", json!(0));
-    set(status, "currentMetrics", Value::Null);
+    set_if_absent(status, "desiredReplicas", json!(0));
+    set_if_absent(status, "currentMetrics", Value::Null);
 }
 
 fn storage(kind: &str, object: &mut Value) {
     match kind {
         "StorageClass" => {
-            set(object, "reclaimPolicy", json!("Delete"));
-            set(object, "volumeBindingMode", json!("Immediate"));
+            set_if_absent(object, "reclaimPolicy", json!("Delete"));
+            set_if_absent(object, "volumeBindingMode", json!("Immediate"));
         }
         "CSIDriver" => {
             let spec = object_at(object, "spec");
@@ -488,48 +489,48 @@ fn storage(kind: &str, object: &mut Value) {
                 ("requiresRepublish", false),
                 ("seLinuxMount", false),
             ] {
-                set(spec, name, json!(value));
+                set_if_absent(spec, name, json!(value));
             }
-            set(spec, "fsGroupPolicy", json!("ReadWriteOnceWithFSType"));
-            set(spec, "volumeLifecycleModes", json!(["Persistent"]));
+            set_if_absent(spec, "fsGroupPolicy", json!("ReadWriteOnceWithFSType"));
+            set_if_absent(spec, "volumeLifecycleModes", json!(["Persistent"]));
         }
         _ => {}
     }
 }
 
 fn admission(kind: &str, object: &mut Value) {
-    let matching = |place: &mut Value| {
-        set(place, "matchPolicy", json!("Equivalent"));
-        set(place, "namespaceSelector", json!({}));
-        set(place, "objectSelector", json!({}));
+    let set_match_defaults = |criteria: &mut Value| {
+        set_if_absent(criteria, "matchPolicy", json!("Equivalent"));
+        set_if_absent(criteria, "namespaceSelector", json!({}));
+        set_if_absent(criteria, "objectSelector", json!({}));
         for name in ["resourceRules", "excludeResourceRules", "rules"] {
-            items(place, name).for_each(|rule| set(rule, "scope", json!("*")));
+            items(criteria, name).for_each(|rule| set_if_absent(rule, "scope", json!("*")));
         }
     };
     match kind {
         "ValidatingWebhookConfiguration" | "MutatingWebhookConfiguration" => {
             for hook in items(object, "webhooks") {
-                matching(hook);
-                set(hook, "failurePolicy", json!("Fail"));
-                set(hook, "timeoutSeconds", json!(10));
+                set_match_defaults(hook);
+                set_if_absent(hook, "failurePolicy", json!("Fail"));
+                set_if_absent(hook, "timeoutSeconds", json!(10));
                 if kind == "MutatingWebhookConfiguration" {
-                    set(hook, "reinvocationPolicy", json!("Never"));
+                    set_if_absent(hook, "reinvocationPolicy", json!("Never"));
                 }
                 if let Some(service) = hook.pointer_mut("/clientConfig/service") {
-                    set(service, "port", json!(443));
+                    set_if_absent(service, "port", json!(443));
                 }
             }
         }
         "ValidatingAdmissionPolicy" | "MutatingAdmissionPolicy" => {
             let spec = object_at(object, "spec");
-            set(spec, "failurePolicy", json!("Fail"));
+            set_if_absent(spec, "failurePolicy", json!("Fail"));
             if let Some(constraints) = spec.get_mut("matchConstraints") {
-                matching(constraints);
+                set_match_defaults(constraints);
             }
         }
         "ValidatingAdmissionPolicyBinding" | "MutatingAdmissionPolicyBinding" => {
             if let Some(resources) = object.pointer_mut("/spec/matchResources") {
-                matching(resources);
+                set_match_defaults(resources);
             }
         }
         _ => {}
@@ -538,12 +539,12 @@ fn admission(kind: &str, object: &mut Value) {
 
 fn custom_resource_definition(object: &mut Value) {
     let spec = object_at(object, "spec");
-    set(spec, "conversion", json!({"strategy": "None"}));
+    set_if_absent(spec, "conversion", json!({"strategy": "None"}));
     let names = object_at(spec, "names");
     let kind = text(names, "kind");
     if !kind.is_empty() {
-        set(names, "singular", json!(kind.to_lowercase()));
-        set(names, "listKind", json!(format!("{kind}List")));
+        set_if_absent(names, "singular", json!(kind.to_lowercase()));
+        set_if_absent(names, "listKind", json!(format!("{kind}List")));
     }
 }
 
@@ -555,7 +556,7 @@ fn template(spec: &mut Value) {
 
 fn copy_labels(object: &mut Value, labels: Option<Value>) {
     if let Some(labels) = labels.filter(|l| l.as_object().is_some_and(|m| !m.is_empty())) {
-        set(object_at(object, "metadata"), "labels", labels);
+        set_if_absent(object_at(object, "metadata"), "labels", labels);
     }
 }
 
@@ -565,7 +566,7 @@ fn at<'a>(object: &'a Value, pointer: &str) -> Option<&'a Value> {
 
 /// Sets a field if it is absent. Null, an empty string and an empty list count as absent, because Go cannot distinguish them from an unset
 /// field.
-pub(super) fn set(object: &mut Value, name: &str, value: Value) {
+pub(super) fn set_if_absent(object: &mut Value, name: &str, value: Value) {
     let Value::Object(map) = object else { return };
     let absent = match map.get(name) {
         None | Some(Value::Null) => true,

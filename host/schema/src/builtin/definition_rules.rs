@@ -13,8 +13,8 @@ pub(super) fn validate(report: &mut Report, object: &Value, old: Option<&Value>)
     let group = text(spec, "group");
     if group.is_empty() {
         report.required("spec.group", "");
-    } else if let Some(why) = metadata::dns_name(group) {
-        report.invalid("spec.group", &group.into(), why);
+    } else if let Some(detail) = metadata::dns_name_error(group) {
+        report.invalid("spec.group", &group.into(), detail);
     } else if !group.contains('.') {
         report.invalid(
             "spec.group",
@@ -42,29 +42,30 @@ pub(super) fn validate(report: &mut Report, object: &Value, old: Option<&Value>)
             continue;
         }
         // The names in URLs are lower-case.
-        let fault = if matches!(field, "plural" | "singular") {
-            metadata::dns_1035_label(name)
+        let error = if matches!(field, "plural" | "singular") {
+            metadata::dns_1035_label_error(name)
         } else {
-            metadata::dns_1035_label(&name.to_lowercase())
-                .map(|why| format!("may have mixed case, but should otherwise match: {why}"))
+            metadata::dns_1035_label_error(&name.to_lowercase())
+                .map(|detail| format!("may have mixed case, but should otherwise match: {detail}"))
         };
-        if let Some(why) = fault {
-            report.invalid(format!("spec.names.{field}"), &name.into(), why);
+        if let Some(detail) = error {
+            report.invalid(format!("spec.names.{field}"), &name.into(), detail);
         }
     }
     for field in ["shortNames", "categories"] {
-        for (at, name) in list(names, field).iter().enumerate() {
-            if let Some(why) = metadata::dns_1035_label(name.as_str().unwrap_or_default()) {
-                report.invalid(format!("spec.names.{field}[{at}]"), name, why);
+        for (index, name) in list(names, field).iter().enumerate() {
+            if let Some(detail) = metadata::dns_1035_label_error(name.as_str().unwrap_or_default())
+            {
+                report.invalid(format!("spec.names.{field}[{index}]"), name, detail);
             }
         }
     }
-    let wanted = format!("{}.{group}", text(names, "plural"));
+    let expected_name = format!("{}.{group}", text(names, "plural"));
     let name = object
         .pointer("/metadata/name")
         .cloned()
         .unwrap_or_default();
-    if old.is_none() && name.as_str() != Some(&wanted) {
+    if old.is_none() && name.as_str() != Some(&expected_name) {
         report.invalid(
             "metadata.name",
             &name,
@@ -117,22 +118,22 @@ fn conversion(report: &mut Report, conversion: &Value) {
 
 /// Checks that every version in which objects may be stored is still defined.
 fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
-    let has = |name: &str| {
+    let is_defined = |name: &str| {
         list(spec, "versions")
             .iter()
             .any(|v| text(v, "name") == name)
     };
     let stored = object.pointer("/status/storedVersions");
-    for (at, name) in stored
+    for (index, name) in stored
         .and_then(Value::as_array)
         .into_iter()
         .flatten()
         .enumerate()
     {
         let text = name.as_str().unwrap_or_default();
-        if !has(text) {
+        if !is_defined(text) {
             report.invalid(
-                format!("status.storedVersions[{at}]"),
+                format!("status.storedVersions[{index}]"),
                 name,
                 format!(
                     "missing from spec.versions; {text} was previously a storage version, and must remain in spec.versions until a \
@@ -145,38 +146,38 @@ fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
 
 /// The field paths at which the errors of a version are reported. A part that is identical in all versions is reported at the level of the
 /// whole CRD.
-struct Places {
+struct ErrorPaths {
     schema: String,
     columns: String,
-    is_one_column_list: bool,
+    has_shared_columns: bool,
     subresources: String,
     selectable: String,
 }
 
-impl Places {
-    fn of(versions: &[Value], at: usize) -> Self {
-        let same = |pointer: &str| {
+impl ErrorPaths {
+    fn of(versions: &[Value], index: usize) -> Self {
+        let is_shared = |pointer: &str| {
             let mut all = versions.iter().map(|version| version.pointer(pointer));
             let first = all.next();
             all.all(|other| Some(other) == first)
         };
-        let place = |pointer: &str, whole: &str, part: &str| {
-            if same(pointer) {
-                format!("spec.{whole}")
+        let path_of = |pointer: &str, shared_field: &str, version_field: &str| {
+            if is_shared(pointer) {
+                format!("spec.{shared_field}")
             } else {
-                format!("spec.versions[{at}].{part}")
+                format!("spec.versions[{index}].{version_field}")
             }
         };
         Self {
-            schema: place(
+            schema: path_of(
                 "/schema",
                 "validation.openAPIV3Schema",
                 "schema.openAPIV3Schema",
             ),
-            columns: place("/additionalPrinterColumns", "", ""),
-            is_one_column_list: same("/additionalPrinterColumns"),
-            subresources: place("/subresources", "subresources", "subresources"),
-            selectable: place("/selectableFields", "selectableFields", "selectableFields"),
+            columns: path_of("/additionalPrinterColumns", "", ""),
+            has_shared_columns: is_shared("/additionalPrinterColumns"),
+            subresources: path_of("/subresources", "subresources", "subresources"),
+            selectable: path_of("/selectableFields", "selectableFields", "selectableFields"),
         }
     }
 }
@@ -185,18 +186,18 @@ fn versions(report: &mut Report, spec: &Value) {
     let versions = list(spec, "versions");
     let mut seen = HashSet::new();
     let mut errors = Vec::new();
-    for (at, version) in versions.iter().enumerate() {
-        let path = format!("spec.versions[{at}]");
-        let places = Places::of(versions, at);
+    for (index, version) in versions.iter().enumerate() {
+        let path = format!("spec.versions[{index}]");
+        let paths = ErrorPaths::of(versions, index);
         let name = text(version, "name");
-        if let Some(why) = metadata::dns_1035_label(name) {
+        if let Some(detail) = metadata::dns_1035_label_error(name) {
             errors.push(FieldError::invalid(
                 format!("{path}.name"),
                 &name.into(),
-                &why,
+                &detail,
             ));
-            if at == 0 {
-                errors.push(FieldError::invalid("spec.version", &name.into(), why));
+            if index == 0 {
+                errors.push(FieldError::invalid("spec.version", &name.into(), detail));
             }
         }
         if !seen.insert(name) {
@@ -208,28 +209,28 @@ fn versions(report: &mut Report, spec: &Value) {
                 "",
             )),
             Some(schema) => {
-                if let Err(faults) = Schema::from_crd(schema) {
-                    errors.extend(faults.into_iter().map(|fault| fault.under(&places.schema)));
+                if let Err(problems) = Schema::from_crd(schema) {
+                    errors.extend(
+                        problems
+                            .into_iter()
+                            .map(|problem| problem.with_prefix(&paths.schema)),
+                    );
                 }
-                selectable_fields(version, schema, &places.selectable, &mut errors);
+                selectable_fields(version, schema, &paths.selectable, &mut errors);
             }
         }
-        if let Err(faults) = Table::from_crd(version.get("additionalPrinterColumns")) {
-            errors.extend(faults.into_iter().map(|fault| {
-                let mut fault = fault.under(places.columns.trim_end_matches('.'));
-                if places.is_one_column_list {
+        if let Err(problems) = Table::from_crd(version.get("additionalPrinterColumns")) {
+            errors.extend(problems.into_iter().map(|problem| {
+                let mut problem = problem.with_prefix(paths.columns.trim_end_matches('.'));
+                if paths.has_shared_columns {
                     // Use the name that the field has at the level of the whole CRD.
-                    fault.path = fault.path.replace(".jsonPath", ".JSONPath");
+                    problem.path = problem.path.replace(".jsonPath", ".JSONPath");
                 }
-                fault
+                problem
             }));
         }
         if let Some(scale) = version.pointer("/subresources/scale") {
-            scale_paths(
-                scale,
-                &format!("{}.scale", places.subresources),
-                &mut errors,
-            );
+            scale_paths(scale, &format!("{}.scale", paths.subresources), &mut errors);
         }
     }
     // An error at the level of the whole CRD is found once per version, so remove duplicates.
@@ -240,7 +241,7 @@ fn versions(report: &mut Report, spec: &Value) {
         }
     }
     report.errors.extend(distinct);
-    let marked = |field: &str| {
+    let count_marked = |field: &str| {
         versions
             .iter()
             .filter(|version| version.get(field) == Some(&Value::Bool(true)))
@@ -250,14 +251,14 @@ fn versions(report: &mut Report, spec: &Value) {
         [] => Value::Null,
         all => all.iter().map(|v| text(v, "name")).collect(),
     };
-    if marked("storage") != 1 {
+    if count_marked("storage") != 1 {
         report.invalid(
             "spec.versions",
             &names,
             "must have exactly one version marked as storage version",
         );
     }
-    if marked("storage") == 0 {
+    if count_marked("storage") == 0 {
         report.invalid(
             "status.storedVersions",
             &Value::Null,
@@ -266,8 +267,8 @@ fn versions(report: &mut Report, spec: &Value) {
     }
 }
 
-fn scale_paths(scale: &Value, place: &str, errors: &mut Vec<FieldError>) {
-    for (field, roots, under) in [
+fn scale_paths(scale: &Value, parent_path: &str, errors: &mut Vec<FieldError>) {
+    for (field, roots, allowed_roots) in [
         ("specReplicasPath", &[".spec."][..], ".spec"),
         ("statusReplicasPath", &[".status."], ".status"),
         (
@@ -279,37 +280,42 @@ fn scale_paths(scale: &Value, place: &str, errors: &mut Vec<FieldError>) {
         let path = text(scale, field);
         if path.is_empty() {
             if field != "labelSelectorPath" {
-                errors.push(FieldError::required(format!("{place}.{field}"), ""));
+                errors.push(FieldError::required(format!("{parent_path}.{field}"), ""));
             }
         } else if !path.starts_with('.') {
             errors.push(FieldError::invalid(
-                format!("{place}.{field}"),
+                format!("{parent_path}.{field}"),
                 &path.into(),
                 "must be a simple json path starting with .",
             ));
         } else if !roots.iter().any(|root| path.starts_with(root)) {
             errors.push(FieldError::invalid(
-                format!("{place}.{field}"),
+                format!("{parent_path}.{field}"),
                 &path.into(),
-                format!("should be a json path under {under}"),
+                format!("should be a json path under {allowed_roots}"),
             ));
         }
     }
 }
 
-fn selectable_fields(version: &Value, schema: &Value, place: &str, errors: &mut Vec<FieldError>) {
-    for (at, field) in list(version, "selectableFields").iter().enumerate() {
+fn selectable_fields(
+    version: &Value,
+    schema: &Value,
+    error_path: &str,
+    errors: &mut Vec<FieldError>,
+) {
+    for (index, field) in list(version, "selectableFields").iter().enumerate() {
         let path = text(field, "jsonPath");
-        let place = format!("{place}[{at}].jsonPath");
+        let error_path = format!("{error_path}[{index}].jsonPath");
         if path.is_empty() {
-            errors.push(FieldError::required(place, ""));
+            errors.push(FieldError::required(error_path, ""));
             continue;
         }
-        let refuse = |why: &str| {
+        let refuse = |detail: &str| {
             FieldError::new(
-                place.clone(),
+                error_path.clone(),
                 Reason::Invalid,
-                format!("Invalid value: {path:?}: {why}"),
+                format!("Invalid value: {path:?}: {detail}"),
             )
         };
         let Some(names) = path.strip_prefix('.') else {

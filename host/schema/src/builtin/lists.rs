@@ -32,29 +32,29 @@ pub(super) enum MergeRule {
 
 /// The rules of the fields of a definition.
 pub(super) fn rules(definition: &str) -> &'static [(&'static str, MergeRule)] {
-    let name = short(definition);
+    let name = short_name(definition);
     RULES
         .binary_search_by(|(n, _)| (*n).cmp(name))
         .ok()
-        .and_then(|at| RULES.get(at))
+        .and_then(|index| RULES.get(index))
         .map(|(_, rules)| *rules)
         .unwrap_or_default()
 }
 
 /// Returns whether values of a definition merge as a whole.
 pub(super) fn is_atomic(definition: &str) -> bool {
-    ATOMIC.binary_search(&short(definition)).is_ok()
+    ATOMIC.binary_search(&short_name(definition)).is_ok()
 }
 
 /// The default of a field that is a key of a list.
 pub(super) fn key_default(definition: &str, field: &str) -> Option<&'static str> {
-    match (short(definition), field) {
+    match (short_name(definition), field) {
         ("core.v1.ContainerPort" | "core.v1.ServicePort", "protocol") => Some("TCP"),
         _ => None,
     }
 }
 
-fn short(definition: &str) -> &str {
+fn short_name(definition: &str) -> &str {
     definition.strip_prefix("io.k8s.api.").unwrap_or(definition)
 }
 

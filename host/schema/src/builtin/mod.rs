@@ -28,18 +28,18 @@ pub use rules::builtin_validate;
 /// The schema is built on the first call and cached. Parts that several kinds share are built once.
 pub fn builtin(group: &str, version: &str, kind: &str) -> Option<Arc<Schema>> {
     static SCHEMAS: OnceLock<Mutex<HashMap<usize, Arc<Schema>>>> = OnceLock::new();
-    let (at, known) = kinds::find(group, version, kind)?;
+    let (index, entry) = kinds::find(group, version, kind)?;
     let schemas = SCHEMAS.get_or_init(Mutex::default);
     let mut schemas = schemas.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(schema) = schemas.get(&at) {
+    if let Some(schema) = schemas.get(&index) {
         return Some(schema.clone());
     }
-    let definitions = known.definitions();
+    let definitions = entry.definitions();
     let schema = Arc::new(Schema {
-        root: convert::node(known.definition, &definitions),
+        root: convert::node(entry.definition, &definitions),
         builtin: true,
     });
-    schemas.insert(at, schema.clone());
+    schemas.insert(index, schema.clone());
     Some(schema)
 }
 

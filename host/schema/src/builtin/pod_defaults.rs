@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::defaults::{is_positive, items, object_at, set, set_always, text};
+use super::defaults::{is_positive, items, object_at, set_always, set_if_absent, text};
 
 const CONTAINERS: [&str; 3] = ["initContainers", "containers", "ephemeralContainers"];
 
@@ -16,11 +16,11 @@ pub(super) fn template(template: &mut Value) {
 
 /// Sets the defaults of the spec of a Pod or a Pod template.
 pub(super) fn spec(spec: &mut Value) {
-    set(spec, "restartPolicy", json!("Always"));
-    set(spec, "dnsPolicy", json!("ClusterFirst"));
-    set(spec, "schedulerName", json!("default-scheduler"));
-    set(spec, "terminationGracePeriodSeconds", json!(30));
-    set(spec, "securityContext", json!({}));
+    set_if_absent(spec, "restartPolicy", json!("Always"));
+    set_if_absent(spec, "dnsPolicy", json!("ClusterFirst"));
+    set_if_absent(spec, "schedulerName", json!("default-scheduler"));
+    set_if_absent(spec, "terminationGracePeriodSeconds", json!(30));
+    set_if_absent(spec, "securityContext", json!({}));
     // `serviceAccount` is an alias of `serviceAccountName`.
     match (
         text(spec, "serviceAccountName"),
@@ -39,7 +39,7 @@ pub(super) fn spec(spec: &mut Value) {
 
 /// Sets the defaults that apply to Pods but not to templates.
 pub(super) fn pod_only(spec: &mut Value) {
-    set(spec, "enableServiceLinks", json!(true));
+    set_if_absent(spec, "enableServiceLinks", json!(true));
     for list in ["initContainers", "containers"] {
         for container in items(spec, list) {
             let Some(limits) = container
@@ -51,7 +51,7 @@ pub(super) fn pod_only(spec: &mut Value) {
             };
             let requests = object_at(object_at(container, "resources"), "requests");
             for (name, limit) in limits {
-                set(requests, &name, limit);
+                set_if_absent(requests, &name, limit);
             }
         }
     }
@@ -64,23 +64,23 @@ fn container(container: &mut Value, host_network: bool) {
     } else {
         "IfNotPresent"
     };
-    set(container, "imagePullPolicy", json!(policy));
-    set(
+    set_if_absent(container, "imagePullPolicy", json!(policy));
+    set_if_absent(
         container,
         "terminationMessagePath",
         json!("/dev/termination-log"),
     );
-    set(container, "terminationMessagePolicy", json!("File"));
+    set_if_absent(container, "terminationMessagePolicy", json!("File"));
     object_at(container, "resources");
     for port in items(container, "ports") {
-        set(port, "protocol", json!("TCP"));
+        set_if_absent(port, "protocol", json!("TCP"));
         if host_network && let Some(number) = port.get("containerPort").cloned() {
-            set(port, "hostPort", number);
+            set_if_absent(port, "hostPort", number);
         }
     }
     for variable in items(container, "env") {
         if let Some(field) = variable.pointer_mut("/valueFrom/fieldRef") {
-            set(field, "apiVersion", json!("v1"));
+            set_if_absent(field, "apiVersion", json!("v1"));
         }
     }
     for name in ["livenessProbe", "readinessProbe", "startupProbe"] {
@@ -117,8 +117,8 @@ fn probe(probe: &mut Value) {
 }
 
 fn http_get(get: &mut Value) {
-    set(get, "path", json!("/"));
-    set(get, "scheme", json!("HTTP"));
+    set_if_absent(get, "path", json!("/"));
+    set_if_absent(get, "scheme", json!("HTTP"));
 }
 
 fn volume(volume: &mut Value) {
@@ -126,7 +126,7 @@ fn volume(volume: &mut Value) {
         .as_object()
         .is_some_and(|v| v.keys().all(|name| name == "name"))
     {
-        set(volume, "emptyDir", json!({}));
+        set_if_absent(volume, "emptyDir", json!({}));
     }
     volume_source(volume);
 }
@@ -135,7 +135,7 @@ fn volume(volume: &mut Value) {
 pub(super) fn volume_source(volume: &mut Value) {
     for name in ["secret", "configMap", "downwardAPI", "projected"] {
         if let Some(source) = volume.get_mut(name) {
-            set(source, "defaultMode", json!(0o644));
+            set_if_absent(source, "defaultMode", json!(0o644));
         }
     }
     if let Some(path) = volume.get_mut("hostPath")
@@ -149,32 +149,32 @@ pub(super) fn volume_source(volume: &mut Value) {
         } else {
             "IfNotPresent"
         };
-        set(image, "pullPolicy", json!(policy));
+        set_if_absent(image, "pullPolicy", json!(policy));
     }
     if let Some(disk) = volume.get_mut("iscsi") {
-        set(disk, "iscsiInterface", json!("default"));
+        set_if_absent(disk, "iscsiInterface", json!("default"));
     }
-    if let Some(down) = volume.get_mut("downwardAPI") {
-        items(down, "items").for_each(field_ref);
+    if let Some(downward_api) = volume.get_mut("downwardAPI") {
+        items(downward_api, "items").for_each(field_ref);
     }
     if let Some(projected) = volume.get_mut("projected") {
         for source in items(projected, "sources") {
             if let Some(token) = source.get_mut("serviceAccountToken") {
-                set(token, "expirationSeconds", json!(3600));
+                set_if_absent(token, "expirationSeconds", json!(3600));
             }
-            if let Some(down) = source.get_mut("downwardAPI") {
-                items(down, "items").for_each(field_ref);
+            if let Some(downward_api) = source.get_mut("downwardAPI") {
+                items(downward_api, "items").for_each(field_ref);
             }
         }
     }
     if let Some(claim) = volume.pointer_mut("/ephemeral/volumeClaimTemplate/spec") {
-        set(claim, "volumeMode", json!("Filesystem"));
+        set_if_absent(claim, "volumeMode", json!("Filesystem"));
     }
 }
 
 fn field_ref(item: &mut Value) {
     if let Some(field) = item.get_mut("fieldRef") {
-        set(field, "apiVersion", json!("v1"));
+        set_if_absent(field, "apiVersion", json!("v1"));
     }
 }
 
@@ -192,7 +192,7 @@ fn is_latest(image: &str) -> bool {
 
 /// Returns the quality of service (QoS) class that follows from requests and limits.
 pub(super) fn qos_class(spec: &Value) -> &'static str {
-    let mut any = false;
+    let mut has_resources = false;
     let mut guaranteed = true;
     for list in ["initContainers", "containers"] {
         for container in spec
@@ -209,12 +209,12 @@ pub(super) fn qos_class(spec: &Value) -> &'static str {
                         .and_then(|r| r.get(name))
                 };
                 let (request, limit) = (value("requests"), value("limits"));
-                any |= is_positive(request) || is_positive(limit);
+                has_resources |= is_positive(request) || is_positive(limit);
                 guaranteed &= is_positive(limit) && request.is_none_or(|r| Some(r) == limit);
             }
         }
     }
-    match (any, guaranteed) {
+    match (has_resources, guaranteed) {
         (false, _) => "BestEffort",
         (true, true) => "Guaranteed",
         (true, false) => "Burstable",

@@ -38,35 +38,35 @@ pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
     }
     let mut names = HashSet::new();
     for field in ["initContainers", "containers", "ephemeralContainers"] {
-        for (at, container) in list(spec, field).iter().enumerate() {
-            let path = format!("{path}.{field}[{at}]");
+        for (index, container) in list(spec, field).iter().enumerate() {
+            let path = format!("{path}.{field}[{index}]");
             let name = text(container, "name");
-            name_of(report, name, &format!("{path}.name"), &mut names);
+            unique_name(report, name, &format!("{path}.name"), &mut names);
             self::container(report, container, &path, &volumes);
         }
     }
-    metadata::labels(
+    metadata::validate_labels(
         spec.get("nodeSelector"),
         &format!("{path}.nodeSelector"),
         &mut report.errors,
     );
     for name in ["hostname", "subdomain"] {
         let value = text(spec, name);
-        if let Some(why) = metadata::dns_label(value).filter(|_| !value.is_empty()) {
-            report.invalid(format!("{path}.{name}"), &value.into(), why);
+        if let Some(detail) = metadata::dns_label_error(value).filter(|_| !value.is_empty()) {
+            report.invalid(format!("{path}.{name}"), &value.into(), detail);
         }
     }
     for name in ["serviceAccountName", "nodeName"] {
         let value = text(spec, name);
-        if let Some(why) = metadata::dns_name(value).filter(|_| !value.is_empty()) {
-            report.invalid(format!("{path}.{name}"), &value.into(), why);
+        if let Some(detail) = metadata::dns_name_error(value).filter(|_| !value.is_empty()) {
+            report.invalid(format!("{path}.{name}"), &value.into(), detail);
         }
     }
-    for (at, toleration) in list(spec, "tolerations").iter().enumerate() {
-        let path = format!("{path}.tolerations[{at}]");
+    for (index, toleration) in list(spec, "tolerations").iter().enumerate() {
+        let path = format!("{path}.tolerations[{index}]");
         let key = text(toleration, "key");
-        if let Some(why) = metadata::qualified_name(key).filter(|_| !key.is_empty()) {
-            report.invalid(format!("{path}.key"), &key.into(), why);
+        if let Some(detail) = metadata::qualified_name_error(key).filter(|_| !key.is_empty()) {
+            report.invalid(format!("{path}.key"), &key.into(), detail);
         }
         report.one_of(toleration, "operator", &path, &["Equal", "Exists"]);
         report.one_of(
@@ -80,7 +80,7 @@ pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
 
 /// Validates an update of a Pod. Most of its spec is immutable.
 pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
-    let frozen = |spec: &Value| {
+    let immutable_part = |spec: &Value| {
         let mut spec = spec.clone();
         if let Value::Object(map) = &mut spec {
             // Ignore the fields that users may change or that the scheduler sets.
@@ -111,7 +111,7 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
         }
         spec
     };
-    if frozen(new) != frozen(old) {
+    if immutable_part(new) != immutable_part(old) {
         report.errors.push(FieldError::forbidden(
             "spec",
             "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,\
@@ -119,10 +119,10 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
              `spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
         ));
     }
-    let kept = list(old, "tolerations")
+    let keeps_tolerations = list(old, "tolerations")
         .iter()
         .all(|t| list(new, "tolerations").contains(t));
-    if !kept {
+    if !keeps_tolerations {
         report.errors.push(FieldError::forbidden(
             "spec.tolerations",
             "existing toleration can not be modified except its tolerationSeconds",
@@ -133,9 +133,9 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
 /// Validates the volumes and returns their names.
 fn volumes<'a>(report: &mut Report, spec: &'a Value, path: &str) -> HashSet<&'a str> {
     let mut names = HashSet::new();
-    for (at, volume) in list(spec, "volumes").iter().enumerate() {
-        let path = format!("{path}.volumes[{at}]");
-        name_of(
+    for (index, volume) in list(spec, "volumes").iter().enumerate() {
+        let path = format!("{path}.volumes[{index}]");
+        unique_name(
             report,
             text(volume, "name"),
             &format!("{path}.name"),
@@ -169,11 +169,11 @@ fn volumes<'a>(report: &mut Report, spec: &'a Value, path: &str) -> HashSet<&'a 
     names
 }
 
-fn name_of<'a>(report: &mut Report, name: &'a str, path: &str, names: &mut HashSet<&'a str>) {
+fn unique_name<'a>(report: &mut Report, name: &'a str, path: &str, names: &mut HashSet<&'a str>) {
     if name.is_empty() {
         report.required(path, "");
-    } else if let Some(why) = metadata::dns_label(name) {
-        report.invalid(path, &name.into(), why);
+    } else if let Some(detail) = metadata::dns_label_error(name) {
+        report.invalid(path, &name.into(), detail);
     } else if !names.insert(name) {
         report
             .errors
@@ -205,8 +205,8 @@ fn container(report: &mut Report, container: &Value, path: &str, volumes: &HashS
         &["FallbackToLogsOnError", "File"],
     );
     let mut port_names = HashSet::new();
-    for (at, port) in list(container, "ports").iter().enumerate() {
-        let path = format!("{path}.ports[{at}]");
+    for (index, port) in list(container, "ports").iter().enumerate() {
+        let path = format!("{path}.ports[{index}]");
         if port.get("containerPort").is_none() {
             report.required(format!("{path}.containerPort"), "");
         }
@@ -231,8 +231,8 @@ fn container(report: &mut Report, container: &Value, path: &str, volumes: &HashS
     }
     environment(report, container, path);
     let mut mounts = HashSet::new();
-    for (at, mount) in list(container, "volumeMounts").iter().enumerate() {
-        let path = format!("{path}.volumeMounts[{at}]");
+    for (index, mount) in list(container, "volumeMounts").iter().enumerate() {
+        let path = format!("{path}.volumeMounts[{index}]");
         let name = text(mount, "name");
         if name.is_empty() {
             report.required(format!("{path}.name"), "");
@@ -243,11 +243,15 @@ fn container(report: &mut Report, container: &Value, path: &str, volumes: &HashS
                 format!("Not found: {name:?}"),
             );
         }
-        let place = text(mount, "mountPath");
-        if place.is_empty() {
+        let mount_path = text(mount, "mountPath");
+        if mount_path.is_empty() {
             report.required(format!("{path}.mountPath"), "");
-        } else if !mounts.insert(place) {
-            report.invalid(format!("{path}.mountPath"), &place.into(), "must be unique");
+        } else if !mounts.insert(mount_path) {
+            report.invalid(
+                format!("{path}.mountPath"),
+                &mount_path.into(),
+                "must be unique",
+            );
         }
     }
     resources(
@@ -304,8 +308,8 @@ fn container(report: &mut Report, container: &Value, path: &str, volumes: &HashS
 }
 
 fn environment(report: &mut Report, container: &Value, path: &str) {
-    for (at, variable) in list(container, "env").iter().enumerate() {
-        let path = format!("{path}.env[{at}]");
+    for (index, variable) in list(container, "env").iter().enumerate() {
+        let path = format!("{path}.env[{index}]");
         let name = text(variable, "name");
         if name.is_empty() {
             report.required(format!("{path}.name"), "");
@@ -338,9 +342,9 @@ fn environment(report: &mut Report, container: &Value, path: &str) {
 
 /// Checks that requests and limits are not negative, and that requests do not exceed limits.
 fn resources(report: &mut Report, resources: &Value, path: &str) {
-    let of = |field: &str| resources.get(field).and_then(Value::as_object);
+    let quantities = |field: &str| resources.get(field).and_then(Value::as_object);
     for field in ["limits", "requests"] {
-        for (name, value) in of(field).into_iter().flatten() {
+        for (name, value) in quantities(field).into_iter().flatten() {
             if Quantity::from_json(value).is_ok_and(Quantity::is_negative) {
                 report.invalid(
                     format!("{path}.{field}[{name}]"),
@@ -350,18 +354,20 @@ fn resources(report: &mut Report, resources: &Value, path: &str) {
             }
         }
     }
-    let Some(limits) = of("limits") else { return };
-    for (name, request) in of("requests").into_iter().flatten() {
+    let Some(limits) = quantities("limits") else {
+        return;
+    };
+    for (name, request) in quantities("requests").into_iter().flatten() {
         let Some(limit) = limits.get(name) else {
             continue;
         };
-        if let (Ok(wanted), Ok(most)) = (Quantity::from_json(request), Quantity::from_json(limit))
-            && wanted > most
+        if let (Ok(requested), Ok(max)) = (Quantity::from_json(request), Quantity::from_json(limit))
+            && requested > max
         {
             report.invalid(
                 format!("{path}.requests"),
                 request,
-                format!("must be less than or equal to {name} limit of {most}"),
+                format!("must be less than or equal to {name} limit of {max}"),
             );
         }
     }

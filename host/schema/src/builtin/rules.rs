@@ -186,27 +186,28 @@ impl Report {
         match value {
             Value::Object(map) if node.kind != Kind::Any => {
                 for (name, inner) in map {
-                    let Some(place) = node.field(name) else {
+                    let Some(child) = node.field(name) else {
                         continue;
                     };
                     // Building a path costs more than the check, so skip fields that cannot hold a quantity.
                     let is_scalar = !inner.is_object() && !inner.is_array();
-                    if (is_scalar && place.kind != Kind::Quantity)
+                    if (is_scalar && child.kind != Kind::Quantity)
                         || (path.is_empty() && name == "metadata")
                     {
                         continue;
                     }
-                    let child_path = if node.property(name).is_none() && place.kind == Kind::Quantity {
-                        format!("{path}[{name}]")
-                    } else {
-                        crate::field_error::joined(path, name)
-                    };
-                    self.quantities(place, inner, &child_path);
+                    let child_path =
+                        if node.property(name).is_none() && child.kind == Kind::Quantity {
+                            format!("{path}[{name}]")
+                        } else {
+                            crate::field_error::join_path(path, name)
+                        };
+                    self.quantities(child, inner, &child_path);
                 }
             }
             Value::Array(items) => {
-                for (at, item) in items.iter().enumerate() {
-                    self.quantities(node.item(), item, &format!("{path}[{at}]"));
+                for (index, item) in items.iter().enumerate() {
+                    self.quantities(node.item(), item, &format!("{path}[{index}]"));
                 }
             }
             scalar if node.kind == Kind::Quantity => {
@@ -218,7 +219,7 @@ impl Report {
         }
     }
 
-    fn keys(&mut self, object: &Value, field: &str) -> usize {
+    fn data_keys(&mut self, object: &Value, field: &str) -> usize {
         let mut size = 0;
         for (key, value) in object
             .get(field)
@@ -227,14 +228,14 @@ impl Report {
             .flatten()
         {
             size += value.as_str().map_or(0, str::len);
-            if let Some(why) = metadata::config_key(key) {
-                self.invalid(format!("{field}[{key}]"), &key.as_str().into(), why);
+            if let Some(detail) = metadata::config_key_error(key) {
+                self.invalid(format!("{field}[{key}]"), &key.as_str().into(), detail);
             }
         }
         size
     }
 
-    fn sealed(&mut self, object: &Value, old: Option<&Value>, fields: &[&str]) {
+    fn immutable_data(&mut self, object: &Value, old: Option<&Value>, fields: &[&str]) {
         let Some(old) = old.filter(|o| o.get("immutable") == Some(&Value::Bool(true))) else {
             return;
         };
@@ -255,27 +256,28 @@ impl Report {
     }
 
     fn event(&mut self, event: &Value) {
-        let about = event.get("involvedObject").unwrap_or(&Value::Null);
-        let (own, other) = (
+        let involved = event.get("involvedObject").unwrap_or(&Value::Null);
+        let (event_namespace, object_namespace) = (
             event
                 .pointer("/metadata/namespace")
                 .and_then(Value::as_str)
                 .unwrap_or_default(),
-            text(about, "namespace"),
+            text(involved, "namespace"),
         );
         // Events about an object without a namespace belong in the `default` namespace.
-        let matches = own == other || other.is_empty() && own == "default";
+        let matches = event_namespace == object_namespace
+            || object_namespace.is_empty() && event_namespace == "default";
         if !matches {
             self.invalid(
                 "involvedObject.namespace",
-                &other.into(),
+                &object_namespace.into(),
                 "does not match event.namespace",
             );
         }
     }
 
     fn config_map(&mut self, object: &Value, old: Option<&Value>) {
-        let size = self.keys(object, "data") + self.keys(object, "binaryData");
+        let size = self.data_keys(object, "data") + self.data_keys(object, "binaryData");
         let binary = object.get("binaryData").and_then(Value::as_object);
         for key in object
             .get("data")
@@ -297,11 +299,11 @@ impl Report {
             self.errors
                 .push(FieldError::too_long("", DATA_SIZE_MAX as u64));
         }
-        self.sealed(object, old, &["immutable", "data", "binaryData"]);
+        self.immutable_data(object, old, &["immutable", "data", "binaryData"]);
     }
 
     fn secret(&mut self, object: &Value, old: Option<&Value>) {
-        if self.keys(object, "data") / 4 * 3 > DATA_SIZE_MAX {
+        if self.data_keys(object, "data") / 4 * 3 > DATA_SIZE_MAX {
             self.errors
                 .push(FieldError::too_long("data", DATA_SIZE_MAX as u64));
         }
@@ -309,7 +311,7 @@ impl Report {
         if let Some(old) = old {
             self.immutable(object.get("type"), old.get("type"), "type");
         }
-        let wanted: &[&str] = match text(object, "type") {
+        let required_keys: &[&str] = match text(object, "type") {
             "kubernetes.io/tls" => &["tls.crt", "tls.key"],
             "kubernetes.io/dockerconfigjson" => &[".dockerconfigjson"],
             "kubernetes.io/dockercfg" => &[".dockercfg"],
@@ -329,12 +331,12 @@ impl Report {
             }
             _ => &[],
         };
-        for key in wanted {
+        for key in required_keys {
             if object.get("data").and_then(|d| d.get(key)).is_none() {
                 self.required(format!("data[{key}]"), "");
             }
         }
-        self.sealed(object, old, &["immutable", "data"]);
+        self.immutable_data(object, old, &["immutable", "data"]);
     }
 
     fn base64(&mut self, object: &Value, field: &str) {
@@ -373,15 +375,15 @@ impl Report {
         }
         let mut names = std::collections::HashSet::new();
         let mut numbers = std::collections::HashSet::new();
-        for (at, port) in ports.iter().enumerate() {
-            let path = format!("spec.ports[{at}]");
+        for (index, port) in ports.iter().enumerate() {
+            let path = format!("spec.ports[{index}]");
             let name = text(port, "name");
             if name.is_empty() {
                 if ports.len() > 1 {
                     self.required(format!("{path}.name"), "");
                 }
-            } else if let Some(why) = metadata::dns_label(name) {
-                self.invalid(format!("{path}.name"), &name.into(), why);
+            } else if let Some(detail) = metadata::dns_label_error(name) {
+                self.invalid(format!("{path}.name"), &name.into(), detail);
             } else if !names.insert(name) {
                 self.errors
                     .push(FieldError::duplicate(format!("{path}.name"), &name.into()));
@@ -400,9 +402,9 @@ impl Report {
                 port.get("port").map(Value::to_string),
                 text(port, "protocol"),
             )) {
-                let shown =
+                let reported =
                     serde_json::json!({"port": port.get("port"), "protocol": port.get("protocol")});
-                self.errors.push(FieldError::duplicate(path, &shown));
+                self.errors.push(FieldError::duplicate(path, &reported));
             }
         }
         let address = |s: &Value| {
@@ -417,21 +419,21 @@ impl Report {
             && let Some(before) = address(old)
             && address(spec).as_ref() != Some(&before)
         {
-            let shown = spec.get("clusterIPs").cloned().unwrap_or_default();
-            self.invalid("spec.clusterIPs[0]", &shown, "may not change once set");
+            let reported = spec.get("clusterIPs").cloned().unwrap_or_default();
+            self.invalid("spec.clusterIPs[0]", &reported, "may not change once set");
         }
         self.selector_labels(spec.get("selector"), "spec.selector");
     }
 
     pub(super) fn selector_labels(&mut self, labels: Option<&Value>, path: &str) {
-        metadata::labels(labels, path, &mut self.errors);
+        metadata::validate_labels(labels, path, &mut self.errors);
     }
 
     fn claim(&mut self, spec: &Value, old: Option<&Value>) {
         if list(spec, "accessModes").is_empty() {
             self.required("spec.accessModes", "at least 1 access mode is required");
         }
-        for (at, mode) in list(spec, "accessModes").iter().enumerate() {
+        for (index, mode) in list(spec, "accessModes").iter().enumerate() {
             let allowed = [
                 "ReadOnlyMany",
                 "ReadWriteMany",
@@ -440,7 +442,7 @@ impl Report {
             ];
             if !mode.as_str().is_some_and(|m| allowed.contains(&m)) {
                 self.errors.push(FieldError::not_supported(
-                    format!("spec.accessModes[{at}]"),
+                    format!("spec.accessModes[{index}]"),
                     mode,
                     allowed,
                 ));
@@ -450,7 +452,7 @@ impl Report {
             self.required("spec.resources[storage]", "");
         }
         if let Some(old) = old {
-            let frozen = |s: &Value| {
+            let immutable_part = |s: &Value| {
                 let mut s = s.clone();
                 if let Value::Object(map) = &mut s {
                     // Ignore the fields that may change or that are set when the claim is bound.
@@ -466,7 +468,7 @@ impl Report {
                 }
                 s
             };
-            if frozen(spec) != frozen(old) {
+            if immutable_part(spec) != immutable_part(old) {
                 let detail = "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
                 self.errors.push(FieldError::forbidden("spec", detail));
             }
@@ -474,8 +476,8 @@ impl Report {
     }
 
     fn rbac(&mut self, kind: &str, object: &Value, old: Option<&Value>) {
-        for (at, rule) in list(object, "rules").iter().enumerate() {
-            let path = format!("rules[{at}]");
+        for (index, rule) in list(object, "rules").iter().enumerate() {
+            let path = format!("rules[{index}]");
             if list(rule, "verbs").is_empty() {
                 self.required(
                     format!("{path}.verbs"),
@@ -525,19 +527,19 @@ impl Report {
         if old.is_some_and(|o| o.get("roleRef") != object.get("roleRef")) {
             self.invalid("roleRef", role, "cannot change roleRef");
         }
-        for (at, subject) in list(object, "subjects").iter().enumerate() {
+        for (index, subject) in list(object, "subjects").iter().enumerate() {
             if text(subject, "name").is_empty() {
-                self.required(format!("subjects[{at}].name"), "");
+                self.required(format!("subjects[{index}].name"), "");
             }
             match text(subject, "kind") {
                 "ServiceAccount"
                     if text(subject, "namespace").is_empty() && kind == "ClusterRoleBinding" =>
                 {
-                    self.required(format!("subjects[{at}].namespace"), "");
+                    self.required(format!("subjects[{index}].namespace"), "");
                 }
                 "ServiceAccount" | "User" | "Group" => {}
                 other => self.errors.push(FieldError::not_supported(
-                    format!("subjects[{at}].kind"),
+                    format!("subjects[{index}].kind"),
                     &other.into(),
                     ["ServiceAccount", "User", "Group"],
                 )),
@@ -553,19 +555,19 @@ impl Report {
                 "either `defaultBackend` or `rules` must be specified",
             );
         }
-        for (at, rule) in list(spec, "rules").iter().enumerate() {
+        for (index, rule) in list(spec, "rules").iter().enumerate() {
             let host = text(rule, "host");
-            if let Some(why) = metadata::dns_name(host.strip_prefix("*.").unwrap_or(host))
+            if let Some(detail) = metadata::dns_name_error(host.strip_prefix("*.").unwrap_or(host))
                 .filter(|_| !host.is_empty())
             {
-                self.invalid(format!("spec.rules[{at}].host"), &host.into(), why);
+                self.invalid(format!("spec.rules[{index}].host"), &host.into(), detail);
             }
             let paths = rule.pointer("/http/paths").and_then(Value::as_array);
             if paths.is_some_and(Vec::is_empty) {
-                self.required(format!("spec.rules[{at}].http.paths"), "");
+                self.required(format!("spec.rules[{index}].http.paths"), "");
             }
             for (i, http) in paths.into_iter().flatten().enumerate() {
-                let path = format!("spec.rules[{at}].http.paths[{i}]");
+                let path = format!("spec.rules[{index}].http.paths[{i}]");
                 match text(http, "pathType") {
                     "" => self.required(format!("{path}.pathType"), "pathType must be specified"),
                     "Exact" | "Prefix" if !text(http, "path").starts_with('/') => {

@@ -66,7 +66,7 @@ impl Report {
         );
         let Some(old) = old else { return };
         if kind == "StatefulSet" {
-            let frozen = |s: &Value| {
+            let immutable_part = |s: &Value| {
                 let mut s = s.clone();
                 if let Value::Object(map) = &mut s {
                     for name in [
@@ -83,7 +83,7 @@ impl Report {
                 }
                 s
             };
-            if frozen(spec) != frozen(old) {
+            if immutable_part(spec) != immutable_part(old) {
                 self.errors.push(FieldError::forbidden(
                     "spec",
                     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', \
@@ -109,7 +109,7 @@ impl Report {
             if kind != "DaemonSet" {
                 self.required("spec.selector", "");
             }
-            self.unmatched(spec);
+            self.selector_mismatch(spec);
             return;
         };
         self.selector(selector, "spec.selector");
@@ -129,11 +129,11 @@ impl Report {
             .cloned()
             .unwrap_or_else(|| serde_json::json!({}));
         if !selects(selector, &labels) {
-            self.unmatched(spec);
+            self.selector_mismatch(spec);
         }
     }
 
-    fn unmatched(&mut self, spec: &Value) {
+    fn selector_mismatch(&mut self, spec: &Value) {
         let labels = spec
             .pointer("/template/metadata/labels")
             .unwrap_or(&Value::Null);
@@ -146,8 +146,8 @@ impl Report {
 
     fn selector(&mut self, selector: &Value, path: &str) {
         self.selector_labels(selector.get("matchLabels"), &format!("{path}.matchLabels"));
-        for (at, rule) in list(selector, "matchExpressions").iter().enumerate() {
-            let path = format!("{path}.matchExpressions[{at}]");
+        for (index, rule) in list(selector, "matchExpressions").iter().enumerate() {
+            let path = format!("{path}.matchExpressions[{index}]");
             let values = list(rule, "values").len();
             match text(rule, "operator") {
                 "In" | "NotIn" if values == 0 => {
@@ -171,7 +171,7 @@ impl Report {
     }
 
     fn template(&mut self, template: &Value, path: &str, restart: &[&str]) {
-        metadata::labels(
+        metadata::validate_labels(
             template.pointer("/metadata/labels"),
             &format!("{path}.metadata.labels"),
             &mut self.errors,
@@ -183,13 +183,13 @@ impl Report {
             && ["Always", "Never", "OnFailure"].contains(&policy.as_str().unwrap_or_default())
             && !policy.as_str().is_some_and(|p| restart.contains(&p))
         {
-            let place = format!("{path}.restartPolicy");
+            let policy_path = format!("{path}.restartPolicy");
             self.errors.push(match restart {
                 // `Always` is the general default, so it counts as unset here.
                 ["OnFailure", "Never"] if policy == "Always" => {
-                    FieldError::required(place, "valid values: \"OnFailure\", \"Never\"")
+                    FieldError::required(policy_path, "valid values: \"OnFailure\", \"Never\"")
                 }
-                _ => FieldError::not_supported(place, policy, restart.iter().copied()),
+                _ => FieldError::not_supported(policy_path, policy, restart.iter().copied()),
             });
         }
     }
@@ -290,10 +290,10 @@ fn selects(selector: &Value, labels: &Value) -> bool {
         .all(|(k, v)| labels.get(k) == Some(v))
         && list(selector, "matchExpressions").iter().all(|rule| {
             let value = labels.get(text(rule, "key"));
-            let among = || value.is_some_and(|v| list(rule, "values").contains(v));
+            let is_listed = || value.is_some_and(|v| list(rule, "values").contains(v));
             match text(rule, "operator") {
-                "In" => among(),
-                "NotIn" => !among(),
+                "In" => is_listed(),
+                "NotIn" => !is_listed(),
                 "Exists" => value.is_some(),
                 "DoesNotExist" => value.is_none(),
                 _ => true,

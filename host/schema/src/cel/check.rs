@@ -148,7 +148,7 @@ pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<Cost, 
 }
 
 /// Estimates the maximum cost of an expression over one variable of unknown type.
-pub(super) fn check_over(program: &Program, variable: &str) -> Result<Cost, String> {
+pub(super) fn check_with_variable(program: &Program, variable: &str) -> Result<Cost, String> {
     let mut check = Check {
         root: None,
         scopes: vec![(variable, None)],
@@ -163,10 +163,10 @@ pub(super) fn path_exists(node: &Node, path: &str) -> bool {
     let Ok(steps) = crate::table::jsonpath::names(path) else {
         return false;
     };
-    let mut at = node;
+    let mut current = node;
     for step in &steps {
-        match at.field(step) {
-            Some(next) => at = next,
+        match current.field(step) {
+            Some(next) => current = next,
             None => return false,
         }
     }
@@ -213,9 +213,9 @@ impl<'a> Check<'a> {
                     None => None,
                 };
                 let mut first = None;
-                for (at, arg) in call.args.iter().enumerate() {
+                for (index, arg) in call.args.iter().enumerate() {
                     let found = self.visit(arg, depth + 1, loops)?;
-                    if at == 0 {
+                    if index == 0 {
                         first = found;
                     }
                 }

@@ -4,7 +4,7 @@ use cel::{Context, Program, Value as CelValue};
 use serde_json::Value;
 
 use super::{RULE_LENGTH_MAX, STEPS_MAX, check, environment, value};
-use crate::schema::anything;
+use crate::schema::any_node;
 
 /// The name of the variable that holds the object.
 const OBJECT: &str = "object";
@@ -27,7 +27,7 @@ pub enum ConditionError {
     Evaluate(String),
     /// The result is not a bool.
     #[error("the expression returned a {0}, but must return a bool")]
-    NoBool(String),
+    NotBool(String),
     /// Evaluation could take too long on an object of this size.
     #[error("the expression could take too long on an object of this size")]
     TooCostly,
@@ -46,7 +46,7 @@ impl Condition {
         let program = environment()
             .compile(source)
             .map_err(|error| ConditionError::Compile(error.to_string()))?;
-        let cost = check::check_over(&program, OBJECT).map_err(ConditionError::Compile)?;
+        let cost = check::check_with_variable(&program, OBJECT).map_err(ConditionError::Compile)?;
         Ok(Self { program, cost })
     }
 
@@ -54,8 +54,8 @@ impl Condition {
     ///
     /// # Errors
     /// Fails if evaluation fails, does not return a bool, or could take too long.
-    pub fn holds(&self, object: &Value) -> Result<bool, ConditionError> {
-        let (object, size) = value::convert(anything(), object, false);
+    pub fn evaluate(&self, object: &Value) -> Result<bool, ConditionError> {
+        let (object, size) = value::convert(any_node(), object, false);
         if self.cost.steps(size) > STEPS_MAX {
             return Err(ConditionError::TooCostly);
         }
@@ -63,7 +63,7 @@ impl Condition {
         context.add_variable_from_value(OBJECT, object);
         match self.program.execute(&context) {
             Ok(CelValue::Bool(result)) => Ok(result),
-            Ok(other) => Err(ConditionError::NoBool(other.type_of().to_string())),
+            Ok(other) => Err(ConditionError::NotBool(other.type_of().to_string())),
             Err(error) => Err(ConditionError::Evaluate(error.to_string())),
         }
     }
@@ -83,9 +83,9 @@ mod tests {
             "spec": {"class": "large", "nodes": [1, 2]},
             "status": {"class": "small", "nothing": null},
         });
-        let result = Condition::compile(source).and_then(|condition| condition.holds(&object));
+        let result = Condition::compile(source).and_then(|condition| condition.evaluate(&object));
         expected
-            .assert_eq(&result.map_or_else(|error| error.to_string(), |holds| holds.to_string()));
+            .assert_eq(&result.map_or_else(|error| error.to_string(), |value| value.to_string()));
     }
 
     #[test]

@@ -16,7 +16,7 @@ use cel::{
 
 use crate::quantity::Quantity;
 
-type Answer<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
+type CallResult<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
 
 /// Builds the environment with all functions that rules may call.
 pub(super) fn environment() -> Env {
@@ -69,14 +69,14 @@ fn members() -> Vec<Member> {
             "quantity.isLessThan(quantity)",
             text(),
             vec![text()],
-            |a| compared(a, Ordering::is_lt),
+            |a| compare_quantities(a, Ordering::is_lt),
         ),
         (
             "isGreaterThan",
             "quantity.isGreaterThan(quantity)",
             text(),
             vec![text()],
-            |a| compared(a, Ordering::is_gt),
+            |a| compare_quantities(a, Ordering::is_gt),
         ),
         (
             "compareTo",
@@ -86,28 +86,28 @@ fn members() -> Vec<Member> {
             compare_to,
         ),
         ("add", "quantity.add(quantity)", text(), vec![text()], |a| {
-            combined(a, Quantity::plus)
+            combine_quantities(a, Quantity::plus)
         }),
         ("sub", "quantity.sub(quantity)", text(), vec![text()], |a| {
-            combined(a, Quantity::minus)
+            combine_quantities(a, Quantity::minus)
         }),
         (
             "add",
             "quantity.add(int)",
             text(),
             vec![cel::common::types::INT_TYPE],
-            |a| combined(a, Quantity::plus),
+            |a| combine_quantities(a, Quantity::plus),
         ),
         (
             "sub",
             "quantity.sub(int)",
             text(),
             vec![cel::common::types::INT_TYPE],
-            |a| combined(a, Quantity::minus),
+            |a| combine_quantities(a, Quantity::minus),
         ),
         ("sign", "quantity.sign()", text(), vec![], sign),
         ("isInteger", "quantity.isInteger()", text(), vec![], |a| {
-            of_quantity(&a, |q| Value::Bool(q.as_integer().is_some()))
+            map_quantity(&a, |q| Value::Bool(q.as_integer().is_some()))
         }),
         (
             "asInteger",
@@ -121,7 +121,7 @@ fn members() -> Vec<Member> {
             "quantity.asApproximateFloat()",
             text(),
             vec![],
-            |a| of_quantity(&a, |q| Value::Float(q.approximate())),
+            |a| map_quantity(&a, |q| Value::Float(q.approximate())),
         ),
         ("getScheme", "url.getScheme()", text(), vec![], |a| {
             url_part(&a, |u| u.scheme)
@@ -144,10 +144,10 @@ fn members() -> Vec<Member> {
         ),
         ("family", "ip.family()", text(), vec![], family),
         ("isLoopback", "ip.isLoopback()", text(), vec![], |a| {
-            of_ip(&a, |ip| Value::Bool(ip.is_loopback()))
+            map_ip(&a, |ip| Value::Bool(ip.is_loopback()))
         }),
         ("isUnspecified", "ip.isUnspecified()", text(), vec![], |a| {
-            of_ip(&a, |ip| Value::Bool(ip.is_unspecified()))
+            map_ip(&a, |ip| Value::Bool(ip.is_unspecified()))
         }),
         (
             "containsIP",
@@ -170,45 +170,45 @@ fn globals() -> Vec<(&'static str, &'static str, Function)> {
     vec![
         ("quantity", "quantity(string)", quantity),
         ("isQuantity", "isQuantity(string)", |a| {
-            test(&a, |t| Quantity::parse(t).is_ok())
+            test_string(&a, |t| Quantity::parse(t).is_ok())
         }),
         ("url", "url(string)", |a| {
-            checked(a, "url", |t| Url::parse(t).is_some())
+            validate_string(a, "url", |t| Url::parse(t).is_some())
         }),
         ("isURL", "isURL(string)", |a| {
-            test(&a, |t| Url::parse(t).is_some())
+            test_string(&a, |t| Url::parse(t).is_some())
         }),
         ("ip", "ip(string)", |a| {
-            checked(a, "ip", |t| t.parse::<IpAddr>().is_ok())
+            validate_string(a, "ip", |t| t.parse::<IpAddr>().is_ok())
         }),
         ("isIP", "isIP(string)", |a| {
-            test(&a, |t| t.parse::<IpAddr>().is_ok())
+            test_string(&a, |t| t.parse::<IpAddr>().is_ok())
         }),
         ("cidr", "cidr(string)", |a| {
-            checked(a, "cidr", |t| network(t).is_some())
+            validate_string(a, "cidr", |t| network(t).is_some())
         }),
         ("isCIDR", "isCIDR(string)", |a| {
-            test(&a, |t| network(t).is_some())
+            test_string(&a, |t| network(t).is_some())
         }),
     ]
 }
 
-fn give<'b, 'v>(value: Value) -> Answer<'b, 'v> {
-    let boxed: Box<dyn Val> = value
-        .try_into()
-        .map_err(|_| ExecutionError::function_error("value", "cannot convert the result to a CEL value"))?;
+fn to_result<'b, 'v>(value: Value) -> CallResult<'b, 'v> {
+    let boxed: Box<dyn Val> = value.try_into().map_err(|_| {
+        ExecutionError::function_error("value", "cannot convert the result to a CEL value")
+    })?;
     Ok(CowVal::Owned(boxed))
 }
 
-fn arg(args: &[CowVal<'_, '_>], at: usize) -> Result<Value, ExecutionError> {
+fn arg(args: &[CowVal<'_, '_>], index: usize) -> Result<Value, ExecutionError> {
     let value = args
-        .get(at)
+        .get(index)
         .ok_or_else(ExecutionError::missing_argument_or_target)?;
     Value::try_from(value.as_ref())
 }
 
-fn text(args: &[CowVal<'_, '_>], at: usize) -> Result<Arc<String>, ExecutionError> {
-    match arg(args, at)? {
+fn text(args: &[CowVal<'_, '_>], index: usize) -> Result<Arc<String>, ExecutionError> {
+    match arg(args, index)? {
         Value::String(text) => Ok(text),
         other => Err(ExecutionError::unsupported_target_type(other)),
     }
@@ -226,22 +226,22 @@ fn order(a: &Value, b: &Value) -> Result<Ordering, ExecutionError> {
         .ok_or_else(|| ExecutionError::ValuesNotComparable(a.clone(), b.clone()))
 }
 
-fn is_sorted<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn is_sorted<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let list = list(&args)?;
     for (a, b) in list.iter().zip(list.iter().skip(1)) {
         if order(a, b)?.is_gt() {
-            return give(Value::Bool(false));
+            return to_result(Value::Bool(false));
         }
     }
-    give(Value::Bool(true))
+    to_result(Value::Bool(true))
 }
 
-fn sum<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn sum<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let overflow = || ExecutionError::function_error("sum", "the sum is out of range");
     let mut total = Value::Int(0);
-    for (at, item) in list(&args)?.iter().enumerate() {
+    for (index, item) in list(&args)?.iter().enumerate() {
         total = match (total, item) {
-            (_, item) if at == 0 => item.clone(),
+            (_, item) if index == 0 => item.clone(),
             (Value::Int(a), Value::Int(b)) => Value::Int(a.checked_add(*b).ok_or_else(overflow)?),
             (Value::UInt(a), Value::UInt(b)) => {
                 Value::UInt(a.checked_add(*b).ok_or_else(overflow)?)
@@ -253,38 +253,42 @@ fn sum<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
             (_, other) => return Err(ExecutionError::unsupported_target_type(other.clone())),
         };
     }
-    give(total)
+    to_result(total)
 }
 
-fn min<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn min<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     extreme(&args, "min", Ordering::is_lt)
 }
 
-fn max<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn max<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     extreme(&args, "max", Ordering::is_gt)
 }
 
 fn extreme<'b, 'v>(
     args: &[CowVal<'b, 'v>],
     name: &str,
-    wins: fn(Ordering) -> bool,
-) -> Answer<'b, 'v> {
+    is_better: fn(Ordering) -> bool,
+) -> CallResult<'b, 'v> {
     let list = list(args)?;
     let mut best: Option<&Value> = None;
     for item in list.iter() {
-        if best.map(|b| order(item, b)).transpose()?.is_none_or(wins) {
+        if best
+            .map(|b| order(item, b))
+            .transpose()?
+            .is_none_or(is_better)
+        {
             best = Some(item);
         }
     }
-    give(
+    to_result(
         best.cloned()
             .ok_or_else(|| ExecutionError::function_error(name, "called on empty list"))?,
     )
 }
 
-fn index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let (list, item) = (list(&args)?, arg(&args, 1)?);
-    give(Value::Int(
+    to_result(Value::Int(
         list.iter()
             .position(|v| *v == item)
             .and_then(|i| i64::try_from(i).ok())
@@ -292,9 +296,9 @@ fn index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
     ))
 }
 
-fn last_index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn last_index_of<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let (list, item) = (list(&args)?, arg(&args, 1)?);
-    give(Value::Int(
+    to_result(Value::Int(
         list.iter()
             .rposition(|v| *v == item)
             .and_then(|i| i64::try_from(i).ok())
@@ -306,16 +310,16 @@ fn pattern(source: &str) -> Result<regex::Regex, ExecutionError> {
     regex::Regex::new(source).map_err(|e| ExecutionError::function_error("find", e))
 }
 
-fn find<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn find<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let (subject, source) = (text(&args, 0)?, text(&args, 1)?);
-    give(Value::from(
+    to_result(Value::from(
         pattern(&source)?.find(&subject).map_or("", |m| m.as_str()),
     ))
 }
 
-fn find_all<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn find_all<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let (subject, source) = (text(&args, 0)?, text(&args, 1)?);
-    give(Value::List(Arc::new(
+    to_result(Value::List(Arc::new(
         pattern(&source)?
             .find_iter(&subject)
             .map(|m| Value::from(m.as_str()))
@@ -323,8 +327,8 @@ fn find_all<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
     )))
 }
 
-fn parsed(args: &[CowVal<'_, '_>], at: usize) -> Result<Quantity, ExecutionError> {
-    match arg(args, at)? {
+fn quantity_arg(args: &[CowVal<'_, '_>], index: usize) -> Result<Quantity, ExecutionError> {
+    match arg(args, index)? {
         Value::String(text) => Quantity::parse(&text),
         Value::Int(int) => Quantity::parse(&int.to_string()),
         other => return Err(ExecutionError::unsupported_target_type(other)),
@@ -332,37 +336,40 @@ fn parsed(args: &[CowVal<'_, '_>], at: usize) -> Result<Quantity, ExecutionError
     .map_err(|e| ExecutionError::function_error("quantity", e))
 }
 
-fn quantity<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
-    give(Value::from(parsed(&args, 0)?.in_nanos()))
+fn quantity<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    to_result(Value::from(quantity_arg(&args, 0)?.in_nanos()))
 }
 
-fn of_quantity<'b, 'v>(args: &[CowVal<'b, 'v>], answer: fn(Quantity) -> Value) -> Answer<'b, 'v> {
-    give(answer(parsed(args, 0)?))
+fn map_quantity<'b, 'v>(args: &[CowVal<'b, 'v>], map: fn(Quantity) -> Value) -> CallResult<'b, 'v> {
+    to_result(map(quantity_arg(args, 0)?))
 }
 
-fn compared<'b, 'v>(args: Vec<CowVal<'b, 'v>>, holds: fn(Ordering) -> bool) -> Answer<'b, 'v> {
-    let order = parsed(&args, 0)?.partial_cmp(&parsed(&args, 1)?);
-    give(Value::Bool(order.is_some_and(holds)))
+fn compare_quantities<'b, 'v>(
+    args: Vec<CowVal<'b, 'v>>,
+    predicate: fn(Ordering) -> bool,
+) -> CallResult<'b, 'v> {
+    let order = quantity_arg(&args, 0)?.partial_cmp(&quantity_arg(&args, 1)?);
+    to_result(Value::Bool(order.is_some_and(predicate)))
 }
 
-fn compare_to<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
-    let order = parsed(&args, 0)?
-        .partial_cmp(&parsed(&args, 1)?)
+fn compare_to<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    let order = quantity_arg(&args, 0)?
+        .partial_cmp(&quantity_arg(&args, 1)?)
         .unwrap_or(Ordering::Equal);
-    give(Value::Int(order as i64))
+    to_result(Value::Int(order as i64))
 }
 
-fn combined<'b, 'v>(
+fn combine_quantities<'b, 'v>(
     args: Vec<CowVal<'b, 'v>>,
     join: fn(Quantity, Quantity) -> Quantity,
-) -> Answer<'b, 'v> {
-    give(Value::from(
-        join(parsed(&args, 0)?, parsed(&args, 1)?).in_nanos(),
+) -> CallResult<'b, 'v> {
+    to_result(Value::from(
+        join(quantity_arg(&args, 0)?, quantity_arg(&args, 1)?).in_nanos(),
     ))
 }
 
-fn sign<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
-    of_quantity(&args, |q| {
+fn sign<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    map_quantity(&args, |q| {
         if q.is_negative() {
             Value::Int(-1)
         } else {
@@ -371,25 +378,25 @@ fn sign<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
     })
 }
 
-fn as_integer<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
-    let whole = parsed(&args, 0)?.as_integer();
-    give(Value::Int(whole.ok_or_else(|| {
+fn as_integer<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    let integer = quantity_arg(&args, 0)?.as_integer();
+    to_result(Value::Int(integer.ok_or_else(|| {
         ExecutionError::function_error("asInteger", "cannot convert value to integer")
     })?))
 }
 
-fn test<'b, 'v>(args: &[CowVal<'b, 'v>], holds: fn(&str) -> bool) -> Answer<'b, 'v> {
-    give(Value::Bool(holds(&text(args, 0)?)))
+fn test_string<'b, 'v>(args: &[CowVal<'b, 'v>], predicate: fn(&str) -> bool) -> CallResult<'b, 'v> {
+    to_result(Value::Bool(predicate(&text(args, 0)?)))
 }
 
-fn checked<'b, 'v>(
+fn validate_string<'b, 'v>(
     args: Vec<CowVal<'b, 'v>>,
     name: &str,
-    holds: fn(&str) -> bool,
-) -> Answer<'b, 'v> {
+    predicate: fn(&str) -> bool,
+) -> CallResult<'b, 'v> {
     let text = text(&args, 0)?;
-    if holds(&text) {
-        give(Value::String(text))
+    if predicate(&text) {
+        to_result(Value::String(text))
     } else {
         Err(ExecutionError::function_error(
             name,
@@ -398,15 +405,15 @@ fn checked<'b, 'v>(
     }
 }
 
-fn of_ip<'b, 'v>(args: &[CowVal<'b, 'v>], answer: fn(IpAddr) -> Value) -> Answer<'b, 'v> {
+fn map_ip<'b, 'v>(args: &[CowVal<'b, 'v>], map: fn(IpAddr) -> Value) -> CallResult<'b, 'v> {
     let ip = text(args, 0)?
         .parse()
         .map_err(|e| ExecutionError::function_error("ip", e))?;
-    give(answer(ip))
+    to_result(map(ip))
 }
 
-fn family<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
-    of_ip(&args, |ip| Value::Int(if ip.is_ipv4() { 4 } else { 6 }))
+fn family<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    map_ip(&args, |ip| Value::Int(if ip.is_ipv4() { 4 } else { 6 }))
 }
 
 /// Parses a CIDR into its address and prefix length.
@@ -417,7 +424,7 @@ fn network(text: &str) -> Option<(IpAddr, u32)> {
     (length <= if address.is_ipv4() { 32 } else { 128 }).then_some((address, length))
 }
 
-fn contains_ip<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn contains_ip<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let malformed =
         || ExecutionError::function_error("containsIP", "the network or the address is malformed");
     let (address, length) = network(&text(&args, 0)?).ok_or_else(malformed)?;
@@ -431,13 +438,13 @@ fn contains_ip<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
         }
         _ => false,
     };
-    give(Value::Bool(inside))
+    to_result(Value::Bool(inside))
 }
 
-fn prefix_length<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
+fn prefix_length<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
     let (_, length) = network(&text(&args, 0)?)
         .ok_or_else(|| ExecutionError::function_error("prefixLength", "malformed"))?;
-    give(Value::Int(i64::from(length)))
+    to_result(Value::Int(i64::from(length)))
 }
 
 /// The parts of an absolute URL.
@@ -461,14 +468,14 @@ impl<'a> Url<'a> {
             });
         }
         let (scheme, rest) = text.split_once("://")?;
-        let named = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
+        let has_valid_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
             && scheme
                 .bytes()
                 .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'-' | b'.'));
         let rest = rest.split(['?', '#']).next().unwrap_or_default();
         let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let host = host.rsplit('@').next().unwrap_or_default();
-        named.then_some(Url { scheme, host, path })
+        has_valid_scheme.then_some(Url { scheme, host, path })
     }
 
     fn hostname(self) -> &'a str {
@@ -484,9 +491,9 @@ impl<'a> Url<'a> {
     }
 }
 
-fn url_part<'b, 'v>(args: &[CowVal<'b, 'v>], part: fn(Url<'_>) -> &str) -> Answer<'b, 'v> {
+fn url_part<'b, 'v>(args: &[CowVal<'b, 'v>], part: fn(Url<'_>) -> &str) -> CallResult<'b, 'v> {
     let text = text(args, 0)?;
     let url = Url::parse(&text)
         .ok_or_else(|| ExecutionError::function_error("url", "the URL is malformed"))?;
-    give(Value::from(part(url)))
+    to_result(Value::from(part(url)))
 }

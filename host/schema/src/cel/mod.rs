@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::{
     FieldError, Reason,
-    field_error::joined,
+    field_error::join_path,
     schema::{Kind, Node},
 };
 
@@ -60,7 +60,7 @@ impl Rule {
     /// Error paths are relative to the entry.
     pub(crate) fn compile(entry: &Value, node: &Node, root: bool) -> Result<Rule, Vec<FieldError>> {
         let text = |name: &str| entry.get(name).and_then(Value::as_str).unwrap_or_default();
-        let given = |name: &str| {
+        let is_set = |name: &str| {
             entry
                 .get(name)
                 .and_then(Value::as_str)
@@ -71,7 +71,7 @@ impl Rule {
         let mut errors = Vec::new();
         if source.trim().is_empty() {
             errors.push(FieldError::required("rule", "rule is not specified"));
-        } else if given("message") && message.is_empty() {
+        } else if is_set("message") && message.is_empty() {
             errors.push(FieldError::invalid(
                 "message",
                 &text("message").into(),
@@ -83,7 +83,7 @@ impl Rule {
                 &message.into(),
                 "must not contain line breaks",
             ));
-        } else if source.trim().contains('\n') && message.is_empty() && !given("messageExpression")
+        } else if source.trim().contains('\n') && message.is_empty() && !is_set("messageExpression")
         {
             errors.push(FieldError::required(
                 "message",
@@ -130,7 +130,7 @@ impl Rule {
                 detail,
             )]);
         }
-        let message_expression = if given("messageExpression") {
+        let message_expression = if is_set("messageExpression") {
             Some(compile("messageExpression", text("messageExpression"), node, root)?.0)
         } else {
             None
@@ -161,7 +161,7 @@ impl Rule {
         old: Option<&CelValue>,
         path: &str,
     ) -> Option<FieldError> {
-        let shown = Value::from(kind.name());
+        let type_name = Value::from(kind.name());
         let mut context = Context::with_env(environment());
         context.add_variable_from_value("self", this.clone());
         if self.transition {
@@ -182,16 +182,20 @@ impl Rule {
             Ok(CelValue::Bool(true)) => None,
             Ok(CelValue::Bool(false)) => {
                 let message = self.failure_message(&context);
-                let at = match &self.field_path {
-                    Some(field) => joined(path, field),
+                let error_path = match &self.field_path {
+                    Some(field) => join_path(path, field),
                     None => path.to_owned(),
                 };
                 Some(match self.reason {
-                    Reason::Forbidden => FieldError::forbidden(at, &message),
-                    Reason::Required => FieldError::required(at, &message),
-                    Reason::Duplicate => FieldError::duplicate(at, &shown),
+                    Reason::Forbidden => FieldError::forbidden(error_path, &message),
+                    Reason::Required => FieldError::required(error_path, &message),
+                    Reason::Duplicate => FieldError::duplicate(error_path, &type_name),
                     // Omit the value, because it may be large and the message already explains the error.
-                    _ => FieldError::new(at, Reason::Invalid, format!("Invalid value: {message}")),
+                    _ => FieldError::new(
+                        error_path,
+                        Reason::Invalid,
+                        format!("Invalid value: {message}"),
+                    ),
                 })
             }
             Ok(other) => {
@@ -200,11 +204,11 @@ impl Rule {
                     other.type_of(),
                     self.source
                 );
-                Some(FieldError::invalid(path, &shown, detail))
+                Some(FieldError::invalid(path, &type_name, detail))
             }
             Err(error) => Some(FieldError::invalid(
                 path,
-                &shown,
+                &type_name,
                 format!("{error} evaluating rule: {}", self.source),
             )),
         }
@@ -264,7 +268,7 @@ impl Node {
                         node.evaluate(
                             value,
                             old.and_then(|o| o.get(name)),
-                            &joined(path, name),
+                            &join_path(path, name),
                             budget,
                             errors,
                         );
@@ -275,11 +279,11 @@ impl Node {
                 let Some(node) = self.items.as_deref().filter(|n| n.has_rules) else {
                     return;
                 };
-                for (at, item) in items.iter().enumerate() {
+                for (index, item) in items.iter().enumerate() {
                     node.evaluate(
                         item,
                         self.counterpart(item, old),
-                        &format!("{path}[{at}]"),
+                        &format!("{path}[{index}]"),
                         budget,
                         errors,
                     );
@@ -296,7 +300,7 @@ fn compile(
     node: &Node,
     root: bool,
 ) -> Result<(Program, check::Cost), Vec<FieldError>> {
-    let wrong = |detail: String| {
+    let compile_error = |detail: String| {
         vec![FieldError::invalid(
             field,
             &source.into(),
@@ -308,8 +312,8 @@ fn compile(
     }
     let program = environment()
         .compile(source)
-        .map_err(|e| wrong(e.to_string()))?;
-    let cost = check::check(&program, node, root).map_err(wrong)?;
+        .map_err(|e| compile_error(e.to_string()))?;
+    let cost = check::check(&program, node, root).map_err(compile_error)?;
     Ok((program, cost))
 }
 

@@ -11,7 +11,7 @@ use cel::{
 };
 use serde_json::Value;
 
-use crate::schema::{Kind, Node, anything};
+use crate::schema::{Kind, Node, any_node};
 
 /// The size of a value, which bounds the cost of a rule.
 #[derive(Clone, Copy, Debug, Default)]
@@ -56,7 +56,7 @@ fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
             for (name, value) in map {
                 let declared = node.property(name);
                 let inner = declared.map_or_else(
-                    || node.additional.as_deref().unwrap_or_else(|| anything()),
+                    || node.additional.as_deref().unwrap_or_else(|| any_node()),
                     AsRef::as_ref,
                 );
                 if value.is_null() && !inner.nullable {

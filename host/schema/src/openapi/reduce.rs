@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_nullable_has_no_type_and_is_not_required() {
+    fn a_nullable_field_has_no_type_and_is_not_required() {
         check(
             json!({"type": "object", "required": ["a", "b"], "properties": {
                 "a": {"type": "object", "nullable": true, "properties": {"c": {"type": "string"}}},
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_fields_take_the_place_of_known_ones() {
+    fn preserving_unknown_fields_drops_properties_and_items() {
         check(
             json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": {"a": {"type": "string"}}}),
             &expect![[r#"{"x-kubernetes-preserve-unknown-fields":true}"#]],

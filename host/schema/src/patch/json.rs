@@ -50,14 +50,14 @@ pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
             });
         }
         let copies = matches!(operation, json_patch::PatchOperation::Copy(_));
-        let shown = format!("{} {}", name(&operation), operation.path());
+        let description = format!("{} {}", name(&operation), operation.path());
         json_patch::patch(target, std::slice::from_ref(&operation)).map_err(|e| {
             PatchError::Inapplicable(format!(
-                "the JSON patch cannot be applied: {shown:?}: {}",
+                "the JSON patch cannot be applied: {description:?}: {}",
                 e.kind
             ))
         })?;
-        if copies && nodes(target) > NODES_MAX {
+        if copies && count_nodes(target) > NODES_MAX {
             return Err(PatchError::Inapplicable(
                 "the JSON patch cannot be applied: the result is too large".to_owned(),
             ));
@@ -78,10 +78,10 @@ fn name(operation: &json_patch::PatchOperation) -> &'static str {
     }
 }
 
-fn nodes(value: &Value) -> usize {
+fn count_nodes(value: &Value) -> usize {
     1 + match value {
-        Value::Array(items) => items.iter().map(nodes).sum(),
-        Value::Object(map) => map.values().map(nodes).sum(),
+        Value::Array(items) => items.iter().map(count_nodes).sum(),
+        Value::Object(map) => map.values().map(count_nodes).sum(),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => 0,
     }
 }
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn operations() {
+    fn all_operations_are_applied() {
         assert_eq!(
             check(value!([
                 {"op": "test", "path": "/c", "value": "x"}, {"op": "add", "path": "/a/b/-", "value": 3},
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_leave_the_object_unchanged_and_report_the_reason() {
+    fn failures_report_their_reason() {
         for patch in [
             value!([{"op": "add", "path": "/c", "value": 1}, {"op": "test", "path": "/c", "value": "z"}]),
             value!([{"op": "remove", "path": "/nowhere"}]),

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn examples_of_the_rfc() {
+    fn the_examples_of_the_rfc_pass() {
         let table = [
             (json!({"a": "b"}), json!({"a": "c"}), json!({"a": "c"})),
             (
@@ -66,9 +66,9 @@ mod tests {
                 json!({"a": {"bb": {}}}),
             ),
         ];
-        for (mut target, patch, want) in table {
+        for (mut target, patch, expected) in table {
             merge(&mut target, &patch);
-            assert_eq!(target, want, "{patch}");
+            assert_eq!(target, expected, "{patch}");
         }
     }
 

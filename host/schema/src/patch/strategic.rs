@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use serde_json::{Map, Value};
 
 use super::PatchError;
-use crate::{Schema, field_error::in_go, schema::Node};
+use crate::{Schema, field_error::format_go, schema::Node};
 
 const PATCH: &str = "$patch";
 const RETAIN: &str = "$retainKeys";
@@ -48,7 +48,7 @@ fn merge_map(
             return Err(PatchError::Malformed(format!(
                 "unknown patch type: {} in map: {}",
                 other.unwrap_or_default(),
-                in_go(&Value::Object(patch.clone()))
+                format_go(&Value::Object(patch.clone()))
             )));
         }
     }
@@ -67,8 +67,8 @@ fn merge_map(
         if let Some(field) = name.strip_prefix(DELETE)
             && let Some(Value::Array(items)) = target.get_mut(field)
         {
-            let gone = list.as_array().ok_or_else(|| malformed_list(name))?;
-            items.retain(|item| !gone.contains(item));
+            let deleted = list.as_array().ok_or_else(|| malformed_list(name))?;
+            items.retain(|item| !deleted.contains(item));
         }
     }
     for (name, value) in fields(patch) {
@@ -78,17 +78,19 @@ fn merge_map(
         }
         let inner = node.child(name);
         match (target.get_mut(name), value) {
-            (Some(Value::Object(have)), Value::Object(want)) if !inner.patch.replace => {
-                merge_map(inner, have, want)?
+            (Some(Value::Object(current)), Value::Object(incoming)) if !inner.patch.replace => {
+                merge_map(inner, current, incoming)?
             }
-            (Some(Value::Array(have)), Value::Array(want)) if inner.patch.merge_key.is_some() => {
+            (Some(Value::Array(current)), Value::Array(incoming))
+                if inner.patch.merge_key.is_some() =>
+            {
                 let order = order_of(patch, name)?;
-                merge_list(inner, have, want, order)?;
+                merge_list(inner, current, incoming, order)?;
             }
-            (None, Value::Array(want)) if inner.patch.merge_key.is_some() => {
-                let mut have = Vec::new();
-                merge_list(inner, &mut have, want, order_of(patch, name)?)?;
-                target.insert(name.clone(), Value::Array(have));
+            (None, Value::Array(incoming)) if inner.patch.merge_key.is_some() => {
+                let mut current = Vec::new();
+                merge_list(inner, &mut current, incoming, order_of(patch, name)?)?;
+                target.insert(name.clone(), Value::Array(current));
             }
             _ => {
                 target.insert(name.clone(), clean(value));
@@ -98,12 +100,12 @@ fn merge_map(
     // A `$setElementOrder` directive without items only sorts the list.
     for name in patch.keys().filter_map(|n| n.strip_prefix(ORDER)) {
         if !patch.contains_key(name)
-            && let Some(Value::Array(have)) = target.get_mut(name)
+            && let Some(Value::Array(current)) = target.get_mut(name)
         {
             let order = order_of(patch, name)?;
             sort(
                 node.child(name).patch.merge_key.unwrap_or_default(),
-                have,
+                current,
                 &[],
                 order,
             );
@@ -114,45 +116,45 @@ fn merge_map(
 
 fn merge_list(
     node: &Node,
-    have: &mut Vec<Value>,
-    want: &[Value],
+    current: &mut Vec<Value>,
+    incoming: &[Value],
     order: Option<&[Value]>,
 ) -> Result<(), PatchError> {
     let key = node.patch.merge_key.unwrap_or_default();
-    let before = have.clone();
+    let before = current.clone();
     if key.is_empty()
-        || want
+        || incoming
             .iter()
             .all(|item| !item.is_object() && !item.is_array())
-            && !want.is_empty()
+            && !incoming.is_empty()
     {
-        for item in want {
-            if !have.contains(item) {
-                have.push(item.clone());
+        for item in incoming {
+            if !current.contains(item) {
+                current.push(item.clone());
             }
         }
-        sort("", have, &before, Some(order.unwrap_or(want)));
+        sort("", current, &before, Some(order.unwrap_or(incoming)));
         return Ok(());
     }
-    if want
+    if incoming
         .iter()
         .any(|item| item.get(PATCH).and_then(Value::as_str) == Some("replace"))
     {
-        *have = want
+        *current = incoming
             .iter()
             .filter(|item| item.get(PATCH).is_none())
             .map(clean)
             .collect();
         return Ok(());
     }
-    let mut places: HashMap<String, usize> = HashMap::new();
-    for (at, item) in have.iter().enumerate() {
+    let mut positions: HashMap<String, usize> = HashMap::new();
+    for (index, item) in current.iter().enumerate() {
         if let Some(value) = item.get(key) {
-            places.entry(value.to_string()).or_insert(at);
+            positions.entry(value.to_string()).or_insert(index);
         }
     }
-    let mut gone: Vec<&Value> = Vec::new();
-    for item in want {
+    let mut deleted: Vec<&Value> = Vec::new();
+    for item in incoming {
         let Value::Object(fields) = item else {
             return Err(PatchError::Malformed(format!(
                 "a list that merges by {key:?} holds {item}, which is not an object"
@@ -161,12 +163,12 @@ fn merge_list(
         let Some(value) = fields.get(key) else {
             return Err(PatchError::Malformed(format!(
                 "map: {} does not contain declared merge key: {key}",
-                in_go(item)
+                format_go(item)
             )));
         };
         match fields.get(PATCH).map(Value::as_str) {
             Some(Some("delete")) => {
-                gone.push(value);
+                deleted.push(value);
                 continue;
             }
             None | Some(Some("merge")) => {}
@@ -174,23 +176,23 @@ fn merge_list(
                 return Err(PatchError::Malformed(format!(
                     "unknown patch type: {} in map: {}",
                     other.unwrap_or_default(),
-                    in_go(item)
+                    format_go(item)
                 )));
             }
         }
-        match places
+        match positions
             .get(&value.to_string())
-            .and_then(|at| have.get_mut(*at))
+            .and_then(|index| current.get_mut(*index))
         {
             Some(Value::Object(target)) => merge_map(node.item(), target, fields)?,
             _ => {
-                places.insert(value.to_string(), have.len());
-                have.push(clean(item));
+                positions.insert(value.to_string(), current.len());
+                current.push(clean(item));
             }
         }
     }
-    have.retain(|item| item.get(key).is_none_or(|value| !gone.contains(&value)));
-    sort(key, have, &before, Some(order.unwrap_or(want)));
+    current.retain(|item| item.get(key).is_none_or(|value| !deleted.contains(&value)));
+    sort(key, current, &before, Some(order.unwrap_or(incoming)));
     Ok(())
 }
 
@@ -205,10 +207,10 @@ fn sort(key: &str, items: &mut Vec<Value>, before: &[Value], order: Option<&[Val
             item.get(key).map(Value::to_string).unwrap_or_default()
         }
     };
-    let wanted: HashMap<String, usize> = order
+    let requested: HashMap<String, usize> = order
         .iter()
         .enumerate()
-        .map(|(at, item)| (id(item), at))
+        .map(|(index, item)| (id(item), index))
         .collect();
     let before = if before.is_empty() {
         items.clone()
@@ -218,12 +220,12 @@ fn sort(key: &str, items: &mut Vec<Value>, before: &[Value], order: Option<&[Val
     let old: HashMap<String, usize> = before
         .iter()
         .enumerate()
-        .map(|(at, item)| (id(item), at))
+        .map(|(index, item)| (id(item), index))
         .collect();
     let (mut named, others): (Vec<Value>, Vec<Value>) = items
         .drain(..)
-        .partition(|item| wanted.contains_key(&id(item)));
-    named.sort_by_key(|item| wanted.get(&id(item)).copied());
+        .partition(|item| requested.contains_key(&id(item)));
+    named.sort_by_key(|item| requested.get(&id(item)).copied());
     let (mut named, mut others) = (named.into_iter().peekable(), others.into_iter().peekable());
     loop {
         let other_first = match (others.peek(), named.peek()) {
@@ -344,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn directives() {
+    fn directives_are_honored() {
         let got =
             check(json!({"spec": {"containers": [{"name": "a", "$patch": "delete"}]}})).unwrap();
         assert_eq!(
@@ -382,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_patches() {
+    fn malformed_patches_are_refused() {
         for patch in [
             json!([]),
             json!({"spec": {"containers": [{"image": "1"}]}}),

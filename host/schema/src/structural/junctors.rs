@@ -54,7 +54,7 @@ impl Reader {
         };
         node.kind = allowed_type.unwrap_or(Kind::Any);
         node.nullable = owner.nullable;
-        for (name, wanted) in [
+        for (name, detail) in [
             ("additionalProperties", "must be undefined to be structural"),
             ("default", "must be undefined to be structural"),
             ("title", "must be empty to be structural"),
@@ -91,14 +91,14 @@ impl Reader {
                 .is_some_and(|v| !v.is_null() && *v != Value::Bool(false) && v.as_str() != Some(""))
             {
                 self.errors
-                    .push(FieldError::forbidden(join(path, name), wanted));
+                    .push(FieldError::forbidden(join(path, name), detail));
             }
         }
         if let Some(properties) = map.get("properties").and_then(Value::as_object) {
             for (name, schema) in properties {
-                let at = join(path, &format!("properties[{name}]"));
+                let property_path = join(path, &format!("properties[{name}]"));
                 let Some(declared) = owner.property(name).cloned() else {
-                    self.missing(owner, &at, path, name);
+                    self.report_undeclared(owner, &property_path, path, name);
                     continue;
                 };
                 let inner = Junctors {
@@ -106,7 +106,7 @@ impl Reader {
                 };
                 node.properties.push((
                     name.as_str().into(),
-                    Arc::new(self.nested(schema, &at, &inner, depth + 1, &declared)),
+                    Arc::new(self.nested(schema, &property_path, &inner, depth + 1, &declared)),
                 ));
             }
             node.properties.sort_by(|a, b| a.0.cmp(&b.0));
@@ -130,10 +130,10 @@ impl Reader {
     }
 
     /// Reports a field that is restricted but not declared, unless its parent accepts any value.
-    fn missing(&mut self, owner: &Node, at: &str, path: &str, name: &str) {
+    fn report_undeclared(&mut self, owner: &Node, property_path: &str, path: &str, name: &str) {
         if name == "metadata" {
             self.errors.push(FieldError::forbidden(
-                at,
+                property_path,
                 "must not be specified in a nested context",
             ));
         } else if owner.kind == Kind::Object || !owner.preserve_unknown {
@@ -147,7 +147,7 @@ impl Reader {
                 .trim_end_matches('.');
             self.errors.push(FieldError::required(
                 join(before, &format!("properties[{name}]")),
-                &format!("because it is defined in {at}"),
+                &format!("because it is defined in {property_path}"),
             ));
         }
     }

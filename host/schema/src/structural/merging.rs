@@ -17,10 +17,10 @@ impl Reader {
             .flatten()
             .filter_map(Value::as_str)
             .collect();
-        let at_keys = join(path, "x-kubernetes-list-map-keys");
+        let keys_path = join(path, "x-kubernetes-list-map-keys");
         let list_type = map.get("x-kubernetes-list-type").and_then(Value::as_str);
         if let Some(name) = list_type {
-            let at = join(path, "x-kubernetes-list-type");
+            let type_path = join(path, "x-kubernetes-list-type");
             if node.kind != Kind::Array {
                 self.invalid(
                     join(path, "type"),
@@ -46,7 +46,7 @@ impl Reader {
                 }
                 "map" => self.map_keys(&keys, node, path),
                 other => self.errors.push(FieldError::not_supported(
-                    at,
+                    type_path,
                     &other.into(),
                     ["atomic", "set", "map"],
                 )),
@@ -60,7 +60,7 @@ impl Reader {
         }
         if keys.is_empty() && list_type == Some("map") {
             self.errors.push(FieldError::required(
-                at_keys,
+                keys_path,
                 "must not be empty if x-kubernetes-list-type is map",
             ));
         }
@@ -78,8 +78,8 @@ impl Reader {
     }
 
     fn map_keys(&mut self, keys: &[&str], node: &mut Node, path: &str) {
-        let at = join(path, "x-kubernetes-list-map-keys");
-        let shown = Value::from(keys.to_vec());
+        let keys_path = join(path, "x-kubernetes-list-map-keys");
+        let keys_value = Value::from(keys.to_vec());
         let Some(items) = node.items.clone() else {
             return;
         };
@@ -99,29 +99,29 @@ impl Reader {
         for key in keys {
             let Some(property) = items.property(key) else {
                 self.invalid(
-                    at.clone(),
-                    &shown,
+                    keys_path.clone(),
+                    &keys_value,
                     "entries must all be names of item properties",
                 );
                 continue;
             };
-            let inner = join(path, &format!("items.properties[{key}]"));
+            let property_path = join(path, &format!("items.properties[{key}]"));
             if matches!(property.kind, Kind::Object | Kind::Array) {
                 self.invalid(
-                    join(&inner, "type"),
+                    join(&property_path, "type"),
                     &property.kind.name().into(),
                     "must be a scalar type if parent array's x-kubernetes-list-type is map",
                 );
             }
             if property.default.is_none() && !required.iter().any(|r| r.as_ref() == *key) {
                 self.errors.push(FieldError::required(
-                    join(&inner, "default"),
+                    join(&property_path, "default"),
                     "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property",
                 ));
             }
             if property.nullable {
                 self.errors.push(FieldError::forbidden(
-                    join(&inner, "nullable"),
+                    join(&property_path, "nullable"),
                     "this property is in x-kubernetes-list-map-keys, so it cannot be nullable",
                 ));
             }
@@ -129,7 +129,7 @@ impl Reader {
         let mut sorted: Vec<Box<str>> = keys.iter().map(|k| Box::from(*k)).collect();
         sorted.sort();
         if sorted.windows(2).any(|w| matches!(w, [a, b] if a == b)) {
-            self.invalid(at, &shown, "must not contain duplicate entries");
+            self.invalid(keys_path, &keys_value, "must not contain duplicate entries");
         }
         node.list = ListType::Map(sorted.into());
     }

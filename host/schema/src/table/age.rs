@@ -6,24 +6,24 @@ use serde_json::Value;
 /// Formats a duration with two or three significant figures, such as `5s`, `5m12s`, `2d3h` or `3y10d`.
 pub(crate) fn human_duration(seconds: i64) -> String {
     let (minutes, hours) = (seconds / 60, seconds / 3600);
-    let two = |a: i64, unit: char, b: i64, rest: char| {
+    let two_units = |a: i64, unit: char, b: i64, minor_unit: char| {
         if b == 0 {
             format!("{a}{unit}")
         } else {
-            format!("{a}{unit}{b}{rest}")
+            format!("{a}{unit}{b}{minor_unit}")
         }
     };
     match () {
         () if seconds < -1 => "<invalid>".to_owned(),
         () if seconds < 0 => "0s".to_owned(),
         () if seconds < 120 => format!("{seconds}s"),
-        () if minutes < 10 => two(minutes, 'm', seconds % 60, 's'),
+        () if minutes < 10 => two_units(minutes, 'm', seconds % 60, 's'),
         () if minutes < 180 => format!("{minutes}m"),
-        () if hours < 8 => two(hours, 'h', minutes % 60, 'm'),
+        () if hours < 8 => two_units(hours, 'h', minutes % 60, 'm'),
         () if hours < 48 => format!("{hours}h"),
-        () if hours < 24 * 8 => two(hours / 24, 'd', hours % 24, 'h'),
+        () if hours < 24 * 8 => two_units(hours / 24, 'd', hours % 24, 'h'),
         () if hours < 24 * 365 * 2 => format!("{}d", hours / 24),
-        () if hours < 24 * 365 * 8 => two(hours / 24 / 365, 'y', hours / 24 % 365, 'd'),
+        () if hours < 24 * 365 * 8 => two_units(hours / 24 / 365, 'y', hours / 24 % 365, 'd'),
         () => format!("{}y", hours / 24 / 365),
     }
 }
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations() {
+    fn durations_are_formatted_like_kubectl() {
         let (minute, hour, day) = (60, 3600, 86400);
         let table = [
             (-5, "<invalid>"),
@@ -69,8 +69,8 @@ mod tests {
             (731 * day, "2y1d"),
             (9 * 365 * day, "9y"),
         ];
-        for (seconds, want) in table {
-            assert_eq!(human_duration(seconds), want, "{seconds}");
+        for (seconds, expected) in table {
+            assert_eq!(human_duration(seconds), expected, "{seconds}");
         }
     }
 }

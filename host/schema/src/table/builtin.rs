@@ -9,7 +9,7 @@ use super::{age::since, cluster, network, workload};
 pub(super) type Cells = fn(&Value, Timestamp) -> Vec<Value>;
 
 /// Returns the columns of a kind in short form, and the function that builds its cells.
-pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
+pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("", "Pod") => (
             "Name|Ready|Status|Restarts|Age|IP*|Node*|Nominated Node*|Readiness Gates*",
@@ -133,7 +133,7 @@ pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
         ) => ("Name|Webhooks#|Age", |o, now| {
             vec![name(o), json!(count(o, "/webhooks")), age(o, now)]
         }),
-        _ => return cluster::of(group, kind),
+        _ => return cluster::columns_of(group, kind),
     };
     Some(found)
 }
@@ -145,7 +145,7 @@ fn controller_revision(o: &Value, now: Timestamp) -> Vec<Value> {
         .into_iter()
         .flatten();
     let owner = owner.into_iter().find(|r| flag(r, "/controller"));
-    let shown = owner.map_or_else(
+    let controller = owner.map_or_else(
         || "<none>".to_owned(),
         |r| {
             let kind = str(r, "/kind").to_lowercase();
@@ -158,7 +158,7 @@ fn controller_revision(o: &Value, now: Timestamp) -> Vec<Value> {
     );
     vec![
         name(o),
-        json!(shown),
+        json!(controller),
         json!(int(o, "/revision").to_string()),
         age(o, now),
     ]
@@ -196,11 +196,11 @@ fn node(o: &Value, now: Timestamp) -> Vec<Value> {
             .find(|a| str(a, "/type") == kind);
         json!(found.map_or("<none>", |a| str(a, "/address")))
     };
-    let known = |pointer: &str| match str(o, pointer) {
+    let or_unknown = |pointer: &str| match str(o, pointer) {
         "" => "<unknown>".to_owned(),
         text => text.to_owned(),
     };
-    let mut kernel = known("/status/nodeInfo/kernelVersion");
+    let mut kernel = or_unknown("/status/nodeInfo/kernelVersion");
     if let architecture @ [_, ..] = str(o, "/status/nodeInfo/architecture").as_bytes() {
         kernel.push_str(&format!(" ({})", String::from_utf8_lossy(architecture)));
     }
@@ -212,9 +212,9 @@ fn node(o: &Value, now: Timestamp) -> Vec<Value> {
         text(o, "/status/nodeInfo/kubeletVersion"),
         address("InternalIP"),
         address("ExternalIP"),
-        json!(known("/status/nodeInfo/osImage")),
+        json!(or_unknown("/status/nodeInfo/osImage")),
         json!(kernel),
-        json!(known("/status/nodeInfo/containerRuntimeVersion")),
+        json!(or_unknown("/status/nodeInfo/containerRuntimeVersion")),
     ]
 }
 
@@ -385,22 +385,22 @@ fn resource_quota(o: &Value, now: Timestamp) -> Vec<Value> {
 }
 
 fn disruption_budget(o: &Value, now: Timestamp) -> Vec<Value> {
-    let shown = |pointer: &str| match o.pointer(pointer) {
+    let cell = |pointer: &str| match o.pointer(pointer) {
         None | Some(Value::Null) => json!("N/A"),
         Some(Value::String(text)) => json!(text),
         Some(other) => json!(other.to_string()),
     };
     vec![
         name(o),
-        shown("/spec/minAvailable"),
-        shown("/spec/maxUnavailable"),
+        cell("/spec/minAvailable"),
+        cell("/spec/maxUnavailable"),
         json!(int(o, "/status/disruptionsAllowed")),
         age(o, now),
     ]
 }
 
 fn role_binding(o: &Value, now: Timestamp) -> Vec<Value> {
-    let of_kind = |kind: &str| {
+    let subjects_of_kind = |kind: &str| {
         let subjects = list(o, "/subjects")
             .iter()
             .filter(|s| str(s, "/kind") == kind);
@@ -417,9 +417,9 @@ fn role_binding(o: &Value, now: Timestamp) -> Vec<Value> {
         name(o),
         json!(role),
         age(o, now),
-        of_kind("User"),
-        of_kind("Group"),
-        of_kind("ServiceAccount"),
+        subjects_of_kind("User"),
+        subjects_of_kind("Group"),
+        subjects_of_kind("ServiceAccount"),
     ]
 }
 

@@ -9,7 +9,7 @@ use super::builtin::{
 };
 
 /// Returns the columns of a kind, in the short form, and its cells.
-pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
+pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("certificates.k8s.io", "CertificateSigningRequest") => (
             "Name|Age|SignerName|Requestor|RequestedDuration|Condition",
@@ -51,10 +51,10 @@ pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
 }
 
 fn signing_request(o: &Value, now: Timestamp) -> Vec<Value> {
-    let has = |kind: &&str| condition(o, kind).is_some();
-    let decision = ["Denied", "Approved"].into_iter().find(has);
+    let has_condition = |kind: &&str| condition(o, kind).is_some();
+    let decision = ["Denied", "Approved"].into_iter().find(has_condition);
     let mut states = vec![decision.unwrap_or("Pending")];
-    states.extend(Some("Failed").filter(has));
+    states.extend(Some("Failed").filter(has_condition));
     if !str(o, "/status/certificate").is_empty() {
         states.push("Issued");
     }

@@ -115,22 +115,22 @@ impl Step {
         };
         match self {
             Step::Name(name) => value.get(name).into_iter().collect(),
-            Step::Index(at) => {
+            Step::Index(index) => {
                 let Some(items) = value.as_array() else {
                     return Vec::new();
                 };
                 let length = i64::try_from(items.len()).unwrap_or(i64::MAX);
-                let at = if *at < 0 { length + at } else { *at };
-                usize::try_from(at)
+                let index = if *index < 0 { length + index } else { *index };
+                usize::try_from(index)
                     .ok()
-                    .and_then(|at| items.get(at))
+                    .and_then(|index| items.get(index))
                     .into_iter()
                     .collect()
             }
             Step::All => children(),
             Step::Exists { path } => children()
                 .into_iter()
-                .filter(|v| reach(v, path).is_some())
+                .filter(|v| lookup(v, path).is_some())
                 .collect(),
             Step::Filter {
                 path,
@@ -138,15 +138,15 @@ impl Step {
                 value,
             } => children()
                 .into_iter()
-                .filter(|v| reach(v, path).is_some_and(|have| operator.holds(have, value)))
+                .filter(|v| lookup(v, path).is_some_and(|actual| operator.matches(actual, value)))
                 .collect(),
         }
     }
 }
 
 impl Operator {
-    fn holds(self, have: &Value, want: &Value) -> bool {
-        let order = match (have, want) {
+    fn matches(self, actual: &Value, expected: &Value) -> bool {
+        let order = match (actual, expected) {
             (Value::Number(a), Value::Number(b)) => a.as_f64().partial_cmp(&b.as_f64()),
             (Value::String(a), Value::String(b)) => Some(a.cmp(b)),
             (a, b) if a == b => Some(std::cmp::Ordering::Equal),
@@ -164,17 +164,18 @@ impl Operator {
     }
 }
 
-fn reach<'a>(value: &'a Value, path: &[String]) -> Option<&'a Value> {
-    path.iter().try_fold(value, |at, name| at.get(name))
+fn lookup<'a>(value: &'a Value, path: &[String]) -> Option<&'a Value> {
+    path.iter()
+        .try_fold(value, |current, name| current.get(name))
 }
 
 /// Reads a name up to the next `.` or `[`. A backslash escapes the next character.
 fn plain_name(text: &str) -> (String, &str) {
     let mut name = String::new();
     let mut chars = text.char_indices();
-    while let Some((at, c)) = chars.next() {
+    while let Some((offset, c)) = chars.next() {
         match c {
-            '.' | '[' => return (name, text.get(at..).unwrap_or_default()),
+            '.' | '[' => return (name, text.get(offset..).unwrap_or_default()),
             '\\' => name.extend(chars.next().map(|(_, c)| c)),
             c => name.push(c),
         }
@@ -185,14 +186,14 @@ fn plain_name(text: &str) -> (String, &str) {
 /// Splits the text at the matching closing bracket.
 fn bracket(text: &str) -> Option<(&str, &str)> {
     let (mut quote, mut depth) = (None, 0_u32);
-    for (at, c) in text.char_indices() {
+    for (offset, c) in text.char_indices() {
         match (quote, c) {
             (Some(q), c) if c == q => quote = None,
             (Some(_), _) => {}
             (None, '\'' | '"') => quote = Some(c),
             (None, '[') => depth += 1,
             (None, ']') if depth > 0 => depth -= 1,
-            (None, ']') => return Some((text.get(..at)?, text.get(at + 1..)?)),
+            (None, ']') => return Some((text.get(..offset)?, text.get(offset + 1..)?)),
             (None, _) => {}
         }
     }
@@ -219,18 +220,18 @@ fn filter_step(text: &str) -> Option<Step> {
     let found = OPERATORS
         .iter()
         .filter_map(|(sign, operator)| Some((text.find(sign)?, sign, operator)))
-        .min_by_key(|(at, sign, _)| (*at, 2 - sign.len()));
-    let Some((at, sign, operator)) = found else {
+        .min_by_key(|(offset, sign, _)| (*offset, 2 - sign.len()));
+    let Some((offset, sign, operator)) = found else {
         return Some(Step::Exists {
             path: path_of(text)?,
         });
     };
-    let right = text.get(at + sign.len()..)?.trim();
+    let right = text.get(offset + sign.len()..)?.trim();
     let value = unquoted(right)
         .map(Value::String)
         .or_else(|| serde_json::from_str(right).ok())?;
     Some(Step::Filter {
-        path: path_of(text.get(..at)?)?,
+        path: path_of(text.get(..offset)?)?,
         operator: *operator,
         value,
     })
@@ -249,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds() {
+    fn paths_find_their_values() {
         let object = json!({
             "spec": {"a.b": 1, "list": [{"n": 1}, {"n": 2}]},
             "status": {"conditions": [{"type": "A", "status": "False"}, {"type": "Ready", "status": "True"}]}
@@ -273,17 +274,17 @@ mod tests {
             (".status.conditions[?(@.missing)]", json!([])),
             (".missing.x[0]", json!([])),
         ];
-        for (path, want) in table {
+        for (path, expected) in table {
             assert_eq!(
                 json!(JsonPath::parse(path).unwrap().all(&object)),
-                want,
+                expected,
                 "{path}"
             );
         }
     }
 
     #[test]
-    fn malformed() {
+    fn malformed_paths_are_refused() {
         for path in [".a[", ".a[x]", ".a..b", ".a[?(b==1)]", "."] {
             assert!(JsonPath::parse(path).is_err(), "{path}");
         }

@@ -45,7 +45,7 @@ enum Rows {
 impl Table {
     /// Returns the table of a built-in kind. Any other kind gets the name and the creation time.
     pub fn builtin(group: &str, _version: &str, kind: &str) -> Table {
-        match builtin::of(group, kind) {
+        match builtin::columns_of(group, kind) {
             Some((columns, cells)) => Table {
                 columns: columns.split('|').map(Column::read).collect(),
                 rows: Rows::Builtin(cells),
@@ -81,7 +81,7 @@ impl Table {
             rows: Rows::Plain,
         };
         let mut paths = Vec::new();
-        for (at, column) in given.iter().enumerate() {
+        for (index, column) in given.iter().enumerate() {
             let text = |name: &str| {
                 column
                     .get(name)
@@ -89,28 +89,28 @@ impl Table {
                     .unwrap_or_default()
                     .to_owned()
             };
-            let place = |name: &str| format!("additionalPrinterColumns[{at}].{name}");
+            let path_of = |name: &str| format!("additionalPrinterColumns[{index}].{name}");
             if text("name").is_empty() {
-                errors.push(FieldError::required(place("name"), ""));
+                errors.push(FieldError::required(path_of("name"), ""));
             }
             let kinds = ["boolean", "date", "integer", "number", "string"];
             match text("type").as_str() {
                 "" => errors.push(FieldError::required(
-                    place("type"),
+                    path_of("type"),
                     &format!("must be one of {}", kinds.join(",")),
                 )),
                 kind if !kinds.contains(&kind) => {
                     let detail = format!("must be one of {}", kinds.join(","));
-                    errors.push(FieldError::invalid(place("type"), &kind.into(), detail));
+                    errors.push(FieldError::invalid(path_of("type"), &kind.into(), detail));
                 }
                 _ => {}
             }
             let path = text("jsonPath");
             if path.is_empty() {
-                errors.push(FieldError::required(place("jsonPath"), ""));
+                errors.push(FieldError::required(path_of("jsonPath"), ""));
             } else if !path.starts_with('.') {
                 errors.push(FieldError::invalid(
-                    place("jsonPath"),
+                    path_of("jsonPath"),
                     &path.as_str().into(),
                     "must be a simple json path starting with .",
                 ));
@@ -118,7 +118,7 @@ impl Table {
                 match JsonPath::parse(&path) {
                     Ok(parsed) => paths.push(parsed),
                     Err(error) => errors.push(FieldError::invalid(
-                        place("jsonPath"),
+                        path_of("jsonPath"),
                         &path.as_str().into(),
                         format!("is an invalid JSONPath: {error}"),
                     )),
@@ -148,8 +148,8 @@ impl Table {
 
     /// The `columnDefinitions` of a `Table`.
     pub fn columns(&self) -> Value {
-        let one = |c: &Column| json!({"name": c.name, "type": c.kind, "format": c.format, "description": c.description, "priority": c.priority});
-        self.columns.iter().map(one).collect()
+        let definition = |c: &Column| json!({"name": c.name, "type": c.kind, "format": c.format, "description": c.description, "priority": c.priority});
+        self.columns.iter().map(definition).collect()
     }
 
     /// The `cells` of the row of `object`: one for each column, wide ones included.
@@ -238,7 +238,10 @@ impl Column {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "an integer column drops the fraction")]
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "an integer column drops the fraction"
+)]
 fn truncated(number: Option<f64>) -> Option<Value> {
     number.map(|n| Value::from(n as i64))
 }

@@ -21,36 +21,36 @@ pub(super) fn service(o: &Value, now: Timestamp) -> Vec<Value> {
         name(o),
         text(o, "/spec/type"),
         json!(or_none(internal.to_owned())),
-        json!(external(o)),
+        json!(external_addresses(o)),
         json!(or_none(ports.join(","))),
         age(o, now),
         json!(labels(o, "/spec/selector")),
     ]
 }
 
-fn external(o: &Value) -> String {
-    let mut all: Vec<&str> = Vec::new();
+fn external_addresses(o: &Value) -> String {
+    let mut addresses: Vec<&str> = Vec::new();
     let kind = str(o, "/spec/type");
     match kind {
         "ExternalName" => return str(o, "/spec/externalName").to_owned(),
-        "LoadBalancer" => all.extend(balancer(o)),
+        "LoadBalancer" => addresses.extend(load_balancer_addresses(o)),
         "ClusterIP" | "NodePort" => {}
         _ => return "<unknown>".to_owned(),
     }
-    all.extend(
+    addresses.extend(
         list(o, "/spec/externalIPs")
             .iter()
             .filter_map(Value::as_str),
     );
-    match (all.is_empty(), kind) {
+    match (addresses.is_empty(), kind) {
         (true, "LoadBalancer") => "<pending>".to_owned(),
         (true, _) => "<none>".to_owned(),
-        (false, _) => all.join(","),
+        (false, _) => addresses.join(","),
     }
 }
 
 /// The addresses of a load balancer.
-fn balancer(o: &Value) -> impl Iterator<Item = &str> {
+fn load_balancer_addresses(o: &Value) -> impl Iterator<Item = &str> {
     list(o, "/status/loadBalancer/ingress")
         .iter()
         .map(|i| match str(i, "/ip") {
@@ -60,15 +60,15 @@ fn balancer(o: &Value) -> impl Iterator<Item = &str> {
 }
 
 pub(super) fn endpoints(o: &Value, now: Timestamp) -> Vec<Value> {
-    let mut all = Vec::new();
+    let mut endpoints = Vec::new();
     for subset in list(o, "/subsets") {
         let addresses = list(subset, "/addresses");
         let ports = list(subset, "/ports");
         if ports.is_empty() {
-            all.extend(addresses.iter().map(|a| str(a, "/ip").to_owned()));
+            endpoints.extend(addresses.iter().map(|a| str(a, "/ip").to_owned()));
         }
         for port in ports {
-            all.extend(addresses.iter().map(|a| match str(a, "/ip") {
+            endpoints.extend(addresses.iter().map(|a| match str(a, "/ip") {
                 ip if ip.contains(':') => format!("[{ip}]:{}", int(port, "/port")),
                 ip => format!("{ip}:{}", int(port, "/port")),
             }));
@@ -76,8 +76,8 @@ pub(super) fn endpoints(o: &Value, now: Timestamp) -> Vec<Value> {
     }
     vec![
         name(o),
-        json!(some_of(
-            &all,
+        json!(abbreviate(
+            &endpoints,
             if count(o, "/subsets") == 0 {
                 "<none>"
             } else {
@@ -105,24 +105,24 @@ pub(super) fn endpoint_slice(o: &Value, now: Timestamp) -> Vec<Value> {
     vec![
         name(o),
         text(o, "/addressType"),
-        json!(some_of(&ports, "<unset>")),
-        json!(some_of(&addresses, "<unset>")),
+        json!(abbreviate(&ports, "<unset>")),
+        json!(abbreviate(&addresses, "<unset>")),
         age(o, now),
     ]
 }
 
 /// Joins the first three entries, followed by the number of remaining entries.
-fn some_of(all: &[String], none: &str) -> String {
-    const SHOWN: usize = 3;
-    let first = all
+fn abbreviate(entries: &[String], placeholder: &str) -> String {
+    const MAX_SHOWN: usize = 3;
+    let first = entries
         .iter()
-        .take(SHOWN)
+        .take(MAX_SHOWN)
         .map(String::as_str)
         .collect::<Vec<_>>()
         .join(",");
-    match all.len() {
-        0 => none.to_owned(),
-        n if n > SHOWN => format!("{first} + {} more...", n - SHOWN),
+    match entries.len() {
+        0 => placeholder.to_owned(),
+        n if n > MAX_SHOWN => format!("{first} + {} more...", n - MAX_SHOWN),
         _ => first,
     }
 }
@@ -141,8 +141,8 @@ pub(super) fn ingress(o: &Value, now: Timestamp) -> Vec<Value> {
     vec![
         name(o),
         json!(or_none(str(o, "/spec/ingressClassName").to_owned())),
-        json!(some_of(&hosts, "*")),
-        json!(balancer(o).collect::<Vec<_>>().join(",")),
+        json!(abbreviate(&hosts, "*")),
+        json!(load_balancer_addresses(o).collect::<Vec<_>>().join(",")),
         json!(ports),
         age(o, now),
     ]

@@ -16,16 +16,16 @@ pub(super) fn pod(o: &Value, now: Timestamp) -> Vec<Value> {
         }
         _ => summary.restarts.to_string(),
     };
-    let or = |pointer: &str| json!(or_none(str(o, pointer).to_owned()));
+    let cell_or_none = |pointer: &str| json!(or_none(str(o, pointer).to_owned()));
     let gates = list(o, "/spec/readinessGates");
-    let open = gates
+    let passed = gates
         .iter()
         .filter(|g| condition(o, str(g, "/conditionType")) == Some("True"))
         .count();
     let gates = if gates.is_empty() {
         "<none>".to_owned()
     } else {
-        format!("{open}/{}", gates.len())
+        format!("{passed}/{}", gates.len())
     };
     vec![
         name(o),
@@ -33,9 +33,9 @@ pub(super) fn pod(o: &Value, now: Timestamp) -> Vec<Value> {
         json!(summary.reason),
         json!(restarts),
         age(o, now),
-        or("/status/podIPs/0/ip"),
-        or("/spec/nodeName"),
-        or("/status/nominatedNodeName"),
+        cell_or_none("/status/podIPs/0/ip"),
+        cell_or_none("/spec/nodeName"),
+        cell_or_none("/status/nominatedNodeName"),
         json!(gates),
     ]
 }
@@ -76,15 +76,15 @@ impl<'a> PodSummary<'a> {
         if scheduled.is_some_and(|c| str(c, "/reason") == "SchedulingGated") {
             "SchedulingGated".clone_into(&mut summary.reason);
         }
-        let (mut side_restarts, mut side_last) = (0, None);
+        let (mut sidecar_restarts, mut sidecar_last_restart) = (0, None);
         let mut initializing = false;
-        for (at, status) in list(o, "/status/initContainerStatuses").iter().enumerate() {
+        for (index, status) in list(o, "/status/initContainerStatuses").iter().enumerate() {
             summary.count_restarts(status);
             let is_sidecar = sidecar(str(status, "/name"));
             if is_sidecar {
-                side_restarts += int(status, "/restartCount");
-                side_last = later(
-                    side_last,
+                sidecar_restarts += int(status, "/restartCount");
+                sidecar_last_restart = later(
+                    sidecar_last_restart,
                     status.pointer("/lastState/terminated/finishedAt"),
                 );
             }
@@ -98,18 +98,18 @@ impl<'a> PodSummary<'a> {
             }
             let waiting = str(status, "/state/waiting/reason");
             summary.reason = match terminated {
-                Some(t) => format!("Init:{}", exit(t)),
+                Some(t) => format!("Init:{}", exit_reason(t)),
                 None if !waiting.is_empty() && waiting != "PodInitializing" => {
                     format!("Init:{waiting}")
                 }
-                None => format!("Init:{at}/{}", init.len()),
+                None => format!("Init:{index}/{}", init.len()),
             };
             initializing = true;
             break;
         }
         if !initializing || condition(o, "Initialized") == Some("True") {
-            summary.restarts = side_restarts;
-            summary.last_restart = side_last;
+            summary.restarts = sidecar_restarts;
+            summary.last_restart = sidecar_last_restart;
             summary.containers(o);
         }
         if o.pointer("/metadata/deletionTimestamp").is_some() {
@@ -130,7 +130,7 @@ impl<'a> PodSummary<'a> {
             if !waiting.is_empty() {
                 waiting.clone_into(&mut self.reason);
             } else if let Some(terminated) = status.pointer("/state/terminated") {
-                self.reason = exit(terminated);
+                self.reason = exit_reason(terminated);
                 if int(terminated, "/exitCode") != 0 {
                     error = Some(self.reason.clone());
                 }
@@ -160,7 +160,7 @@ impl<'a> PodSummary<'a> {
 }
 
 /// Why a container ended.
-fn exit(terminated: &Value) -> String {
+fn exit_reason(terminated: &Value) -> String {
     match (str(terminated, "/reason"), int(terminated, "/signal")) {
         ("", 0) => format!("ExitCode:{}", int(terminated, "/exitCode")),
         ("", signal) => format!("Signal:{signal}"),
@@ -263,9 +263,9 @@ pub(super) fn daemon_set(o: &Value, now: Timestamp) -> Vec<Value> {
 pub(super) fn job(o: &Value, now: Timestamp) -> Vec<Value> {
     let succeeded = int(o, "/status/succeeded");
     let completions = match o.pointer("/spec/completions").and_then(Value::as_i64) {
-        Some(all) => format!("{succeeded}/{all}"),
+        Some(total) => format!("{succeeded}/{total}"),
         None => match int(o, "/spec/parallelism") {
-            many if many > 1 => format!("{succeeded}/1 of {many}"),
+            parallelism if parallelism > 1 => format!("{succeeded}/1 of {parallelism}"),
             _ => format!("{succeeded}/1"),
         },
     };
@@ -277,17 +277,17 @@ pub(super) fn job(o: &Value, now: Timestamp) -> Vec<Value> {
     let duration = seconds_since(o.pointer("/status/startTime"), end)
         .map(human_duration)
         .unwrap_or_default();
-    let holds = |kind: &str| condition(o, kind) == Some("True");
-    let status = if holds("Complete") {
+    let has_condition = |kind: &str| condition(o, kind) == Some("True");
+    let status = if has_condition("Complete") {
         "Complete"
-    } else if holds("Failed") {
+    } else if has_condition("Failed") {
         "Failed"
     } else if o.pointer("/metadata/deletionTimestamp").is_some() {
         "Terminating"
     } else {
         ["Suspended", "FailureTarget", "SuccessCriteriaMet"]
             .into_iter()
-            .find(|kind| holds(kind))
+            .find(|kind| has_condition(kind))
             .unwrap_or("Running")
     };
     let [names, images] = containers(o, TEMPLATE);
@@ -368,37 +368,37 @@ fn targets(o: &Value) -> String {
         );
     }
     let specs = list(o, "/spec/metrics");
-    let mut shown: Vec<String> = Vec::new();
-    for (at, spec) in specs.iter().enumerate().take(2) {
-        let (field, named) = match str(spec, "/type") {
+    let mut metrics: Vec<String> = Vec::new();
+    for (index, spec) in specs.iter().enumerate().take(2) {
+        let (field, has_name) = match str(spec, "/type") {
             "Resource" => ("resource", true),
             "ContainerResource" => ("containerResource", true),
             "Pods" => ("pods", false),
             "Object" => ("object", false),
             "External" => ("external", false),
             _ => {
-                shown.push("<unknown type>".to_owned());
+                metrics.push("<unknown type>".to_owned());
                 continue;
             }
         };
         let source = spec.get(field).cloned().unwrap_or_default();
         let status = list(o, "/status/currentMetrics")
-            .get(at)
+            .get(index)
             .and_then(|s| s.get(field))
             .cloned()
             .unwrap_or_default();
         let value = |from: &Value, part: &str, name: &str| {
             from.pointer(&format!("/{part}/{name}")).cloned()
         };
-        let words = |v: Value| v.as_str().map_or_else(|| v.to_string(), str::to_owned);
+        let to_text = |v: Value| v.as_str().map_or_else(|| v.to_string(), str::to_owned);
         let average = value(&source, "target", "averageValue");
         let utilization = value(&source, "target", "averageUtilization");
         let (current, target) = if let Some(target) = average {
             (
-                value(&status, "current", "averageValue").map(words),
-                words(target),
+                value(&status, "current", "averageValue").map(to_text),
+                to_text(target),
             )
-        } else if named {
+        } else if has_name {
             let percent = |v: Value| format!("{v}%");
             (
                 value(&status, "current", "averageUtilization").map(percent),
@@ -406,9 +406,9 @@ fn targets(o: &Value) -> String {
             )
         } else {
             (
-                value(&status, "current", "value").map(words),
+                value(&status, "current", "value").map(to_text),
                 value(&source, "target", "value")
-                    .map(words)
+                    .map(to_text)
                     .unwrap_or_default(),
             )
         };
@@ -418,15 +418,15 @@ fn targets(o: &Value) -> String {
         );
         let by_average = source.pointer("/target/averageValue").is_some()
             && matches!(field, "object" | "external");
-        shown.push(match (named, by_average) {
+        metrics.push(match (has_name, by_average) {
             (true, _) => format!("{}: {pair}", str(&source, "/name")),
             (false, true) => format!("{pair} (avg)"),
             (false, false) => pair,
         });
     }
-    match (shown.is_empty(), specs.len()) {
+    match (metrics.is_empty(), specs.len()) {
         (true, _) => "<none>".to_owned(),
-        (false, all) if all > 2 => format!("{} + {} more...", shown.join(", "), all - 2),
-        _ => shown.join(", "),
+        (false, total) if total > 2 => format!("{} + {} more...", metrics.join(", "), total - 2),
+        _ => metrics.join(", "),
     }
 }

@@ -35,29 +35,29 @@ pub(super) fn state(outcome: &Outcome) -> Value {
 }
 
 /// Returns the path of the first difference between two values. Omits the values, because they may be secret.
-pub(super) fn difference(one: &Value, other: &Value) -> Option<String> {
-    let place = |own: &str, rest: String| match rest.as_str() {
-        "" => own.to_owned(),
-        rest if rest.starts_with('[') => format!("{own}{rest}"),
-        rest => format!("{own}.{rest}"),
+pub(super) fn difference(left: &Value, right: &Value) -> Option<String> {
+    let join_path = |head: &str, rest: String| match rest.as_str() {
+        "" => head.to_owned(),
+        rest if rest.starts_with('[') => format!("{head}{rest}"),
+        rest => format!("{head}.{rest}"),
     };
-    match (one, other) {
-        (Value::Object(one), Value::Object(other)) => {
-            let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
+    match (left, right) {
+        (Value::Object(left), Value::Object(right)) => {
+            let names: BTreeSet<&String> = left.keys().chain(right.keys()).collect();
             names.into_iter().find_map(|name| {
-                let rest = match (one.get(name), other.get(name)) {
-                    (Some(one), Some(other)) => difference(one, other)?,
+                let rest = match (left.get(name), right.get(name)) {
+                    (Some(left), Some(right)) => difference(left, right)?,
                     _ => String::new(),
                 };
-                Some(place(name, rest))
+                Some(join_path(name, rest))
             })
         }
-        (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
-            let mut items = one.iter().zip(other).enumerate();
-            items.find_map(|(index, (one, other))| {
-                Some(place(&format!("[{index}]"), difference(one, other)?))
+        (Value::Array(left), Value::Array(right)) if left.len() == right.len() => {
+            let mut items = left.iter().zip(right).enumerate();
+            items.find_map(|(index, (left, right))| {
+                Some(join_path(&format!("[{index}]"), difference(left, right)?))
             })
         }
-        (one, other) => (one != other).then(String::new),
+        (left, right) => (left != right).then(String::new),
     }
 }

@@ -4,7 +4,7 @@ use configurator_core::fault::FaultKind;
 use configurator_core::request::SinkName;
 
 use crate::faults::SeenRequest;
-use crate::scenario::{InjectedAnswer, InjectedFault, default_message};
+use crate::scenario::{InjectedFault, InjectedResponse, default_message};
 
 /// Returns every fault that can be injected into a request after it has occurred `after` times.
 pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
@@ -20,27 +20,27 @@ pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
         status: None,
         retry_after: None,
     };
-    let fits = |kind: &FaultKind| kind.sink().is_none_or(|sink| sink == request.sink);
+    let applies = |kind: &FaultKind| kind.sink().is_none_or(|sink| sink == request.sink);
     let kinds = FaultKind::ALL
         .into_iter()
-        .filter(fits)
+        .filter(applies)
         .map(|kind| InjectedFault {
             kind: Some(kind),
             status: status(kind, request.sink),
             ..fault.clone()
         });
-    let answers = [
-        (request.is_list, InjectedAnswer::Empty),
-        (request.is_contended, InjectedAnswer::Conflicting),
+    let responses = [
+        (request.is_list, InjectedResponse::Empty),
+        (request.is_contended, InjectedResponse::Conflicting),
     ];
-    let answers = answers
+    let responses = responses
         .into_iter()
-        .filter_map(|(is_possible, answer)| is_possible.then_some(answer))
-        .map(|answer| InjectedFault {
-            answer: Some(answer),
+        .filter_map(|(is_possible, response)| is_possible.then_some(response))
+        .map(|response| InjectedFault {
+            answer: Some(response),
             ..fault.clone()
         });
-    kinds.chain(answers).collect()
+    kinds.chain(responses).collect()
 }
 
 /// Returns the status code that an HTTP server would report for this fault.
@@ -67,7 +67,10 @@ mod tests {
 
     use super::*;
 
-    #[expect(clippy::needless_pass_by_value, reason = "`expect!` returns an owned value")]
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "`expect!` returns an owned value"
+    )]
     fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
         let request = SeenRequest {
             request: "one".into(),
@@ -78,14 +81,14 @@ mod tests {
             times: 1,
             has_changed: false,
         };
-        let met = faults(&request, 1).into_iter().map(|fault| {
+        let lines = faults(&request, 1).into_iter().map(|fault| {
             assert_eq!((fault.after, fault.times), (1, Some(1)));
             let kind = fault.kind.map(|kind| kind.name().to_owned());
-            let answer = fault.answer.map(|answer| format!("{answer:?}"));
+            let response = fault.answer.map(|response| format!("{response:?}"));
             let status = fault.status.map(|status| format!(" {status}"));
-            kind.or(answer).unwrap_or_default() + &status.unwrap_or_default() + "\n"
+            kind.or(response).unwrap_or_default() + &status.unwrap_or_default() + "\n"
         });
-        expected.assert_eq(&met.collect::<String>());
+        expected.assert_eq(&lines.collect::<String>());
     }
 
     #[test]

@@ -40,7 +40,7 @@ pub struct Finding {
     /// The kind of problem.
     pub kind: FindingKind,
     /// A description of the problem and the handler, request or object involved.
-    pub what: String,
+    pub description: String,
     /// The faults to add to the scenario to reproduce the problem.
     pub faults: Vec<InjectedFault>,
     /// The number of worlds in which the problem occurred.
@@ -49,7 +49,7 @@ pub struct Finding {
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.kind.name(), self.what)?;
+        write!(f, "{}: {}", self.kind.name(), self.description)?;
         if self.worlds > 1 {
             write!(f, " (in {} worlds)", self.worlds)?;
         }
@@ -71,24 +71,24 @@ pub struct Entropy {
     /// The handler.
     pub handler: String,
     /// True if a different time changes the output.
-    pub is_of_clock: bool,
+    pub depends_on_clock: bool,
     /// True if a different seed changes the output.
-    pub is_of_seed: bool,
+    pub depends_on_seed: bool,
     /// The path of the first difference in the output, such as `requests.resourceRequests[0].name`.
-    pub place: String,
+    pub path: String,
 }
 
 impl fmt::Display for Entropy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let on = match (self.is_of_clock, self.is_of_seed) {
+        let source = match (self.depends_on_clock, self.depends_on_seed) {
             (true, false) => "the clock",
             (false, true) => "randomness",
             _ => "the clock and randomness",
         };
         write!(
             f,
-            "handler {} depends on {on}: {}",
-            self.handler, self.place
+            "handler {} depends on {source}: {}",
+            self.handler, self.path
         )
     }
 }
@@ -99,7 +99,7 @@ pub struct Coverage {
     /// The number of worlds that ran to completion.
     pub worlds: usize,
     /// The total number of worlds.
-    pub of: usize,
+    pub total: usize,
 }
 
 /// The result of an exploration.

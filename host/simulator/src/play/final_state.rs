@@ -12,13 +12,13 @@ use k8s_openapi::api::events::v1::Event;
 use kube::api::{Api, ApiResource, ListParams};
 use serde_json::Value;
 
-use super::{Failed, World};
+use super::{BoxError, World};
 use crate::outcome::Outcome;
 use crate::scenario::ObjectName;
 
 impl World<'_> {
     /// Collects the final state.
-    pub(super) async fn outcome(&self) -> Result<Outcome, Failed> {
+    pub(super) async fn outcome(&self) -> Result<Outcome, BoxError> {
         let seen = self.recorder.seen();
         let mut objects = Vec::new();
         for (key, kind) in &seen.objects {
@@ -29,9 +29,9 @@ impl World<'_> {
                 kind: kind.clone(),
                 plural: key.plural.clone(),
             };
-            let api = objects::of(self.client.clone(), &resource, &key.namespace);
+            let api = objects::api_for(self.client.clone(), &resource, &key.namespace);
             if let Some(object) = api.get_opt(&key.name).await? {
-                objects.push(plain(serde_json::to_value(object)?));
+                objects.push(without_server_metadata(serde_json::to_value(object)?));
             }
         }
         objects.extend(self.machines().await?);
@@ -48,7 +48,7 @@ impl World<'_> {
             }
             Ok(status)
         });
-        let sets = sets.collect::<Result<_, Failed>>()?;
+        let sets = sets.collect::<Result<_, BoxError>>()?;
         let mut keys = self.config.scan("").await?;
         keys.retain(|(key, _)| !is_host_key(key));
         let mut present = Vec::new();
@@ -123,7 +123,7 @@ impl World<'_> {
     }
 
     /// For a machine, returns the watched objects in their current state, without the memento that only the host reads.
-    async fn machines(&self) -> Result<Vec<Value>, Failed> {
+    async fn machines(&self) -> Result<Vec<Value>, BoxError> {
         let declared = &self.configurator;
         if !self.is_machine() {
             return Ok(Vec::new());
@@ -136,25 +136,25 @@ impl World<'_> {
         )
         .await?;
         // Members of sets are shown with their sets.
-        let others = ListParams::default().labels(&format!("!{}", marks::PART_OF));
-        let found = api.list(&others).await?;
+        let non_members = ListParams::default().labels(&format!("!{}", marks::PART_OF));
+        let found = api.list(&non_members).await?;
         let memento = match text(declared, "/spec/machine/state/mementoPath") {
             "" => "/status/memento".to_owned(),
             path => path.replace('.', "/"),
         };
-        let (above, last) = memento.rsplit_once('/').unwrap_or_default();
-        let shown = found.items.into_iter().map(|object| {
-            let mut object = plain(serde_json::to_value(object)?);
-            if let Some(Value::Object(fields)) = object.pointer_mut(above) {
+        let (parent, last) = memento.rsplit_once('/').unwrap_or_default();
+        let cleaned = found.items.into_iter().map(|object| {
+            let mut object = without_server_metadata(serde_json::to_value(object)?);
+            if let Some(Value::Object(fields)) = object.pointer_mut(parent) {
                 fields.remove(last);
             }
             Ok(object)
         });
-        shown.collect()
+        cleaned.collect()
     }
 
     /// Returns a member of a set without the host's marks, or `None` if it does not exist.
-    async fn member(&self, member: &MemberSpec) -> Result<Option<Value>, Failed> {
+    async fn member(&self, member: &MemberSpec) -> Result<Option<Value>, BoxError> {
         // Keys and secrets are listed separately in the outcome.
         if member.store != StoreSpec::Kubernetes {
             return Ok(None);
@@ -163,16 +163,16 @@ impl World<'_> {
         let Some((resource, _)) = kind.await? else {
             return Ok(None);
         };
-        let api = objects::of(self.client.clone(), &resource, &member.namespace);
+        let api = objects::api_for(self.client.clone(), &resource, &member.namespace);
         let Some(found) = api.get_opt(&member.name).await? else {
             return Ok(None);
         };
-        let mut object = plain(serde_json::to_value(found)?);
+        let mut object = without_server_metadata(serde_json::to_value(found)?);
         marks::remove(&mut object);
         Ok(Some(object))
     }
 
-    async fn find(&self, object: &Value) -> Result<Option<Value>, Failed> {
+    async fn find(&self, object: &Value) -> Result<Option<Value>, BoxError> {
         let name = ObjectName {
             api_version: text(object, "/apiVersion").to_owned(),
             kind: text(object, "/kind").to_owned(),
@@ -185,7 +185,7 @@ impl World<'_> {
 }
 
 /// Returns the object without the metadata that the server manages.
-fn plain(mut object: Value) -> Value {
+fn without_server_metadata(mut object: Value) -> Value {
     if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         for volatile in [
             "uid",

@@ -14,7 +14,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, ValidationDirective};
 use serde_json::{Value, json};
 
-use super::{Failed, World};
+use super::{BoxError, World};
 use crate::scenario::{ObjectName, Step};
 
 /// The field manager for the objects that a scenario applies.
@@ -22,7 +22,7 @@ const MANAGER: &str = "scenario";
 
 impl World<'_> {
     /// Creates the initial state.
-    pub(super) async fn fill(&self) -> Result<(), Failed> {
+    pub(super) async fn create_initial_state(&self) -> Result<(), BoxError> {
         for definition in definitions() {
             self.apply(&definition).await?;
         }
@@ -30,7 +30,7 @@ impl World<'_> {
             workloads::install(&self.client).await?;
         }
         for file in &self.scenario.manifests {
-            let file = self.scenario.beside(file);
+            let file = self.scenario.resolve_path(file);
             let located = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
             let text = std::fs::read_to_string(&file).map_err(|error| located(&error))?;
             let objects: Vec<Value> =
@@ -51,7 +51,7 @@ impl World<'_> {
         Ok(())
     }
 
-    pub(super) async fn execute_step(&self, step: &Step) -> Result<(), Failed> {
+    pub(super) async fn execute_step(&self, step: &Step) -> Result<(), BoxError> {
         match step {
             Step::Apply(object) => self.apply(object).await,
             Step::Status(object) => self.apply_status(object).await,
@@ -73,10 +73,10 @@ impl World<'_> {
         }
     }
 
-    async fn write_keys(&self, keys: &BTreeMap<String, Option<String>>) -> Result<(), Failed> {
+    async fn write_keys(&self, keys: &BTreeMap<String, Option<String>>) -> Result<(), BoxError> {
         let mut writes = Vec::new();
         for (key, value) in keys {
-            let key = self.placed(key).await?;
+            let key = self.resolve_key(key).await?;
             writes.push(match value {
                 Some(value) => Write::Put(key, value.clone()),
                 None => Write::Delete(key),
@@ -86,8 +86,8 @@ impl World<'_> {
         Ok(())
     }
 
-    async fn write_secret(&self, name: &str, value: &Value) -> Result<(), Failed> {
-        let name = self.placed(name).await?;
+    async fn write_secret(&self, name: &str, value: &Value) -> Result<(), BoxError> {
+        let name = self.resolve_key(name).await?;
         if value.is_null() {
             self.secrets.delete(&name).await?;
             return Ok(());
@@ -100,30 +100,30 @@ impl World<'_> {
     }
 
     /// Substitutes the namespace uid into a key or name in a partition, such as `namespaces/NAME/uid-of(Namespace NAME)/…`.
-    async fn placed(&self, key: &str) -> Result<String, Failed> {
-        let Some((before, named)) = key.split_once("uid-of(") else {
+    async fn resolve_key(&self, key: &str) -> Result<String, BoxError> {
+        let Some((before, reference)) = key.split_once("uid-of(") else {
             return Ok(key.to_owned());
         };
-        let (named, after) = named
+        let (reference, after) = reference
             .split_once(')')
             .ok_or_else(|| format!("{key}: `uid-of(` is not closed"))?;
-        Ok(format!("{before}{}{after}", self.uid_of(named).await?))
+        Ok(format!("{before}{}{after}", self.uid_of(reference).await?))
     }
 
-    pub(super) async fn apply(&self, object: &Value) -> Result<(), Failed> {
+    pub(super) async fn apply(&self, object: &Value) -> Result<(), BoxError> {
         let mut object = object.clone();
         self.resolve(&mut object).await?;
-        let named = format!(
+        let description = format!(
             "{} {:?}",
             text(&object, "/kind"),
             text(&object, "/metadata/name")
         );
         self.apply_resolved(&object)
             .await
-            .map_err(|error| format!("cannot apply {named}: {error}").into())
+            .map_err(|error| format!("cannot apply {description}: {error}").into())
     }
 
-    async fn apply_resolved(&self, object: &Value) -> Result<(), Failed> {
+    async fn apply_resolved(&self, object: &Value) -> Result<(), BoxError> {
         // A misspelled field fails the scenario.
         let params = PatchParams {
             field_validation: Some(ValidationDirective::Strict),
@@ -140,7 +140,7 @@ impl World<'_> {
     }
 
     /// Changes the status of an existing object, as its controller would.
-    async fn apply_status(&self, object: &Value) -> Result<(), Failed> {
+    async fn apply_status(&self, object: &Value) -> Result<(), BoxError> {
         let name = ObjectName::of(object);
         let api = self.api(&name).await?;
         let patch = Patch::Merge(json!({"status": object.get("status")}));
@@ -159,7 +159,7 @@ impl World<'_> {
         }
     }
 
-    async fn delete(&self, name: &ObjectName) -> Result<(), Failed> {
+    async fn delete(&self, name: &ObjectName) -> Result<(), BoxError> {
         let api = self.api(name).await?;
         match api.delete(&name.name, &DeleteParams::background()).await {
             // After an injected fault, the handler may not have created the object.
@@ -178,14 +178,14 @@ impl World<'_> {
     }
 
     /// Replaces each `uid-of(Kind namespace/name)` with the uid of that object.
-    async fn resolve(&self, value: &mut Value) -> Result<(), Failed> {
+    async fn resolve(&self, value: &mut Value) -> Result<(), BoxError> {
         match value {
             Value::String(text) => {
-                if let Some(named) = text
+                if let Some(reference) = text
                     .strip_prefix("uid-of(")
                     .and_then(|rest| rest.strip_suffix(')'))
                 {
-                    *text = self.uid_of(named).await?;
+                    *text = self.uid_of(reference).await?;
                 }
             }
             Value::Array(items) => {
@@ -203,9 +203,10 @@ impl World<'_> {
         Ok(())
     }
 
-    async fn uid_of(&self, named: &str) -> Result<String, Failed> {
-        let wrong = || format!("uid-of({named}) is not of the form uid-of(Kind namespace/name)");
-        let (kind, path) = named.split_once(' ').ok_or_else(wrong)?;
+    async fn uid_of(&self, reference: &str) -> Result<String, BoxError> {
+        let malformed =
+            || format!("uid-of({reference}) is not of the form uid-of(Kind namespace/name)");
+        let (kind, path) = reference.split_once(' ').ok_or_else(malformed)?;
         let (namespace, name) = path.split_once('/').unwrap_or(("", path));
         let known = self.scenario.objects.iter().find(|object| {
             text(object, "/kind") == kind
@@ -221,7 +222,9 @@ impl World<'_> {
                 namespace: String::new(),
                 name: name.to_owned(),
             },
-            None => return Err(format!("uid-of({named}): the scenario has no such object").into()),
+            None => {
+                return Err(format!("uid-of({reference}): the scenario has no such object").into());
+            }
         };
         Ok(self
             .api(&name)

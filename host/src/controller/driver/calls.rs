@@ -9,10 +9,10 @@ use configurator_guest::log::{LogLevel, LogLine, LogSink};
 use configurator_guest::report::CallReport;
 use tracing::Instrument as _;
 
-use super::Drive;
+use super::Driver;
 use crate::controller::call_mode::CallMode;
 
-impl Drive {
+impl Driver {
     pub(super) async fn call(&mut self, call: &Call) -> Step {
         let context = self.context.clone();
         if !context.observer.may_call(&self.run) {
@@ -20,7 +20,7 @@ impl Drive {
         }
         let uids = self.run.members().iter().map(|member| member.uid.as_str());
         let limits = CallLimits {
-            yields: self.place.is_suspect(),
+            yields: self.slot.is_suspect(),
             ..self.run.configurator().limits.called_for(uids)
         };
         let span = tracing::info_span!(
@@ -31,10 +31,10 @@ impl Drive {
         );
         let log = self.log_sink(call, span.clone());
         let module = context.rollout.chosen(self.run.called_module());
-        context.observer.calling(&self.run, call, &module);
+        context.observer.before_call(&self.run, call, &module);
         let calling = async {
             if let CallMode::Charged(calls) = &context.call_mode {
-                calls.pass(call, &limits, &context.clock).await;
+                calls.charge(call, &limits, &context.clock).await;
             }
             let (guest, handler) = (&context.guest, &call.handler);
             match &context.call_mode {
@@ -46,20 +46,24 @@ impl Drive {
                     .in_scope(|| guest.call_blocking(&module, handler, &call.input, &limits, log)),
             }
         };
-        let has_reserve = || self.answers.has_reserve();
-        let called = self.place.call(calling, &context.clock, has_reserve);
+        let has_reserve = || self.responses.has_reserve();
+        let called = self.slot.call(calling, &context.clock, has_reserve);
         let CallReport { mut result, cost } = called.await;
-        if self.taking.take_if(|taking| taking.is_full()).is_some() {
+        if self
+            .recording
+            .take_if(|recording| recording.is_full())
+            .is_some()
+        {
             tracing::warn!(
                 "a run is not recorded: it has too many calls; use fewer steps or rounds of reads"
             );
         }
-        if let Some(taking) = &mut self.taking {
+        if let Some(recording) = &mut self.recording {
             let digest = self.run.step_module().map(|module| module.digest());
-            taking.call(&call.handler, &module, digest, &call.input, &result);
+            recording.add_call(&call.handler, &module, digest, &call.input, &result);
         }
         if let Ok(output) = &mut result {
-            context.observer.alter(&self.run, call, output);
+            context.observer.alter_output(&self.run, call, output);
         }
         let result = self.redact(result);
         span.record("outcome", outcome_of(&result));
@@ -67,7 +71,7 @@ impl Drive {
         context
             .metrics
             .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
-        context.observer.called(&self.run, call, &result);
+        context.observer.after_call(&self.run, call, &result);
         self.run.on_call(result, context.clock.now())
     }
 
@@ -76,7 +80,7 @@ impl Drive {
         let configurator = self.run.configurator().key.to_string();
         let (phase, run) = (call.input.context.phase.clone(), self.run.id().to_owned());
         Arc::new(move |line: LogLine| {
-            let _inside = span.enter();
+            let _entered = span.enter();
             let fields: Vec<String> = line
                 .fields
                 .iter()
@@ -105,7 +109,7 @@ impl Drive {
     }
 
     /// Redacts the parts of a leaf's output that are persisted, because people can read them there.
-    fn clean_kept(&self, output: &mut HandlerOutput) {
+    fn redact_persisted(&self, output: &mut HandlerOutput) {
         let clean = |document: &mut Document| {
             let value = document.to_value();
             let clean = self.redactor.redact_value(value.clone());
@@ -113,9 +117,9 @@ impl Drive {
                 *document = Document::of(&clean).unwrap_or_else(|_| Document::null());
             }
         };
-        let kept = [&mut output.data, &mut output.output, &mut output.details];
+        let persisted = [&mut output.data, &mut output.output, &mut output.details];
         let args = output.pass_through_args.iter_mut().map(|(_, arg)| arg);
-        kept.into_iter().flatten().chain(args).for_each(clean);
+        persisted.into_iter().flatten().chain(args).for_each(clean);
         if let Some(progress) = &mut output.progress {
             progress.message = self.redactor.redact(&progress.message);
         }
@@ -137,7 +141,7 @@ impl Drive {
                     output.outcome = Outcome::Failed(clean_error(error));
                 }
                 if self.run.token().is_some() {
-                    self.clean_kept(&mut output);
+                    self.redact_persisted(&mut output);
                 }
                 Ok(output)
             }

@@ -11,7 +11,6 @@ use kube::Client;
 use kube::api::{ApiResource, PatchParams};
 use serde_json::{Value, json};
 
-use crate::answers::{AnswerBudget, RunAnswers};
 use crate::clock::SharedClock;
 use crate::controller::call_mode::CallMode;
 use crate::controller::finalizer::Finalizer;
@@ -27,6 +26,7 @@ use crate::objects;
 use crate::observer::SharedObserver;
 use crate::recording::Recorder;
 use crate::redaction::Redactor;
+use crate::response_budget::{ResponseBudget, RunResponses};
 use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
 use crate::suspect_requests::SuspectRequests;
@@ -42,7 +42,7 @@ pub struct RunContext {
     /// Executes plans.
     pub executor: Executor,
     /// The memory budget for responses.
-    pub answers: AnswerBudget,
+    pub responses: ResponseBudget,
     /// Limits the requests of suspects.
     pub suspects: SuspectRequests,
     /// The clock.
@@ -78,7 +78,7 @@ impl RunContext {
     pub(crate) fn set_run<'a>(
         &'a self,
         run: &'a Run,
-        answers: &'a RunAnswers,
+        responses: &'a RunResponses,
         permit: Option<&'a Permit>,
         redactor: &'a Arc<Redactor>,
     ) -> Option<SetRun<'a>> {
@@ -86,7 +86,7 @@ impl RunContext {
             run,
             sets: self.sets.as_deref()?,
             executor: &self.executor,
-            answers,
+            responses,
             permit,
             metrics: &self.metrics,
             clock: &self.clock,
@@ -118,7 +118,7 @@ impl RunContext {
                 ),
             ));
         }
-        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let body = json!({
             "apiVersion": self.resource.api_version,
             "kind": self.resource.kind,

@@ -9,12 +9,12 @@ use configurator_core::request::ObjectRef;
 use configurator_core::run::{Finish, Member};
 use serde_json::{Value, json};
 
-use super::Drive;
+use super::Driver;
 use crate::events::{CONFIGURE, HostEvent, Subject};
 
-impl Drive {
+impl Driver {
     /// Publishes the handlers' statuses, and then their Events. If a status cannot be written, an otherwise successful run restarts.
-    pub(super) async fn settle(&mut self, finish: Finish) -> Finish {
+    pub(super) async fn publish_results(&mut self, finish: Finish) -> Finish {
         if let (Some(failure), Finish::Succeeded) = (self.publish_statuses().await, &finish) {
             return self.fail_status(failure);
         }
@@ -24,8 +24,8 @@ impl Drive {
 
     /// Ends an attempt whose status was not written. Drops its Events if a retry will return them again.
     pub(super) fn fail_status(&mut self, failure: Failure) -> Finish {
-        let is_permanent = failure.reaction == Reaction::Fail && self.run.is_of_leaf();
-        let finish = self.run.begin_again(failure);
+        let is_permanent = failure.reaction == Reaction::Fail && self.run.is_leaf();
+        let finish = self.run.restart(failure);
         if is_permanent || matches!(finish, Finish::Failed { .. }) {
             self.publish_events();
         }
@@ -74,7 +74,7 @@ impl Drive {
 
     async fn publish_status(&self, member: &Member, status: Option<Value>) -> Result<(), Fault> {
         let write = |status| async move {
-            self.ready().await;
+            self.wait_for_permit().await;
             let configurator = self.run.configurator();
             self.context
                 .write_status(configurator, member, status)
@@ -84,7 +84,7 @@ impl Drive {
             (None, None) => {}
             (None, Some(status)) => drop(write(status).await?),
             (Some(machine), status)
-                if self.run.continues_at_once()
+                if self.run.continues_immediately()
                     && !machine.checkpoint.is_due(self.context.clock.now()) =>
             {
                 if let Some(status) = status {
@@ -97,10 +97,10 @@ impl Drive {
     }
 
     /// Returns the subject of a status or an Event, or `None` if that object has left the batch.
-    fn subject(&self, of: Option<&ObjectRef>) -> Option<Subject> {
+    fn subject(&self, key: Option<&ObjectRef>) -> Option<Subject> {
         let mut members = self.run.members().iter();
-        let member = match of {
-            Some(of) => members.find(|member| member.key == *of),
+        let member = match key {
+            Some(key) => members.find(|member| member.key == *key),
             None => members.next(),
         }?;
         Some(Subject::watched(
@@ -112,18 +112,18 @@ impl Drive {
 }
 
 /// Merges `patch` into `base`. Objects are merged, and all other values are replaced.
-fn overlay(base: &mut Value, over: Value) {
-    match (base, over) {
-        (Value::Object(base), Value::Object(over)) => {
-            for (name, field) in over {
+fn overlay(base: &mut Value, patch: Value) {
+    match (base, patch) {
+        (Value::Object(base), Value::Object(patch)) => {
+            for (name, field) in patch {
                 match base.get_mut(&name) {
-                    Some(known) => overlay(known, field),
+                    Some(existing) => overlay(existing, field),
                     None => {
                         base.insert(name, field);
                     }
                 }
             }
         }
-        (base, over) => *base = over,
+        (base, patch) => *base = patch,
     }
 }

@@ -3,11 +3,11 @@
 use configurator_core::machine::action::{Action, Notice};
 
 use super::{MachineRun, TurnEnd};
-use crate::controller::commands::{self, Answer};
+use crate::controller::commands::{self, CommandOutcome};
 use crate::controller::notices;
 
 impl MachineRun {
-    pub(super) async fn carry_out(&mut self, action: Action) -> Result<(), TurnEnd> {
+    pub(super) async fn execute(&mut self, action: Action) -> Result<(), TurnEnd> {
         match action {
             Action::Abandon { token } => self.abandon(token),
             Action::Persist => {
@@ -21,14 +21,14 @@ impl MachineRun {
             // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
             Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
             Action::Enter(entry) => {
-                self.end_upkeep();
+                self.abort_upkeep();
                 if let Err(end) = self.refresh().await {
                     self.memory.pending.push_front(Action::Enter(entry));
                     return Err(end);
                 }
                 match self.module_of_entry().await {
                     Ok(module) => self.enter(*entry, module)?,
-                    Err(why) => self.not_entered(&entry, why, false),
+                    Err(reason) => self.fail_entry(&entry, reason, false),
                 }
             }
             Action::Check { token, index } => {
@@ -46,24 +46,24 @@ impl MachineRun {
 
     async fn publish_notice(&mut self, notice: &Notice) {
         if let Notice::PhaseEntered { from, .. } = notice {
-            self.leave(from);
+            self.leave_phase(from);
         }
         let configurator = &self.start.configurator.key;
         self.context.metrics.count_notice(configurator, notice);
         self.context
             .observer
-            .machine_noticed(configurator, &self.member.key, notice);
+            .on_machine_notice(configurator, &self.member.key, notice);
         if let Some(event) = notices::event_of(&self.start.configurator, &self.member, notice) {
             self.context.publisher.publish(event);
         }
-        let (uid, answer) = match notice {
-            Notice::CommandDone { uid } => (uid, Answer::Done),
-            Notice::CommandRefused { uid, why } => (uid, Answer::Refused(why)),
+        let (uid, outcome) = match notice {
+            Notice::CommandDone { uid } => (uid, CommandOutcome::Done),
+            Notice::CommandRefused { uid, reason: why } => (uid, CommandOutcome::Refused(why)),
             _ => return,
         };
         if let Some(resource) = self.memory.commands.remove(uid) {
             let now = self.context.clock.now();
-            commands::answer(&self.context.host_client, &resource, answer, now).await;
+            commands::report_outcome(&self.context.host_client, &resource, outcome, now).await;
         }
     }
 }

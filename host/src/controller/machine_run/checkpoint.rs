@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use configurator_core::handler::Outcome;
 use configurator_core::machine::action::Action;
-use configurator_core::machine::event::{End, Event};
+use configurator_core::machine::event::{EntryResult, Event};
 use configurator_core::time::Timestamp;
 
 /// The next write of the state.
@@ -35,13 +35,14 @@ impl Checkpoint {
     /// waits and commands are stored at once.
     pub(super) fn allows_deferral(&self, event: &Event, now: Timestamp) -> bool {
         let Event::Ended {
-            end: End::Output(output),
+            end: EntryResult::Output(output),
             ..
         } = event
         else {
             return false;
         };
-        !self.is_due(now) && (output.outcome == Outcome::Done || output.outcome.continues_at_once())
+        !self.is_due(now)
+            && (output.outcome == Outcome::Done || output.outcome.continues_immediately())
     }
 
     /// Removes the write from the actions if they continue with an entry.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use configurator_core::handler::{Cause, Outcome};
 use configurator_core::machine::action::{Action, Entry, Role};
-use configurator_core::machine::event::{End, Event, LeafFailure, LeafOutput};
+use configurator_core::machine::event::{EntryResult, Event, LeafFailure, LeafOutput};
 use configurator_core::machine::phase::{PhaseKind, When};
 use configurator_core::machine::state::{NodeError, State};
 use configurator_core::machine::tree::{Node, NodeKind};
@@ -15,7 +15,7 @@ use configurator_guest::module::Module;
 use futures::FutureExt as _;
 use futures::future::abortable;
 
-use super::memory::{MachineMemory, Parked, Rest};
+use super::memory::{MachineMemory, ParkReason, ParkedEntry};
 use super::set_claims::SetClaim;
 use super::upkeep::UPKEEP;
 use super::{LeafEnd, MachineRun, REMEDY, TurnEnd, await_while_polling_leaves};
@@ -23,7 +23,7 @@ use crate::controller::driver::{LeafContext, drive};
 
 impl MachineRun {
     /// Records the module that the phase starts with, if its entries are pinned to it. Replaces a pin to a module that was rolled back.
-    pub(super) fn pin(&mut self) {
+    pub(super) fn pin_module(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
         let State { phase, nodes, .. } = &mut self.memory.state;
@@ -36,15 +36,15 @@ impl MachineRun {
         {
             let module = self.context.rollout.choose(&self.start.members);
             root.module = Some(module.digest().to_owned());
-            self.own.earlier.keep(&module);
+            self.machine_context.pinned_modules.cache(&module);
         }
     }
 
     /// Returns the module for an entry: the pinned module of its phase if there is one, otherwise the current module.
     pub(super) async fn module_of_entry(&mut self) -> Result<RunModule, String> {
-        self.pin();
+        self.pin_module();
         let Self {
-            own,
+            machine_context: own,
             memory,
             leaves,
             ..
@@ -57,53 +57,54 @@ impl MachineRun {
         let Some(pinned) = root.and_then(|root| root.module.as_deref()) else {
             return Ok(self.context.rollout.choose(&self.start.members));
         };
-        let got = await_while_polling_leaves(leaves, ended, own.earlier.get(pinned)).await;
-        got.map_err(|why| {
+        let module =
+            await_while_polling_leaves(leaves, ended, own.pinned_modules.get(pinned)).await;
+        module.map_err(|reason| {
             format!(
-                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {why}. Restore the module, or restart the phase with a Command with verb Restart"
+                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"
             )
         })
     }
 
     /// Fails an entry before its handler is called.
-    pub(super) fn not_entered(&mut self, entry: &Entry, why: String, is_fatal: bool) {
+    pub(super) fn fail_entry(&mut self, entry: &Entry, reason: String, is_fatal: bool) {
         let failure = LeafFailure {
-            error: NodeError::new(why),
+            error: NodeError::new(reason),
             is_fatal,
             is_unknown: false,
             retry_after: None,
         };
-        let (token, end) = (entry.token, End::Failed(failure));
+        let (token, end) = (entry.token, EntryResult::Failed(failure));
         self.events.push_back(Event::Ended { token, end });
     }
 
     pub(super) fn enter(&mut self, mut entry: Entry, module: RunModule) -> Result<(), TurnEnd> {
         let start = self.leaf_start(module)?;
         if let Some(message) = missing_handler(&start, &entry.handler) {
-            self.not_entered(&entry, message, true);
+            self.fail_entry(&entry, message, true);
             return Ok(());
         }
         let memory = &self.memory;
-        let own_results = memory
+        let previous_results = memory
             .results
             .get(&self.results_key(&entry.path, &entry.handler));
-        let is_after = matches!(entry.cause, Cause::Again | Cause::Retry);
-        if is_after && own_results.is_none() {
+        let is_repeat = matches!(entry.cause, Cause::Again | Cause::Retry);
+        if is_repeat && previous_results.is_none() {
             // The results of the previous entry are lost: the host that had them has stopped, or this host has evicted them.
             entry.cause = Cause::Recovered;
         }
-        if let Some((last, results)) = entry.last.as_mut().zip(own_results) {
+        if let Some((last, results)) = entry.last.as_mut().zip(previous_results) {
             last.request_results.clone_from(results);
         }
         let phase = memory.state.phase.clone();
         let tree = self.tree(&phase);
-        let before = tree.and_then(|tree| tree.before(&entry.path, Vec::new()));
+        let before = tree.and_then(|tree| tree.predecessors(&entry.path, Vec::new()));
         let results = match before {
             Some(before) if !before.is_empty() => {
                 let results = before.iter().filter_map(|path| memory.results.get(path));
                 results.flatten().cloned().collect()
             }
-            _ => memory.from_before.clone(),
+            _ => memory.previous_phase_results.clone(),
         };
         let now = self.context.clock.now();
         let (run, step) = Run::enter_leaf(start, &phase, entry, results, now);
@@ -122,8 +123,8 @@ impl MachineRun {
         match checks.get(index).map(|check| &check.when) {
             None => {}
             Some(When::Expression(text)) => {
-                let holds = match self.own.conditions.get(text) {
-                    Some(Ok(condition)) => condition.holds(&self.memory.held.object),
+                let holds = match self.machine_context.conditions.get(text) {
+                    Some(Ok(condition)) => condition.evaluate(&self.memory.handle.object),
                     Some(Err(error)) => Err(error.clone()),
                     None => Ok(false),
                 };
@@ -153,7 +154,7 @@ impl MachineRun {
         step: Step,
         end: impl FnOnce(Box<RunOutcome<Run>>) -> LeafEnd + Send + 'static,
     ) {
-        run.know_secrets(&self.memory.secrets);
+        run.add_known_secrets(&self.memory.secrets);
         let token = run.token();
         let machine = Some(LeafContext {
             gate: self.gate.clone(),
@@ -167,7 +168,7 @@ impl MachineRun {
             step,
             self.permit.clone(),
             machine,
-            self.place.enter(),
+            self.slot.enter(),
         );
         let (driving, abort) = abortable(driving);
         if let Some(token) = token {
@@ -187,34 +188,34 @@ impl MachineRun {
         Some(SetClaim {
             claims: self.memory.claims.clone(),
             path: path.to_owned(),
-            beside: tree.beside(path),
+            parallel_paths: tree.concurrent_leaves(path),
         })
     }
 
     /// Returns the event for an entry that ended, or `None` if the entry is paused.
-    pub(super) fn ended(&mut self, outcome: RunOutcome<Run>) -> Option<Event> {
-        let (mut run, pause) = self.seen(outcome);
+    pub(super) fn on_entry_ended(&mut self, outcome: RunOutcome<Run>) -> Option<Event> {
+        let (mut run, pause) = self.record_outcome(outcome);
         let token = run.token()?;
         self.aborts.remove(&token);
-        if let Some((why, after)) = pause.and_then(Rest::of) {
-            self.park(run, why, after);
+        if let Some((reason, after)) = pause.and_then(ParkReason::of) {
+            self.park(run, reason, after);
             self.renew_stale();
             return None;
         }
-        let (end, results) = run.take_end()?;
+        let (end, results) = run.take_entry_result()?;
         let key = self.results_key(run.phase(), run.handler()?);
         self.memory.results.insert(key, results);
         Some(Event::Ended { token, end })
     }
 
     /// Keeps a paused entry until it resumes.
-    pub(super) fn park(&mut self, run: Run, why: Rest, after: Option<Duration>) {
+    pub(super) fn park(&mut self, run: Run, reason: ParkReason, after: Option<Duration>) {
         // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take long.
-        if !self.memory.held.is_stored() {
+        if !self.memory.handle.is_stored() {
             self.memory.pending.push_back(Action::Persist);
         }
         let due = after.map(|after| self.context.clock.now().after(after));
-        self.memory.parked.push(Parked { run, why, due });
+        self.memory.parked.push(ParkedEntry { run, reason, due });
     }
 
     /// Re-enters the handlers of entries that wait for objects and started before the object or the module changed. The awaited objects may
@@ -224,11 +225,11 @@ impl MachineRun {
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
         let module = self.context.rollout.choose(&self.start.members);
         let stale_below = self.memory.stale_below;
-        let is_stale = |parked: &mut Parked| {
-            let waits = matches!(parked.why, Rest::Members | Rest::Unready(_));
+        let is_stale = |parked: &mut ParkedEntry| {
+            let waits = matches!(parked.reason, ParkReason::Members | ParkReason::Unready(_));
             let is_old = parked.run.token().is_some_and(|token| token < stale_below);
-            let is_of_other = !is_pinned && parked.run.module().digest() != module.digest();
-            waits && !parked.run.has_sent_once() && (is_old || is_of_other)
+            let has_other_module = !is_pinned && parked.run.module().digest() != module.digest();
+            waits && !parked.run.has_sent_once() && (is_old || has_other_module)
         };
         for parked in self.memory.parked.extract_if(.., is_stale) {
             match parked.run.token() {
@@ -244,16 +245,16 @@ impl MachineRun {
         if let Some(abort) = self.aborts.remove(&token) {
             abort.abort();
         }
-        let is_it = |run: &Run| run.token() == Some(token);
-        self.memory.parked.retain(|parked| !is_it(&parked.run));
+        let has_token = |run: &Run| run.token() == Some(token);
+        self.memory.parked.retain(|parked| !has_token(&parked.run));
     }
 
-    pub(super) fn checked(
+    pub(super) fn on_check_ended(
         &mut self,
         token: u64,
         outcome: RunOutcome<Run>,
     ) -> Result<Event, TurnEnd> {
-        let (mut run, pause) = self.seen(outcome);
+        let (mut run, pause) = self.record_outcome(outcome);
         match pause {
             Some(Pause::Park { after, failure, .. }) => {
                 return Err(self.end_by_refusal(&run, &failure, after));
@@ -266,12 +267,12 @@ impl MachineRun {
             Some(Pause::Resend { .. } | Pause::Members { .. }) | None => {}
         }
         let is_done = |output: &LeafOutput| output.outcome == Outcome::Done;
-        let passed = matches!(run.take_end(), Some((End::Output(output), _)) if is_done(&output));
+        let passed = matches!(run.take_entry_result(), Some((EntryResult::Output(output), _)) if is_done(&output));
         Ok(Event::Checked { token, passed })
     }
 
     /// Records the writes and secrets of a run. Returns the run, and its pause if it paused.
-    pub(super) fn seen(&mut self, outcome: RunOutcome<Run>) -> (Run, Option<Pause>) {
+    pub(super) fn record_outcome(&mut self, outcome: RunOutcome<Run>) -> (Run, Option<Pause>) {
         let RunOutcome {
             end,
             run,
@@ -281,10 +282,10 @@ impl MachineRun {
         } = outcome;
         // Between checkpoints, the watch reports the changes of others.
         self.is_fresh &= own_writes.is_empty()
-            && run.continues_at_once()
+            && run.continues_immediately()
             && !self.checkpoint.is_due(self.context.clock.now());
-        self.written.has_written |= has_written;
-        self.written.own_writes.extend(own_writes);
+        self.writes.has_written |= has_written;
+        self.writes.own_writes.extend(own_writes);
         for secret in run.secrets() {
             if !self.memory.secrets.contains(secret) {
                 self.memory.secrets.push(secret.clone());
@@ -321,16 +322,16 @@ impl MachineRun {
 
     /// Returns the inputs for the run of a leaf. Each entry uses a single module, but the next entry may use a different one.
     pub(super) fn leaf_start(&mut self, module: RunModule) -> Result<RunStart, TurnEnd> {
-        let object = match &self.shown {
-            Some(shown) => shown.clone(),
+        let object = match &self.handler_view {
+            Some(view) => view.clone(),
             None => {
-                let shown = self
-                    .own
+                let view = self
+                    .machine_context
                     .store
-                    .shown(&self.memory.held, &self.start.configurator);
-                let shown = shown.map_err(|fault| self.end_by(fault))?;
-                self.shown = Some(shown.clone());
-                shown
+                    .handler_view(&self.memory.handle, &self.start.configurator);
+                let view = view.map_err(|fault| self.end_by_fault(fault))?;
+                self.handler_view = Some(view.clone());
+                view
             }
         };
         let members = vec![Member {
@@ -345,15 +346,15 @@ impl MachineRun {
     }
 
     /// Leaves a phase. The request results of its last leaves are passed to the first leaves of the next phase.
-    pub(super) fn leave(&mut self, phase: &str) {
-        self.end_upkeep();
+    pub(super) fn leave_phase(&mut self, phase: &str) {
+        self.abort_upkeep();
         self.memory.claims.clear();
-        let Some(last) = self.tree(phase).map(Node::last) else {
+        let Some(last) = self.tree(phase).map(Node::last_leaves) else {
             return;
         };
         let memory = &mut self.memory;
         let results = last.iter().filter_map(|path| memory.results.get(path));
-        memory.from_before = results.flatten().cloned().collect();
+        memory.previous_phase_results = results.flatten().cloned().collect();
         memory.results.clear();
     }
 }

@@ -8,7 +8,7 @@ use futures::StreamExt as _;
 
 use super::upkeep::UPKEEP;
 use super::{LeafEnd, MachineRun, TurnEnd};
-use crate::clock::until;
+use crate::clock::sleep_until;
 use crate::controller::inbox::Wake;
 
 impl MachineRun {
@@ -19,15 +19,15 @@ impl MachineRun {
         }
         while let Some(end) = self.memory.ended.pop_front() {
             let event = match end {
-                LeafEnd::Entry(outcome) => self.ended(*outcome),
-                LeafEnd::Check(token, outcome) => Some(self.checked(token, *outcome)?),
+                LeafEnd::Entry(outcome) => self.on_entry_ended(*outcome),
+                LeafEnd::Check(token, outcome) => Some(self.on_check_ended(token, *outcome)?),
                 LeafEnd::Upkeep(outcome) => {
-                    self.kept_up(*outcome)?;
+                    self.on_upkeep_ended(*outcome)?;
                     None
                 }
                 LeafEnd::Inspected(failure) => {
                     if let (Some(_), Some(failure)) = (self.aborts.remove(&UPKEEP), failure) {
-                        return Err(self.not_kept_up(*failure));
+                        return Err(self.end_by_upkeep_failure(*failure));
                     }
                     None
                 }
@@ -44,17 +44,17 @@ impl MachineRun {
             return Ok(Some(match wake {
                 Wake::Observed { is_cancelled } => {
                     self.is_fresh = false;
-                    self.end_upkeep();
+                    self.abort_upkeep();
                     self.memory.stale_below = self.memory.state.token;
                     self.renew_stale();
                     Event::Observed {
                         is_changed: true,
-                        is_cancelled,
+                        is_canceled: is_cancelled,
                     }
                 }
                 Wake::Deleted => {
                     self.is_being_deleted = true;
-                    self.end_upkeep();
+                    self.abort_upkeep();
                     Event::Deleted
                 }
                 Wake::Changed(seen) => {
@@ -86,15 +86,15 @@ impl MachineRun {
     pub(super) async fn wait(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         let due = deadline(&self.machine, &self.memory.state);
         let due = due.filter(|due| *due > now).into_iter();
-        let tick = until(
+        let tick = sleep_until(
             self.context.clock.clone(),
             due.chain(self.checkpoint.deadline()).min(),
         );
         tokio::select! {
             biased;
-            Some((token, go)) = self.sending.recv() => self.announce(token, go).await?,
+            Some((token, grant)) = self.sending.recv() => self.grant_send_permission(token, grant).await?,
             Some(end) = self.leaves.next() => self.memory.ended.extend(end),
-            () = self.inbox.filled() => {}
+            () = self.inbox.wait() => {}
             () = tick => {}
         }
         Ok(())

@@ -19,7 +19,7 @@ use crate::controller::state_store::StateHandle;
 
 /// The in-memory state of a machine between two turns: the results to pass to handlers, and the unfinished work.
 pub(crate) struct MachineMemory {
-    pub(super) held: StateHandle,
+    pub(super) handle: StateHandle,
     pub(super) state: State,
     /// Actions that are not executed yet.
     pub(super) pending: VecDeque<Action>,
@@ -28,9 +28,9 @@ pub(crate) struct MachineMemory {
     /// The results of each leaf's previous entry, by path. A remedy's results use the path of its leaf plus [`REMEDY`].
     pub(super) results: BTreeMap<String, Results>,
     /// The results of the last leaves of the previous phase.
-    pub(super) from_before: Results,
+    pub(super) previous_phase_results: Results,
     /// The paused entries.
-    pub(super) parked: Vec<Parked>,
+    pub(super) parked: Vec<ParkedEntry>,
     /// Responses from the secret store that handlers may have received.
     pub(super) secrets: Vec<Document>,
     pub(super) status: Arc<HandlerStatus>,
@@ -43,15 +43,15 @@ pub(crate) struct MachineMemory {
 }
 
 /// A paused entry.
-pub(super) struct Parked {
+pub(super) struct ParkedEntry {
     pub(super) run: Run,
-    pub(super) why: Rest,
+    pub(super) reason: ParkReason,
     /// The latest time at which the entry resumes. With `None`, it resumes only on an event.
     pub(super) due: Option<Timestamp>,
 }
 
 /// The reason why an entry is paused.
-pub(super) enum Rest {
+pub(super) enum ParkReason {
     /// A server has refused a request temporarily.
     Refused(Failure),
     /// Requests wait for an object, which this text names.
@@ -60,7 +60,7 @@ pub(super) enum Rest {
     Members,
 }
 
-impl Rest {
+impl ParkReason {
     /// Converts a pause into its reason and maximum duration. Returns `None` for a pause that does not occur in machine entries.
     pub(super) fn of(pause: Pause) -> Option<(Self, Option<Duration>)> {
         match pause {
@@ -73,15 +73,15 @@ impl Rest {
 }
 
 impl MachineMemory {
-    pub(super) fn new(held: StateHandle, state: State) -> Box<Self> {
+    pub(super) fn new(handle: StateHandle, state: State) -> Box<Self> {
         Box::new(Self {
             status: HandlerStatus::new(state.status.clone()),
-            held,
+            handle,
             state,
             pending: VecDeque::new(),
             ended: VecDeque::new(),
             results: BTreeMap::new(),
-            from_before: Vec::new(),
+            previous_phase_results: Vec::new(),
             parked: Vec::new(),
             secrets: Vec::new(),
             commands: HashMap::new(),
@@ -94,9 +94,9 @@ impl MachineMemory {
     pub(super) fn is_worth_keeping(&self) -> bool {
         let mut is_due = false;
         if let Some(root) = self.state.root() {
-            root.each(&mut |node| is_due |= matches!(node.leaf.turn, Turn::Due { .. }));
+            root.for_each(&mut |node| is_due |= matches!(node.leaf.turn, Turn::Due { .. }));
         }
-        let has_results = !self.results.is_empty() || !self.from_before.is_empty();
+        let has_results = !self.results.is_empty() || !self.previous_phase_results.is_empty();
         !self.parked.is_empty()
             || !self.claims.is_empty()
             || !self.pending.is_empty()

@@ -17,7 +17,7 @@ pub(crate) struct SetClaim {
     /// The path of the node.
     pub(super) path: String,
     /// The paths of the nodes that may run in parallel with this one.
-    pub(super) beside: Vec<String>,
+    pub(super) parallel_paths: Vec<String>,
 }
 
 impl SetClaim {
@@ -25,10 +25,14 @@ impl SetClaim {
     ///
     /// # Errors
     /// Fails if a parallel node has already returned a set.
-    pub(crate) fn take(&self) -> Result<(), Fault> {
+    pub(crate) fn acquire(&self) -> Result<(), Fault> {
         let claims = self.claims.0.lock();
         let mut claims = claims.unwrap_or_else(PoisonError::into_inner);
-        if let Some(other) = self.beside.iter().find(|path| claims.contains(*path)) {
+        if let Some(other) = self
+            .parallel_paths
+            .iter()
+            .find(|path| claims.contains(*path))
+        {
             return Err(Fault::new(
                 FaultKind::UnsupportedResourceOperation,
                 format!(
@@ -63,16 +67,19 @@ mod tests {
     #[test]
     fn parallel_nodes_cannot_both_return_a_set() {
         let claims = Arc::<SetClaims>::default();
-        let claim = |path: &str, beside: &[&str]| {
+        let claim = |path: &str, parallel_paths: &[&str]| {
             let claim = SetClaim {
                 claims: claims.clone(),
                 path: path.to_owned(),
-                beside: beside.iter().copied().map(str::to_owned).collect(),
+                parallel_paths: parallel_paths.iter().copied().map(str::to_owned).collect(),
             };
-            claim.take().is_ok()
+            claim.acquire().is_ok()
         };
         assert!(claim("Work/a", &["Work/b"]));
-        assert!(claim("Work/a", &["Work/b"]), "the same node is entered again");
+        assert!(
+            claim("Work/a", &["Work/b"]),
+            "the same node is entered again"
+        );
         assert!(!claim("Work/b", &["Work/a"]));
         assert!(claim("Work/c", &[]), "this node runs after both");
         claims.clear();

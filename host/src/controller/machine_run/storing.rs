@@ -9,35 +9,35 @@ use tokio::sync::oneshot;
 
 use super::memory::MachineMemory;
 use super::{MachineRun, RECORD_AFTER, TurnEnd, await_while_polling_leaves};
-use crate::controller::state_store::Saved;
+use crate::controller::state_store::SaveOutcome;
 use crate::shards::Permit;
 
 impl MachineRun {
     /// Stores the state while the entries in progress keep running.
     pub(super) async fn persist(&mut self) -> Result<(), TurnEnd> {
-        self.pin();
+        self.pin_module();
         let saved = self.save().await;
         match saved {
-            Ok(Saved::Stored) => {}
-            Ok(Saved::Gone) => return Err(Finish::Succeeded.into()),
-            Ok(Saved::Foreign) => return Err(TurnEnd::Foreign),
-            Err(fault) => return Err(self.end_by(fault)),
+            Ok(SaveOutcome::Stored) => {}
+            Ok(SaveOutcome::Gone) => return Err(Finish::Succeeded.into()),
+            Ok(SaveOutcome::Conflict) => return Err(TurnEnd::Conflict),
+            Err(fault) => return Err(self.end_by_fault(fault)),
         }
-        self.shown = None;
-        self.is_fresh = self.own.store.shows_objects();
+        self.handler_view = None;
+        self.is_fresh = self.machine_context.store.writes_return_object();
         let now = self.context.clock.now();
         self.checkpoint.restart(now);
         if now >= self.record_due {
             self.record_due = now.after(RECORD_AFTER);
-            self.try_to_record().await;
+            self.try_record_revision().await;
         }
         Ok(())
     }
 
-    pub(super) async fn save(&mut self) -> Result<Saved, Fault> {
+    pub(super) async fn save(&mut self) -> Result<SaveOutcome, Fault> {
         let Self {
             context,
-            own,
+            machine_context: own,
             start,
             member,
             memory,
@@ -46,7 +46,7 @@ impl MachineRun {
             ..
         } = self;
         let MachineMemory {
-            held,
+            handle: held,
             state,
             ended,
             status,
@@ -81,25 +81,25 @@ impl MachineRun {
     /// Records the newest state revision in the config store.
     pub(super) async fn record_revision(&mut self) -> Result<(), Fault> {
         let fences = Permit::fences_of(self.permit.as_deref());
-        self.own
+        self.machine_context
             .store
-            .record_revision(&mut self.memory.held, fences)
+            .record_revision(&mut self.memory.handle, fences)
             .await
     }
 
     /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state was
     /// restored.
-    pub(super) async fn try_to_record(&mut self) {
+    pub(super) async fn try_record_revision(&mut self) {
         if let Err(fault) = self.record_revision().await {
             tracing::warn!(object = %self.member.key, %fault, "the newest revision of the object's state could not be recorded");
         }
     }
 
     /// Stores that an entry is sending at-most-once requests, and then lets the entry send them.
-    pub(super) async fn announce(
+    pub(super) async fn grant_send_permission(
         &mut self,
         token: u64,
-        go: oneshot::Sender<()>,
+        grant: oneshot::Sender<()>,
     ) -> Result<(), TurnEnd> {
         let before = self.memory.state.clone();
         let now = self.context.clock.now();
@@ -109,18 +109,18 @@ impl MachineRun {
             return Ok(());
         }
         self.memory.state = state;
-        let announced = match self.persist().await {
+        let recorded = match self.persist().await {
             // Once a request was sent, an earlier state must never be accepted.
             Ok(()) => self
                 .record_revision()
                 .await
-                .map_err(|fault| self.end_by(fault)),
+                .map_err(|fault| self.end_by_fault(fault)),
             Err(end) => Err(end),
         };
-        match announced {
+        match recorded {
             Ok(()) => {
                 // An entry that was abandoned meanwhile sends nothing.
-                let _ = go.send(());
+                let _ = grant.send(());
                 Ok(())
             }
             Err(end) => {
@@ -135,15 +135,20 @@ impl MachineRun {
         if self.is_fresh {
             return Ok(());
         }
-        match self.own.store.refresh(&mut self.memory.held).await {
+        match self
+            .machine_context
+            .store
+            .refresh(&mut self.memory.handle)
+            .await
+        {
             Ok(true) => {
                 self.memory.status.take_applied();
                 self.is_fresh = true;
-                self.shown = None;
+                self.handler_view = None;
                 Ok(())
             }
             Ok(false) => Err(Finish::Succeeded.into()),
-            Err(fault) => Err(self.end_by(fault)),
+            Err(fault) => Err(self.end_by_fault(fault)),
         }
     }
 }

@@ -10,9 +10,9 @@ use futures::FutureExt as _;
 use futures::future::abortable;
 
 use super::failures::end_by_failure;
-use super::memory::{Parked, Rest};
+use super::memory::{ParkReason, ParkedEntry};
 use super::{LeafEnd, MachineRun, TurnEnd};
-use crate::answers::PausedAnswers;
+use crate::response_budget::PausedResponses;
 
 /// The token of the upkeep. No machine entry uses it.
 pub(super) const UPKEEP: u64 = u64::MAX;
@@ -20,22 +20,23 @@ pub(super) const UPKEEP: u64 = u64::MAX;
 impl MachineRun {
     /// Starts the upkeep of the phase. Without an upkeep, inspects the set as far as the host has it in memory. Either happens once per
     /// turn, and again after an event on the object. Returns whether anything started.
-    pub(super) fn keep_up(&mut self) -> Result<bool, TurnEnd> {
-        let is_left = self.is_kept_up || self.is_being_deleted || self.stop.is_cancelled();
+    pub(super) fn start_upkeep(&mut self) -> Result<bool, TurnEnd> {
+        let should_skip =
+            self.has_started_upkeep || self.is_being_deleted || self.stop.is_cancelled();
         let context = self.context.clone();
-        let Some(sets) = context.sets.as_deref().filter(|_| !is_left) else {
+        let Some(sets) = context.sets.as_deref().filter(|_| !should_skip) else {
             return Ok(false);
         };
-        self.is_kept_up = true;
-        let has_set = |parked: &Parked| {
-            parked.run.token() == Some(UPKEEP) || matches!(parked.why, Rest::Members)
+        self.has_started_upkeep = true;
+        let uses_set = |parked: &ParkedEntry| {
+            parked.run.token() == Some(UPKEEP) || matches!(parked.reason, ParkReason::Members)
         };
         let machine = self.machine.clone();
         let Some(phase) = machine.phase(&self.memory.state.phase) else {
             return Ok(false);
         };
-        let is_nothing = phase.upkeep.is_none() && !sets.is_at_rest(&self.member.uid);
-        if is_nothing || self.memory.parked.iter().any(has_set) {
+        let has_no_work = phase.upkeep.is_none() && !sets.is_at_rest(&self.member.uid);
+        if has_no_work || self.memory.parked.iter().any(uses_set) {
             return Ok(false);
         }
         let start = self.leaf_start(context.rollout.choose(&self.start.members))?;
@@ -58,9 +59,9 @@ impl MachineRun {
         let permit = self.permit.clone();
         let (run, _) = Run::start(start, context.clock.now());
         let inspecting = async move {
-            let answers = context.answers.resume(PausedAnswers::default());
+            let responses = context.responses.resume(PausedResponses::default());
             let redactor = Arc::default();
-            let failure = match context.set_run(&run, &answers, permit.as_deref(), &redactor) {
+            let failure = match context.set_run(&run, &responses, permit.as_deref(), &redactor) {
                 Some(set_run) => set_run.inspect().await.err(),
                 None => None,
             };
@@ -72,7 +73,7 @@ impl MachineRun {
     }
 
     /// Handles the outcome of the upkeep.
-    pub(super) fn kept_up(&mut self, outcome: RunOutcome<Run>) -> Result<(), TurnEnd> {
+    pub(super) fn on_upkeep_ended(&mut self, outcome: RunOutcome<Run>) -> Result<(), TurnEnd> {
         if self.aborts.remove(&UPKEEP).is_none() {
             // The upkeep was aborted after it had already ended.
             return Ok(());
@@ -81,21 +82,21 @@ impl MachineRun {
             RunEnd::Finished(Finish::Failed { failure, .. }) => Some(failure.clone()),
             RunEnd::Finished(_) | RunEnd::Paused(_) => None,
         };
-        let (run, pause) = self.seen(outcome);
-        if let Some((why, after)) = pause.and_then(Rest::of) {
-            self.park(run, why, after);
+        let (run, pause) = self.record_outcome(outcome);
+        if let Some((reason, after)) = pause.and_then(ParkReason::of) {
+            self.park(run, reason, after);
         }
-        failure.map_or(Ok(()), |failure| Err(self.not_kept_up(failure)))
+        failure.map_or(Ok(()), |failure| Err(self.end_by_upkeep_failure(failure)))
     }
 
     /// Returns how the turn ends after this upkeep failure.
-    pub(super) fn not_kept_up(&self, failure: Failure) -> TurnEnd {
+    pub(super) fn end_by_upkeep_failure(&self, failure: Failure) -> TurnEnd {
         TurnEnd::Ended(end_by_failure(&self.start, failure))
     }
 
     /// Aborts the upkeep, so that the next entry can use the set.
-    pub(super) fn end_upkeep(&mut self) {
-        self.is_kept_up = false;
+    pub(super) fn abort_upkeep(&mut self) {
+        self.has_started_upkeep = false;
         self.abandon(UPKEEP);
     }
 }

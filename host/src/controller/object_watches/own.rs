@@ -38,8 +38,8 @@ impl OwnWatch {
                 .page_size(PAGE_SIZE)
                 .streaming_lists()
         };
-        watched_by(self.api.clone(), config, self.seed)
-            .map_err(|error| objects::explained(&error))
+        watch_with_fallback(self.api.clone(), config, self.seed)
+            .map_err(|error| objects::describe_error(&error))
             .boxed()
     }
 
@@ -69,7 +69,7 @@ fn selector(text: &str) -> Option<String> {
 }
 
 /// Watches the objects. Restarts with a paged listing if the server refuses a streamed listing.
-fn watched_by(
+fn watch_with_fallback(
     api: Api<LazyObject>,
     config: watcher::Config,
     seed: u64,

@@ -194,7 +194,7 @@ impl SharedWatch {
                 state.cache.remove(&object);
                 Notification::Deleted(BufferedObject::new(object, &self.buffered_bytes))
             }
-            Err(why) => Notification::Failed(why),
+            Err(error) => Notification::Failed(error),
         };
         let notification = Arc::new(notification);
         let is_full = self.buffered_bytes.load(Ordering::Relaxed) > MAX_BUFFERED_BYTES;

@@ -32,7 +32,7 @@ struct Shared {
     notifications: mpsc::Receiver<Arc<Notification>>,
     stage: Stage,
     /// The version of the last listing, if it is a number. The listing includes all changes up to it.
-    listed: Option<u64>,
+    listed_version: Option<u64>,
     watch: Arc<SharedWatch>,
 }
 
@@ -100,7 +100,7 @@ impl Subscription {
         let shared = Shared {
             notifications,
             stage: Stage::new(initial, &own),
-            listed: None,
+            listed_version: None,
             watch,
         };
         Self {
@@ -141,7 +141,7 @@ impl Shared {
                 let event = match ready!(listing.poll_next(context)) {
                     Ok(event) => event,
                     Err(error) => {
-                        let error = objects::explained(&error);
+                        let error = objects::describe_error(&error);
                         tracing::debug!(
                             error,
                             "the listing failed; falling back to a separate watch"
@@ -150,7 +150,7 @@ impl Shared {
                     }
                 };
                 if matches!(event, Event::InitDone) {
-                    self.listed = listing.version;
+                    self.listed_version = listing.version;
                     self.stage = Stage::Following;
                 }
                 return Poll::Ready(Some(Ok(event)));
@@ -173,7 +173,7 @@ impl Shared {
                     self.stage = Stage::Pending;
                     continue;
                 }
-                Notification::Failed(why) => Err(why.clone()),
+                Notification::Failed(reason) => Err(reason.clone()),
                 Notification::Applied(changed) if is_following && self.is_new(changed.object()) => {
                     Ok(Event::Apply(changed.object().clone()))
                 }
@@ -188,8 +188,8 @@ impl Shared {
 
     /// Returns whether a change is newer than the listing. Returns true if the versions are not numeric.
     fn is_new(&self, object: &LazyObject) -> bool {
-        match (object.version(), self.listed) {
-            (Some(version), Some(listed)) => version > listed,
+        match (object.version(), self.listed_version) {
+            (Some(version), Some(listed_version)) => version > listed_version,
             _ => true,
         }
     }

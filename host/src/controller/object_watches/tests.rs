@@ -15,19 +15,19 @@ use tower::ServiceBuilder;
 use super::*;
 
 /// The longest wait for an event.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Events = BoxStream<'static, ObjectEvent>;
 
 /// An API that counts the watches opened on it.
-struct Place {
+struct Fixture {
     client: Client,
     opened: Arc<AtomicUsize>,
     watches: ObjectWatches,
     tasks: Tasks,
 }
 
-impl Place {
+impl Fixture {
     async fn new() -> Self {
         let options = ApiServerOptions::new(jiff::Timestamp::now);
         let server = ApiServer::open(Store::memory(), options).await.unwrap();
@@ -53,7 +53,7 @@ impl Place {
         }
     }
 
-    fn own(&self, account: Option<&str>) -> OwnWatch {
+    fn own_watch(&self, account: Option<&str>) -> OwnWatch {
         let subject = Subject {
             account: account.map(|name| ServiceAccount {
                 namespace: "default".to_owned(),
@@ -73,7 +73,7 @@ impl Place {
     }
 
     fn watch(&self, account: Option<&str>) -> Events {
-        self.watches.watch(self.own(account), &self.tasks)
+        self.watches.watch(self.own_watch(account), &self.tasks)
     }
 
     fn objects(&self) -> Api<DynamicObject> {
@@ -112,7 +112,7 @@ fn config_maps() -> ApiResource {
 
 /// Returns the next event, as text.
 async fn next(events: &mut Events) -> String {
-    let event = tokio::time::timeout(PATIENCE, events.next()).await;
+    let event = tokio::time::timeout(TIMEOUT, events.next()).await;
     let name = |object: LazyObject| object.key().name;
     match event.expect("an event in time").expect("an event") {
         Ok(Event::Init) => "init".to_owned(),
@@ -120,7 +120,7 @@ async fn next(events: &mut Events) -> String {
         Ok(Event::InitDone) => "done".to_owned(),
         Ok(Event::Apply(object)) => format!("applied {}", name(object)),
         Ok(Event::Delete(object)) => format!("deleted {}", name(object)),
-        Err(why) => format!("failed {why}"),
+        Err(error) => format!("failed {error}"),
     }
 }
 
@@ -135,63 +135,66 @@ async fn listing(events: &mut Events) -> Vec<String> {
 
 #[tokio::test]
 async fn later_watchers_share_one_watch() {
-    let place = Place::new().await;
-    place.create("a").await;
-    let mut all: Vec<Events> = (0..5).map(|_| place.watch(None)).collect();
-    for events in &mut all {
+    let fixture = Fixture::new().await;
+    fixture.create("a").await;
+    let mut watchers: Vec<Events> = (0..5).map(|_| fixture.watch(None)).collect();
+    for events in &mut watchers {
         assert_eq!(listing(events).await, ["init", "listed a", "done"]);
     }
-    place.create("b").await;
-    place.delete("a").await;
-    for events in &mut all {
+    fixture.create("b").await;
+    fixture.delete("a").await;
+    for events in &mut watchers {
         assert_eq!(next(events).await, "applied b");
         assert_eq!(next(events).await, "deleted a");
     }
-    assert_eq!(place.opened.load(Ordering::Relaxed), 2);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
 
     // A late subscriber gets the current objects, each once.
-    let mut late = place.watch(None);
+    let mut late = fixture.watch(None);
     assert_eq!(listing(&mut late).await, ["init", "listed b", "done"]);
-    place.create("c").await;
+    fixture.create("c").await;
     assert_eq!(next(&mut late).await, "applied c");
-    assert_eq!(place.opened.load(Ordering::Relaxed), 2);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
 
     // The shared watch outlives the first watcher and ends with the last.
-    drop(all.remove(0));
-    place.create("d").await;
+    drop(watchers.remove(0));
+    fixture.create("d").await;
     assert_eq!(next(&mut late).await, "applied d");
-    drop((all, late));
-    assert!(place.watches.0.lock().unwrap().is_empty());
+    drop((watchers, late));
+    assert!(fixture.watches.0.lock().unwrap().is_empty());
 }
 
 #[tokio::test]
 async fn accounts_do_not_share_a_watch() {
-    let place = Place::new().await;
-    let mut all = [
-        place.watch(None),
-        place.watch(Some("a")),
-        place.watch(Some("b")),
+    let fixture = Fixture::new().await;
+    let mut watchers = [
+        fixture.watch(None),
+        fixture.watch(Some("a")),
+        fixture.watch(Some("b")),
     ];
-    for events in &mut all {
+    for events in &mut watchers {
         assert_eq!(listing(events).await, ["init", "done"]);
     }
-    assert_eq!(place.opened.load(Ordering::Relaxed), 3);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 3);
 }
 
 #[tokio::test]
 async fn a_slow_subscriber_falls_back_to_its_own_watch() {
     const CHANGES: usize = 300;
-    let place = Place::new().await;
-    let (mut first, mut slow, mut quick) =
-        (place.watch(None), place.watch(None), place.watch(None));
+    let fixture = Fixture::new().await;
+    let (mut first, mut slow, mut quick) = (
+        fixture.watch(None),
+        fixture.watch(None),
+        fixture.watch(None),
+    );
     for events in [&mut first, &mut slow, &mut quick] {
         listing(events).await;
     }
     for number in 0..CHANGES {
-        place.create(&format!("n{number}")).await;
+        fixture.create(&format!("n{number}")).await;
         assert_eq!(next(&mut quick).await, format!("applied n{number}"));
     }
-    assert_eq!(place.opened.load(Ordering::Relaxed), 2);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
     let mut received = 0;
     while next(&mut slow).await != "init" {
         received += 1;
@@ -199,25 +202,26 @@ async fn a_slow_subscriber_falls_back_to_its_own_watch() {
     assert!(received < CHANGES, "{received}");
     let rest = listing(&mut slow).await;
     assert_eq!(rest.len(), CHANGES + 1);
-    assert_eq!(place.opened.load(Ordering::Relaxed), 3);
-    place.create("last").await;
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 3);
+    fixture.create("last").await;
     assert_eq!(next(&mut slow).await, "applied last");
     assert_eq!(next(&mut quick).await, "applied last");
 }
 
 #[tokio::test]
 async fn subscribers_list_again_after_a_desync() {
-    let place = Place::new().await;
-    place.create("a").await;
-    let shared = SharedWatch::start(&place.own(None), &place.tasks);
-    let mut events: Events = Subscription::new(Arc::clone(&shared), place.own(None)).boxed();
+    let fixture = Fixture::new().await;
+    fixture.create("a").await;
+    let shared = SharedWatch::start(&fixture.own_watch(None), &fixture.tasks);
+    let mut events: Events =
+        Subscription::new(Arc::clone(&shared), fixture.own_watch(None)).boxed();
     assert_eq!(listing(&mut events).await, ["init", "listed a", "done"]);
     shared.publish(Ok(Event::Init));
-    place.create("b").await;
+    fixture.create("b").await;
     shared.publish(Err("no connection".to_owned()));
     assert_eq!(next(&mut events).await, "failed no connection");
     for name in ["a", "b"] {
-        let object = place.own(None).api.get(name).await.unwrap();
+        let object = fixture.own_watch(None).api.get(name).await.unwrap();
         shared.publish(Ok(Event::InitApply(object)));
     }
     shared.publish(Ok(Event::InitDone));
@@ -229,24 +233,24 @@ async fn subscribers_list_again_after_a_desync() {
 
 #[tokio::test]
 async fn each_subscriber_lists_a_large_state_itself() {
-    let place = Place::new().await;
+    let fixture = Fixture::new().await;
     for name in ["a", "b", "c"] {
-        place.create_sized(name, 100 << 10).await;
+        fixture.create_sized(name, 100 << 10).await;
     }
-    let mut all: Vec<Events> = (0..3).map(|_| place.watch(None)).collect();
-    for events in &mut all {
+    let mut watchers: Vec<Events> = (0..3).map(|_| fixture.watch(None)).collect();
+    for events in &mut watchers {
         let listed = listing(events).await;
         assert_eq!(listed, ["init", "listed a", "listed b", "listed c", "done"]);
     }
-    place.delete("a").await;
-    let mut late = place.watch(None);
+    fixture.delete("a").await;
+    let mut late = fixture.watch(None);
     let listed = listing(&mut late).await;
     assert_eq!(listed, ["init", "listed b", "listed c", "done"]);
-    place.create("d").await;
-    for events in &mut all {
+    fixture.create("d").await;
+    for events in &mut watchers {
         assert_eq!(next(events).await, "deleted a");
         assert_eq!(next(events).await, "applied d");
     }
     assert_eq!(next(&mut late).await, "applied d");
-    assert_eq!(place.opened.load(Ordering::Relaxed), 2);
+    assert_eq!(fixture.opened.load(Ordering::Relaxed), 2);
 }

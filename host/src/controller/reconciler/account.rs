@@ -21,17 +21,20 @@ pub(super) async fn check_account(
     };
     let client = acting_as(&shared.client, Some(account));
     impersonation::check(&client, account).await.map_err(
-        |ImpersonationError { is_answer, why }| {
+        |ImpersonationError {
+             has_response: is_answer,
+             reason: why,
+         }| {
             let message = format!("the host cannot act as the {account}; it retries: {why}");
             Refusal {
                 is_denial: is_answer,
-                ..Refusal::for_now("CannotImpersonate", message)
+                ..Refusal::temporary("CannotImpersonate", message)
             }
         },
     )?;
     let mut rights = Rights::default();
-    rights.modules(spec);
-    rights.parameters(&spec.parameters_from);
+    rights.grant_modules(spec);
+    rights.grant_parameters(&spec.parameters_from);
     check_rights(shared, configurator, &rights).await
 }
 
@@ -42,7 +45,7 @@ pub(super) async fn check_watching(
     watched: &WatchedResource,
 ) -> Result<(), Refusal> {
     let mut rights = Rights::default();
-    rights.reads(configurator, watched);
+    rights.grant_reads(configurator, watched);
     check_rights(shared, configurator, &rights).await
 }
 
@@ -55,7 +58,7 @@ async fn check_rights(
         return Ok(());
     };
     let client = acting_as(&shared.client, Some(account));
-    for right in rights.each() {
+    for right in rights.to_list() {
         match is_allowed(&client, &right).await {
             Ok(true) => {}
             Ok(false) => {
@@ -67,9 +70,9 @@ async fn check_rights(
             Err(error) => {
                 let message = format!(
                     "cannot check whether the {account} may {right}; the host retries: {}",
-                    objects::explained(&error)
+                    objects::describe_error(&error)
                 );
-                return Err(Refusal::for_now("CannotAsk", message));
+                return Err(Refusal::temporary("CannotAsk", message));
             }
         }
     }

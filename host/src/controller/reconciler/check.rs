@@ -52,12 +52,12 @@ pub(super) async fn check(
     if !key.namespace.is_empty() {
         let uid = namespace_uid(&shared.client, &key.namespace).await;
         let uid = uid.map_err(|error| {
-            Refusal::for_now(
+            Refusal::temporary(
                 "NamespaceUnknown",
                 format!(
                     "the namespace {} cannot be read; the host retries: {}",
                     key.namespace,
-                    objects::explained(&error)
+                    objects::describe_error(&error)
                 ),
             )
         })?;

@@ -9,16 +9,16 @@ use crate::shards::{ClaimFault, ConfiguratorClaim};
 
 impl Reconciler {
     /// Starts a claim attempt if one is due: at startup, and when a host without shards gains some.
-    pub(super) fn look_at_claim(&mut self) {
+    pub(super) fn claim_if_due(&mut self) {
         let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
-        if is_due && self.claim_again.is_none() {
+        if is_due && self.retry_claim_at.is_none() {
             self.try_claim();
         }
     }
 
     /// Starts a claim attempt, unless one is in progress.
     pub(super) fn try_claim(&mut self) {
-        self.claim_again = None;
+        self.retry_claim_at = None;
         let (Some(claim), Some(claims)) = (&self.claim, &self.shared.claims) else {
             return;
         };
@@ -37,15 +37,15 @@ impl Reconciler {
     /// Handles the end of an attempt. After a failure, schedules the next one.
     pub(super) fn on_claimed(&mut self, claimed: Result<(), ClaimFault>) {
         let Err(fault) = claimed else {
-            self.unclaimed = None;
+            self.last_claim_error = None;
             // The host may have lost and gained shards meanwhile.
-            return self.look_at_claim();
+            return self.claim_if_due();
         };
         if let Some(claims) = &self.shared.claims {
-            self.claim_again = Some(self.shared.clock.now().after(claims.interval()));
+            self.retry_claim_at = Some(self.shared.clock.now().after(claims.interval()));
         }
         let message = fault.to_string();
-        if self.unclaimed.as_ref() == Some(&message) {
+        if self.last_claim_error.as_ref() == Some(&message) {
             return;
         }
         let key = self.desired.borrow().key();
@@ -60,8 +60,8 @@ impl Reconciler {
         let notice = Notice::Waiting {
             message: message.clone(),
         };
-        self.shared.observer.noticed(&key, &notice);
-        self.unclaimed = Some(message);
+        self.shared.observer.on_notice(&key, &notice);
+        self.last_claim_error = Some(message);
     }
 
     /// Ends the runs of a Configurator that has left the scope of this host, then releases the claim.
@@ -74,7 +74,7 @@ impl Reconciler {
         self.status_reporter.remove_host_entry().await;
         let uid = resource.uid().unwrap_or_default();
         self.release_claim(&uid).await;
-        self.shared.observer.noticed(&key, &Notice::Stopped);
+        self.shared.observer.on_notice(&key, &Notice::Stopped);
         tracing::info!(configurator = %key, "stopped: the Configurator is no longer in the scope of this host");
     }
 

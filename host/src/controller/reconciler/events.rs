@@ -9,18 +9,18 @@ use tokio::sync::watch;
 
 use super::reload::LoadResult;
 use super::{End, Reconciler};
-use crate::clock::until;
+use crate::clock::sleep_until;
 use crate::controller::namespace_changes::NamespaceReceiver;
 use crate::controller::parameters::ParameterSources;
 use crate::controller::policies::PolicyChanges;
-use crate::controller::rights::Reviewed;
+use crate::controller::rights::ReviewOutcome;
 use crate::controller::worker::{WorkerHandle, WorkerReport};
 use crate::module_source::SourceError;
 use crate::shards::{ClaimFault, changed};
 use crate::tasks::if_some;
 
 /// The delay between an RBAC change and the next check for what is missing. RBAC changes often arrive in bursts.
-const AFTER_RBAC: Duration = Duration::from_millis(500);
+const RBAC_DEBOUNCE: Duration = Duration::from_millis(500);
 
 /// The next event for the reconciler.
 pub(super) enum ReconcilerEvent {
@@ -37,7 +37,7 @@ pub(super) enum ReconcilerEvent {
     /// The rights of its ServiceAccount may have changed.
     Rbac,
     /// Rights have been reviewed.
-    Reviewed(Reviewed),
+    Reviewed(ReviewOutcome),
     /// The worker has reported.
     Report(WorkerReport),
     /// The shards of this host or the state of the claim have changed.
@@ -59,7 +59,7 @@ pub(super) enum ReconcilerEvent {
     /// A module has been fetched and checked.
     Loaded(Box<LoadResult>),
     /// A retry of the refused Configurator is due.
-    LookAgain,
+    RecheckDue,
 }
 
 impl Reconciler {
@@ -68,7 +68,7 @@ impl Reconciler {
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
     ) -> Result<Option<ReconcilerEvent>, End> {
-        let due = pin!(until(self.shared.clock.clone(), self.next_deadline()));
+        let due = pin!(sleep_until(self.shared.clock.clone(), self.next_deadline()));
         // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
         let leaving = pin!(self.leaving.cancelled());
@@ -99,10 +99,10 @@ impl Reconciler {
             reviewed = rights => ReconcilerEvent::Reviewed(reviewed),
             report = report => ReconcilerEvent::Report(report),
             () = shards => ReconcilerEvent::Shards,
-            claimed = next_of(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
+            claimed = take_output(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
             () = host_statuses => ReconcilerEvent::HostStatuses,
-            answered = next_of(&mut self.asking) => ReconcilerEvent::Version(answered),
-            arrived = next_of(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(arrived)),
+            version = take_output(&mut self.source_poll) => ReconcilerEvent::Version(version),
+            result = take_output(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(result)),
             () = due => return Ok(None),
         };
         Ok(Some(event))
@@ -111,11 +111,11 @@ impl Reconciler {
     /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
     fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 5] {
         [
-            (self.claim_again, ReconcilerEvent::ClaimDue),
+            (self.retry_claim_at, ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
-            (self.ask_source, ReconcilerEvent::SourceDue),
+            (self.poll_source_at, ReconcilerEvent::SourceDue),
             (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
-            (self.look_again, ReconcilerEvent::LookAgain),
+            (self.recheck_at, ReconcilerEvent::RecheckDue),
         ]
     }
 
@@ -131,14 +131,14 @@ impl Reconciler {
         due.map(|(_, event)| event)
     }
 
-    pub(super) async fn on(&mut self, event: ReconcilerEvent) {
+    pub(super) async fn handle(&mut self, event: ReconcilerEvent) {
         match event {
             ReconcilerEvent::Desired => {
                 let resource = self.desired.borrow_and_update().clone();
                 self.failures = 0;
                 self.retry(&resource);
                 let is_rollback = self.take_rollback_request(&resource);
-                self.take_over(&resource).await;
+                self.reconcile(&resource).await;
                 // This replaces any load in progress that would start a canary.
                 if is_rollback {
                     self.load(&resource);
@@ -147,8 +147,8 @@ impl Reconciler {
             }
             ReconcilerEvent::Flows => {
                 let resource = self.desired.borrow().clone();
-                if self.has_other_flows(&resource) && self.needs_reload_for_flows(&resource) {
-                    self.look_again = None;
+                if self.take_flow_change(&resource) && self.needs_reload_for_flows(&resource) {
+                    self.recheck_at = None;
                     self.load(&resource);
                     self.publish_status_unless_loading().await;
                 }
@@ -177,7 +177,7 @@ impl Reconciler {
                 let was_over = self.is_over_quota;
                 let is_deleted = resource.metadata.deletion_timestamp.is_some();
                 if !is_deleted
-                    && (self.look_at_quota(&resource) != was_over
+                    && (self.update_quota_state(&resource) != was_over
                         || self.has_too_many_objects(&resource))
                 {
                     self.failures = 0;
@@ -185,34 +185,34 @@ impl Reconciler {
                 }
             }
             ReconcilerEvent::Rbac => {
-                self.rights.look_again();
+                self.rights.schedule_review();
                 // The missing right may have been granted.
                 let now = self.shared.clock.now();
-                self.look_again = self.look_again.map(|due| due.min(now.after(AFTER_RBAC)));
+                self.recheck_at = self.recheck_at.map(|due| due.min(now.after(RBAC_DEBOUNCE)));
             }
             ReconcilerEvent::Reviewed(reviewed) => {
                 self.on_reviewed(reviewed);
                 // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
                 // that.
-                if self.rights.refuse_watching() {
+                if self.rights.is_watch_denied() {
                     let resource = self.desired.borrow().clone();
                     self.load(&resource);
                 }
                 self.write_status().await;
             }
             ReconcilerEvent::Report(report) => {
-                self.rights.look_at(&report);
-                self.known.report = report;
+                self.rights.observe_report(&report);
+                self.observed.report = report;
                 self.status_reporter.schedule_write();
                 // Until the objects are listed, the count from load time applies.
-                if self.policy.quotas.objects.is_some() && self.known.report.is_listed {
+                if self.policy.quotas.objects.is_some() && self.observed.report.is_listed {
                     let resource = self.desired.borrow().clone();
                     let usage = &self.shared.quota_usage;
                     usage.set_objects(&resource.key(), &resource.metadata, self.objects());
                 }
             }
             ReconcilerEvent::Shards => {
-                self.look_at_claim();
+                self.claim_if_due();
                 self.status_reporter.schedule_write();
             }
             ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
@@ -222,22 +222,22 @@ impl Reconciler {
                 self.status_reporter.schedule_write();
             }
             ReconcilerEvent::StatusDue => self.write_status().await,
-            ReconcilerEvent::SourceDue => self.ask_source(),
+            ReconcilerEvent::SourceDue => self.poll_source(),
             ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
-            ReconcilerEvent::Version(answered) => self.on_version(answered),
-            ReconcilerEvent::Loaded(arrived) => {
+            ReconcilerEvent::Version(version) => self.on_version(version),
+            ReconcilerEvent::Loaded(result) => {
                 let was_running = self.worker.is_some();
                 // This future is larger than all the others, so it gets its own box.
-                Box::pin(self.on_loaded(*arrived)).await;
+                Box::pin(self.on_loaded(*result)).await;
                 // A first worker is about to report its objects, so one write covers both.
                 match self.worker.is_some() && !was_running {
                     true => self.status_reporter.schedule_write(),
                     false => self.write_status().await,
                 }
             }
-            ReconcilerEvent::LookAgain => {
+            ReconcilerEvent::RecheckDue => {
                 let resource = self.desired.borrow().clone();
-                self.take_over(&resource).await;
+                self.reconcile(&resource).await;
                 self.publish_status_unless_loading().await;
             }
         }
@@ -245,12 +245,12 @@ impl Reconciler {
 }
 
 /// Waits for the future in progress and clears it. Stays pending if the slot is empty.
-async fn next_of<T>(under_way: &mut Option<BoxFuture<'static, T>>) -> T {
-    let Some(future) = under_way else {
+async fn take_output<T>(in_flight: &mut Option<BoxFuture<'static, T>>) -> T {
+    let Some(future) = in_flight else {
         return std::future::pending().await;
     };
     let output = future.await;
-    *under_way = None;
+    *in_flight = None;
     output
 }
 

@@ -17,13 +17,13 @@ pub(super) fn check_handlers(
     key: Option<&str>,
     module: &Module,
 ) -> Result<(), Refusal> {
-    let own = configurator
+    let handlers = configurator
         .handlers()
         .filter(|(_, handler)| handler.module == key);
-    for (place, HandlerName { name: handler, .. }) in own {
+    for (location, HandlerName { name: handler, .. }) in handlers {
         let Some(found) = module.description().handler(handler) else {
             let message = format!(
-                "{place} names the handler {handler:?}, which the module lacks; it has: {}",
+                "{location} names the handler {handler:?}, which the module lacks; it has: {}",
                 module.handler_names()
             );
             return Err(Refusal::new("HandlerMissing", message));
@@ -34,15 +34,15 @@ pub(super) fn check_handlers(
             Accepts::Batch => configurator.batch.is_some(),
         };
         if !fits {
-            let what = match (found.accepts, &configurator.machine) {
+            let accepted = match (found.accepts, &configurator.machine) {
                 (Accepts::Batch, Some(_)) => "batches, which a machine does not support",
                 (Accepts::Batch, None) => "batches: add spec.chain.batch",
                 _ => "one object: remove spec.chain.batch",
             };
-            let message = format!("the handler {handler:?} of {place} takes {what}");
+            let message = format!("the handler {handler:?} of {location} takes {accepted}");
             return Err(Refusal::new("HandlerMismatch", message));
         }
-        check_capabilities(configurator, ceiling, found, &place)?;
+        check_capabilities(configurator, ceiling, found, &location)?;
     }
     Ok(())
 }
@@ -52,40 +52,41 @@ fn check_capabilities(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,
     handler: &HandlerDescription,
-    place: &str,
+    location: &str,
 ) -> Result<(), Refusal> {
     let Some(declared) = &handler.capabilities else {
         return Ok(());
     };
     let name = &handler.name;
-    let wanted = serde_json::from_value(declared.to_value())
+    let requested = serde_json::from_value(declared.to_value())
         .map_err(|error| error.to_string())
         .and_then(|spec| declaration::capabilities(&spec).map_err(|error| error.to_string()));
-    let mut wanted = wanted.map_err(|error| {
+    let mut requested = requested.map_err(|error| {
         let message = format!(
-            "the handler {name:?} of {place} declares capabilities that do not have the form of spec.capabilities: {error}"
+            "the handler {name:?} of {location} declares capabilities that do not have the form of spec.capabilities: {error}"
         );
         Refusal::new("ModuleInvalid", message)
     })?;
-    let own = &configurator.key.namespace;
-    if !own.is_empty() {
+    let namespace = &configurator.key.namespace;
+    if !namespace.is_empty() {
         // For a namespaced Configurator, "all namespaces" means its own namespace.
-        for rule in &mut wanted.kubernetes {
+        for rule in &mut requested.kubernetes {
             if rule.namespaces == ["*"] {
-                rule.namespaces = vec![own.clone()];
+                rule.namespaces = vec![namespace.clone()];
             }
         }
     }
-    let lacks = |rule: String, who: &str| {
-        let message =
-            format!("the handler {name:?} of {place} asks for {rule}, which {who} does not allow");
+    let missing = |rule: String, origin: &str| {
+        let message = format!(
+            "the handler {name:?} of {location} asks for {rule}, which {origin} does not allow"
+        );
         Refusal::new("CapabilityMissing", message)
     };
-    if let Some(rule) = configurator.capabilities.lacking(&wanted) {
-        return Err(lacks(rule, "spec.capabilities"));
+    if let Some(rule) = configurator.capabilities.first_missing(&requested) {
+        return Err(missing(rule, "spec.capabilities"));
     }
-    match ceiling.and_then(|ceiling| ceiling.lacking(&wanted)) {
-        Some((rule, whose)) => Err(lacks(rule, whose)),
+    match ceiling.and_then(|ceiling| ceiling.first_missing(&requested)) {
+        Some((rule, whose)) => Err(missing(rule, whose)),
         None => Ok(()),
     }
 }

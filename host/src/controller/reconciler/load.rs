@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use configurator_core::authorization::check_all_rules;
 use configurator_core::ceiling::Ceiling;
-use configurator_core::configurator::{Configurator, StatePlace};
+use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::request::api_version;
 use configurator_guest::module::Module;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
@@ -34,7 +34,7 @@ use crate::rights::WatchedResource;
 /// A Configurator that can run.
 pub(super) struct Loaded {
     /// If the module is a stored copy of an earlier version of its source, the reason for using the copy.
-    pub(super) copied: Option<String>,
+    pub(super) fallback_reason: Option<String>,
     /// The module that ran before the host started, if the loaded module will be a canary.
     pub(super) stable: Option<Arc<Module>>,
     pub(super) configurator: Configurator,
@@ -53,7 +53,7 @@ pub(super) async fn load(
     shared: &Shared,
     checked: Checked,
     resource: &resource::Configurator,
-    before: Option<String>,
+    stable_digest: Option<String>,
 ) -> Result<Loaded, Refusal> {
     let Checked {
         mut configurator,
@@ -63,10 +63,10 @@ pub(super) async fn load(
     } = checked;
     let key = resource.key();
     let selector = declaration::namespace_selector(resource);
-    shared.observer.noticed(
+    shared.observer.on_notice(
         &key,
         &Notice::Loading {
-            module: resource.spec.module.place(),
+            module: resource.spec.module.display_name(),
         },
     );
     let recorder = recorder(shared, &configurator);
@@ -84,20 +84,20 @@ pub(super) async fn load(
     };
     let LoadedModules {
         main: module,
-        further,
-        copied,
+        additional: further,
+        fallback_reason: copied,
     } = loader.load_all(&resource.spec, None).await?;
     configurator.modules = further;
-    let before = before.filter(|digest| *digest != module.digest().to_string());
-    let stable = match (canary::policy(resource), before) {
-        (Some(_), Some(before)) => {
+    let stable_digest = stable_digest.filter(|digest| *digest != module.digest().to_string());
+    let stable = match (canary::policy(resource), stable_digest) {
+        (Some(_), Some(stable_digest)) => {
             let loaded = PinnedModules::new(shared, resource, recorder)
-                .load(&before)
+                .load(&stable_digest)
                 .await;
             let candidate = module.digest().to_string();
-            let missing = |why: String| {
-                let why = format!("{before} is unavailable: {why}");
-                without_before(resource, &candidate, "is a canary", &why)
+            let missing = |reason: String| {
+                let reason = format!("{stable_digest} is unavailable: {reason}");
+                predecessor_missing(resource, &candidate, "is a canary", &reason)
             };
             Some(loaded.map_err(missing)?)
         }
@@ -106,11 +106,11 @@ pub(super) async fn load(
     let declared = resource;
     let (resource, watched, related) =
         watched_kinds(shared, &configurator, &policy.ceiling).await?;
-    let namespaces = select(shared, selector, &watched).await?;
+    let namespaces = select_namespaces(shared, selector, &watched).await?;
     check_objects(shared, &policy, declared, &configurator, &resource).await?;
     check_state(&shared.client, &configurator, &resource).await?;
     Ok(Loaded {
-        copied,
+        fallback_reason: copied,
         stable,
         configurator,
         module,
@@ -132,11 +132,11 @@ pub(super) async fn watched_kinds(
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, mut watched) = discover(shared, &kind).await?;
     check_watch(configurator, &watched, ceiling)?;
-    let related = related(shared, configurator, ceiling, (&resource, &watched)).await?;
-    let beside = related
+    let related = discover_related(shared, configurator, ceiling, (&resource, &watched)).await?;
+    let same_scope = related
         .iter()
         .filter(|kind| kind.is_namespaced == watched.is_namespaced);
-    watched.related = beside
+    watched.related = same_scope
         .map(|kind| (kind.resource.group.clone(), kind.resource.plural.clone()))
         .collect();
     check_watching(shared, configurator, &watched).await?;
@@ -159,17 +159,17 @@ pub(super) async fn discover(
                 } else {
                     format!(
                         "cannot look up the kind {kind} in {api_version}; the host retries: {}",
-                        objects::explained(&error)
+                        objects::describe_error(&error)
                     )
                 };
-                Refusal::for_now("WatchedKindMissing", message)
+                Refusal::temporary("WatchedKindMissing", message)
             })?;
     let watched = WatchedResource::of(&resource, &capabilities);
     Ok((resource, watched))
 }
 
 /// Discovers the related kinds, and checks that the capabilities and the policies allow watching them.
-async fn related(
+async fn discover_related(
     shared: &Shared,
     configurator: &Configurator,
     ceiling: &Ceiling,
@@ -202,7 +202,7 @@ async fn related(
 }
 
 /// Evaluates `spec.watch.namespaceSelector`.
-pub(super) async fn select(
+pub(super) async fn select_namespaces(
     shared: &Shared,
     selector: Option<Selector>,
     watched: &WatchedResource,
@@ -219,7 +219,7 @@ pub(super) async fn select(
     }
     let selected = shared.namespaces.selected(selector).await;
     let unknown = "the namespaces, which spec.watch.namespaceSelector selects from, are not listed yet; the host retries";
-    let unknown = || Refusal::for_now("NamespaceUnknown", unknown.to_owned());
+    let unknown = || Refusal::temporary("NamespaceUnknown", unknown.to_owned());
     selected.ok_or_else(unknown).map(Some)
 }
 
@@ -258,31 +258,33 @@ pub(super) async fn check_state(
     let Some(mode) = &configurator.machine else {
         return Ok(());
     };
-    let StatePlace::Status { .. } = mode.place else {
+    let StateLocation::Status { .. } = mode.location else {
         return Ok(());
     };
     let kind = &resource.kind;
-    let not_kept = |why: String| {
-        Refusal::for_now(
+    let refusal = |reason: String| {
+        Refusal::temporary(
             "StateNotKept",
-            format!("the kind {kind} cannot keep the states of its objects in their status: {why}"),
+            format!(
+                "the kind {kind} cannot keep the states of its objects in their status: {reason}"
+            ),
         )
     };
     let name = format!("{}.{}", resource.plural, resource.group);
     let definitions = ApiResource::erase::<CustomResourceDefinition>(&());
-    let definitions = objects::of(client.clone(), &definitions, "");
+    let definitions = objects::api_for(client.clone(), &definitions, "");
     match objects::get_json(&definitions, &name).await {
         Ok(Some(definition)) => {
-            state_schema::check(&definition, &resource.version, &mode.place)
-                .map_err(not_kept)
+            state_schema::check(&definition, &resource.version, &mode.location)
+                .map_err(refusal)
         }
-        Ok(None) => Err(not_kept(
+        Ok(None) => Err(refusal(
             "it is not a custom resource, and its schema has no place for them: set spec.machine.state.in: ConfigMap"
                 .to_owned(),
         )),
         Err(error) => {
-            let error = objects::explained(&error);
-            Err(not_kept(format!("its definition cannot be read; the host retries: {error}")))
+            let error = objects::describe_error(&error);
+            Err(refusal(format!("its definition cannot be read; the host retries: {error}")))
         }
     }
 }
@@ -290,33 +292,33 @@ pub(super) async fn check_state(
 /// Returns the recorder for the runs of a Configurator, if they are recorded.
 pub(super) fn recorder(shared: &Shared, configurator: &Configurator) -> Option<Arc<Recorder>> {
     let recorder = shared.recorder.clone()?;
-    let is_wanted = configurator.record.unwrap_or(recorder.records_all());
-    is_wanted.then_some(recorder)
+    let is_enabled = configurator.record.unwrap_or(recorder.records_all());
+    is_enabled.then_some(recorder)
 }
 
 /// Returns the refusal for a module that may not (or not yet) handle all objects, when the other objects have no known module.
-pub(super) fn without_before(
+pub(super) fn predecessor_missing(
     resource: &resource::Configurator,
     candidate: &str,
-    is: &str,
-    why: &str,
+    state: &str,
+    reason: &str,
 ) -> Refusal {
     let name = resource.key();
     let message = format!(
-        "the module {candidate} {is}, but there is no module for the other objects: {why}. Make it available again, or choose a module for all objects: `configurator rollback {name} --to DIGEST`"
+        "the module {candidate} {state}, but there is no module for the other objects: {reason}. Make it available again, or choose a module for all objects: `configurator rollback {name} --to DIGEST`"
     );
-    Refusal::for_now("PredecessorMissing", message)
+    Refusal::temporary("PredecessorMissing", message)
 }
 
 /// Checks that one call of the Configurator fits into `memory`, the total guest memory of the host in bytes.
 pub fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refusal> {
-    let wanted = configurator.limits.memory;
-    if wanted <= memory {
+    let requested = configurator.limits.memory;
+    if requested <= memory {
         return Ok(());
     }
     let message = format!(
         "spec.limits.memory is {}, and the modules of this host have {} of memory in total; lower spec.limits.memory, or raise the setting guest_memory of the host",
-        format_bytes(wanted),
+        format_bytes(requested),
         format_bytes(memory)
     );
     Err(Refusal::new("MemoryLimitTooHigh", message))

@@ -30,9 +30,9 @@ pub(super) struct ModuleLoader<'a> {
 /// The modules of a Configurator.
 pub(super) struct LoadedModules {
     pub(super) main: Arc<Module>,
-    pub(super) further: BTreeMap<String, RunModule>,
+    pub(super) additional: BTreeMap<String, RunModule>,
     /// If one of the modules is a stored copy of an earlier version of its source, the reason for using the copy.
-    pub(super) copied: Option<String>,
+    pub(super) fallback_reason: Option<String>,
 }
 
 impl ModuleLoader<'_> {
@@ -42,36 +42,45 @@ impl ModuleLoader<'_> {
         spec: &ConfiguratorSpec,
         main: Option<ModuleBytes>,
     ) -> Result<LoadedModules, Refusal> {
-        let (Fetched { bytes, mut copied }, source) = match main {
+        let (
+            Fetched {
+                bytes,
+                stale_reason: mut copied,
+            },
+            source,
+        ) = match main {
             Some(bytes) => (bytes.into(), "the given module".to_owned()),
-            None => (self.fetch(spec.main_module()).await?, spec.module.place()),
+            None => (
+                self.fetch(spec.main_module()).await?,
+                spec.module.display_name(),
+            ),
         };
         let main = self.compile(spec.main_module(), bytes, &source).await?;
-        let mut further = BTreeMap::new();
+        let mut additional = BTreeMap::new();
         for (key, spec) in &spec.modules {
             let declared = DeclaredModule {
                 key: Some(key),
                 spec,
             };
-            let located = |refusal: Refusal| Refusal {
+            let with_key = |refusal: Refusal| Refusal {
                 message: format!("the module {key:?}: {}", refusal.message),
                 ..refusal
             };
-            let fetched = self.fetch(declared).await.map_err(located)?;
-            copied = copied.or(fetched.copied);
+            let fetched = self.fetch(declared).await.map_err(with_key)?;
+            copied = copied.or(fetched.stale_reason);
             let module = self
-                .compile(declared, fetched.bytes, &spec.place())
+                .compile(declared, fetched.bytes, &spec.display_name())
                 .await
-                .map_err(located)?;
-            further.insert(
+                .map_err(with_key)?;
+            additional.insert(
                 key.clone(),
                 RunModule::new(&module.digest().to_string(), module),
             );
         }
         Ok(LoadedModules {
             main,
-            further,
-            copied,
+            additional,
+            fallback_reason: copied,
         })
     }
 
@@ -81,7 +90,7 @@ impl ModuleLoader<'_> {
             .modules
             .fetch(declared.spec, &self.policy.modules)
             .await;
-        let fetched = fetched.map_err(|error| not_fetched(&error))?;
+        let fetched = fetched.map_err(|error| fetch_refusal(&error))?;
         // Compiling a module also calls it, so the digest is checked first.
         check_digest(declared, fetched.bytes.digest())?;
         Ok(fetched)
@@ -94,7 +103,7 @@ impl ModuleLoader<'_> {
         source: &str,
     ) -> Result<Arc<Module>, Refusal> {
         if let Some(recorder) = self.recorder {
-            recorder.keep_module(bytes.clone()).await;
+            recorder.store_module(bytes.clone()).await;
         }
         let guest = &self.shared.guest;
         let loaded = match &self.shared.call_mode {
@@ -128,24 +137,24 @@ pub fn check_module(
 
 fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Refusal> {
     match &declared.spec.digest {
-        Some(wanted) if *wanted != digest.to_string() => {
+        Some(pinned) if *pinned != digest.to_string() => {
             let message = format!(
-                "{}.digest is {wanted}, but the module has {digest}",
+                "{}.digest is {pinned}, but the module has {digest}",
                 declared.path()
             );
-            Err(Refusal::for_now("DigestMismatch", message))
+            Err(Refusal::temporary("DigestMismatch", message))
         }
         _ => Ok(()),
     }
 }
 
 /// Converts a fetch error into a refusal. A denial by a namespace policy also stops an earlier generation.
-fn not_fetched(error: &SourceError) -> Refusal {
+fn fetch_refusal(error: &SourceError) -> Refusal {
     let message = error.to_string();
     match error {
         SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
             Refusal::denied("PolicyDenied", message)
         }
-        _ => Refusal::for_now("ModuleNotFound", message),
+        _ => Refusal::temporary("ModuleNotFound", message),
     }
 }

@@ -13,8 +13,8 @@ pub(super) fn check_policy(
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
     let denied = |message: String| Refusal::denied("PolicyDenied", message);
-    if let Some(why) = &policy.denied {
-        return Err(denied(why.clone()));
+    if let Some(reason) = &policy.denied {
+        return Err(denied(reason.clone()));
     }
     configurator.service_account = policy
         .account_of(resource)

@@ -11,7 +11,7 @@ use kube::api::ApiResource;
 use kube::core::Selector;
 
 use super::check::{Checked, check};
-use super::load::{check_state, select, watched_kinds};
+use super::load::{check_state, select_namespaces, watched_kinds};
 use super::modules::ModuleLoader;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::SourcedParameters;
@@ -20,7 +20,7 @@ use crate::host::Shared;
 use crate::{declaration, resource};
 
 /// A Configurator that has passed the checks of the host, but does not run.
-pub(crate) struct Previewed {
+pub(crate) struct PreviewConfigurator {
     pub(crate) configurator: Arc<Configurator>,
     pub(crate) ceiling: Arc<Ceiling>,
     pub(crate) module: RunModule,
@@ -42,7 +42,7 @@ pub(crate) async fn load(
     declared: &resource::Configurator,
     stored: &resource::ConfiguratorSpec,
     module: Option<ModuleBytes>,
-) -> Result<Previewed, Refusal> {
+) -> Result<PreviewConfigurator, Refusal> {
     let flows = shared.flows.borrow().clone().unwrap_or_default();
     let Checked {
         mut configurator,
@@ -70,14 +70,14 @@ pub(crate) async fn load(
     }
     // Tolerate a failed read, because the previewed change may repair an unreadable source.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
-    configurator.modules = modules.further;
+    configurator.modules = modules.additional;
     // One request at a time gives a stable order. A fresh instance keeps assumed inputs away from real runs.
     configurator.concurrency = 1;
     configurator.limits.instance_calls = 1;
     let (resource, watched, _) = watched_kinds(shared, &configurator, &policy.ceiling).await?;
     check_state(&shared.client, &configurator, &resource).await?;
     let labels = Selector::try_from(declared.spec.watch.label_selector.clone());
-    Ok(Previewed {
+    Ok(PreviewConfigurator {
         has_other_module: status.is_some_and(|status| status.canary.is_some())
             || configurator
                 .machine
@@ -87,7 +87,8 @@ pub(crate) async fn load(
             .map(|parameters| parameters.secrets())
             .unwrap_or_default(),
         labels: labels.map_err(|error| Refusal::new("Invalid", error.to_string()))?,
-        namespaces: select(shared, declaration::namespace_selector(declared), &watched).await?,
+        namespaces: select_namespaces(shared, declaration::namespace_selector(declared), &watched)
+            .await?,
         configurator: Arc::new(configurator),
         ceiling: policy.ceiling.clone(),
         module: RunModule::new(&modules.main.digest().to_string(), modules.main),

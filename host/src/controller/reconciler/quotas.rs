@@ -45,12 +45,12 @@ pub(super) async fn check_objects(
     configurator: &Configurator,
     kind: &ApiResource,
 ) -> Result<(), Refusal> {
-    let Some(left) = policy.objects_left(&shared.quota_usage, resource) else {
+    let Some(remaining) = policy.remaining_objects(&shared.quota_usage, resource) else {
         return Ok(());
     };
     let key = resource.key();
     let client = acting_as(&shared.client, configurator.service_account.as_ref());
-    let api = objects::of(client, kind, &key.namespace);
+    let api = objects::api_for(client, kind, &key.namespace);
     let watch = &configurator.watch;
     let mut params = ListParams::default()
         .limit(PAGE_SIZE)
@@ -60,23 +60,23 @@ pub(super) async fn check_objects(
     let usage = &shared.quota_usage;
     loop {
         let page = api.list_metadata(&params).await.map_err(|error| {
-            Refusal::for_now(
+            Refusal::temporary(
                 "WatchFailed",
                 format!(
                     "the objects cannot be listed; the host retries: {}",
-                    objects::explained(&error)
+                    objects::describe_error(&error)
                 ),
             )
         })?;
         objects = objects.saturating_add(page.items.len() as u64);
-        if objects > left {
+        if objects > remaining {
             // Record the count, so that younger Configurators do not take the remaining quota.
             usage.set_objects(&key, &resource.metadata, objects);
             let quota = policy.quotas.objects.unwrap_or_default();
             return Err(Refusal::denied(
                 QUOTA_EXCEEDED,
                 format!(
-                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave {left}, and spec.watch selects more"
+                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave {remaining}, and spec.watch selects more"
                 ),
             ));
         }
@@ -92,7 +92,7 @@ pub(super) async fn check_objects(
 
 impl Reconciler {
     /// Updates and returns whether older Configurators use up the quota of Configurators.
-    pub(super) fn look_at_quota(&mut self, resource: &resource::Configurator) -> bool {
+    pub(super) fn update_quota_state(&mut self, resource: &resource::Configurator) -> bool {
         let usage = &self.shared.quota_usage;
         self.is_over_quota = self.policy.exceeds_configurators(usage, resource);
         self.is_over_quota
@@ -101,16 +101,18 @@ impl Reconciler {
     /// Returns whether the Configurator is running with more objects than the remaining quota allows. Returns false during a load, which
     /// checks the quota itself.
     pub(super) fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
-        let left = self.policy.objects_left(&self.shared.quota_usage, resource);
-        let has_more = left.is_some_and(|left| self.objects() > left);
+        let remaining = self
+            .policy
+            .remaining_objects(&self.shared.quota_usage, resource);
+        let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
         self.worker.is_some() && self.loading.is_none() && has_more
     }
 
     /// Returns the number of the Configurator's objects on all hosts.
     pub(super) fn objects(&self) -> u64 {
-        let own = self.known.report.counts.objects as u64;
+        let local = self.observed.report.counts.objects as u64;
         let others = self.status_reporter.others();
         let others = others.iter().map(|other| other.counts.objects);
-        others.fold(own, u64::saturating_add)
+        others.fold(local, u64::saturating_add)
     }
 }

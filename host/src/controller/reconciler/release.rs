@@ -26,21 +26,21 @@ use crate::resource::object_set::ObjectSet;
 /// The finalizer that delays the deletion of a Configurator until its finalizers are removed from all objects.
 const OWN_FINALIZER: &str = "configurator.dev/release";
 /// The delay before a failed removal of finalizers is retried.
-const RELEASE_AGAIN: Duration = Duration::from_secs(5);
+const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The time between two checks whether other hosts still run a Configurator that is being deleted.
-const OTHERS_AGAIN: Duration = Duration::from_secs(1);
+const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The time between two checks whether a Configurator that is being deleted still has sets.
-const SETS_AGAIN: Duration = Duration::from_secs(2);
+const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Reconciler {
     /// Removes the finalizers that an earlier generation placed, if the current one places none.
-    pub(super) async fn release_earlier(&mut self) {
+    pub(super) async fn release_stale_finalizers(&mut self) {
         let Some(kind) = self.kind_to_release.take() else {
             return;
         };
         let resource = self.desired.borrow().clone();
-        if !is_held(&resource) {
+        if !has_own_finalizer(&resource) {
             return;
         }
         if let Err(error) = self.release_objects(&resource, Some(*kind)).await {
@@ -61,11 +61,11 @@ impl Reconciler {
         if let Some(kind) = kind {
             let policy = self.shared.policies.of(&resource.key().namespace);
             let account = policy.account_of(resource).ok().flatten();
-            release_of_kind(&self.shared.client, account.as_ref(), &resource.key(), kind)
+            release_kind(&self.shared.client, account.as_ref(), &resource.key(), kind)
                 .await
                 .map_err(|fault| fault.to_string())?;
         }
-        unhold(&self.shared.client, resource)
+        remove_own_finalizer(&self.shared.client, resource)
             .await
             .map_err(|error| error.to_string())
     }
@@ -75,15 +75,15 @@ impl Reconciler {
         let found = match remaining_set(&self.shared.client, resource).await {
             Ok(found) => found,
             Err(error) => {
-                let error = objects::explained(&error);
+                let error = objects::describe_error(&error);
                 tracing::warn!(configurator = %resource.key(), error, "the ObjectSets cannot be listed; the host retries");
-                self.look_again = Some(self.shared.clock.now().after(SETS_AGAIN));
+                self.recheck_at = Some(self.shared.clock.now().after(SETS_POLL_INTERVAL));
                 return true;
             }
         };
         if let Some(found) = &found {
             self.report_remaining_sets(resource, found);
-            self.look_again = Some(self.shared.clock.now().after(SETS_AGAIN));
+            self.recheck_at = Some(self.shared.clock.now().after(SETS_POLL_INTERVAL));
         }
         found.is_some()
     }
@@ -97,7 +97,7 @@ impl Reconciler {
             return;
         }
         let owner = &set.spec.owner;
-        let goes = match policy {
+        let condition = match policy {
             _ if resource.spec.sets.is_none() => {
                 "it stays until you restore spec.sets, and the sets are deleted"
             }
@@ -108,7 +108,7 @@ impl Reconciler {
             SetsDeletionSpec::Orphan => "it stays until the host has released their members",
         };
         let message = format!(
-            "the Configurator is being deleted and still has sets, such as the set of {owner}: {goes}"
+            "the Configurator is being deleted and still has sets, such as the set of {owner}: {condition}"
         );
         tracing::info!(configurator = %resource.key(), "{message}");
         let uid = resource.uid().unwrap_or_default();
@@ -122,20 +122,20 @@ impl Reconciler {
         if let Some(worker) = self.worker.take() {
             worker.stop().await;
         }
-        self.known.running = None;
-        self.rights.end();
+        self.observed.running = None;
+        self.rights.stop();
         self.reporter.publish(ReconcilerReport {
             is_bootstrapped: true,
             is_settled: false,
             has_stalled_poll: false,
         });
         self.status_reporter.remove_host_entry().await;
-        if !is_held(resource) {
+        if !has_own_finalizer(resource) {
             return;
         }
         // Another host may still place finalizers.
         if !self.status_reporter.is_status_writer() || !self.status_reporter.others().is_empty() {
-            self.look_again = Some(self.shared.clock.now().after(OTHERS_AGAIN));
+            self.recheck_at = Some(self.shared.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }
         let kind = match resource.spec.watch.group_version_kind() {
@@ -155,14 +155,14 @@ impl Reconciler {
                 error,
                 "the finalizers could not be removed; the host retries"
             );
-            self.look_again = Some(self.shared.clock.now().after(RELEASE_AGAIN));
+            self.recheck_at = Some(self.shared.clock.now().after(RELEASE_RETRY_DELAY));
         }
     }
 }
 
 /// Removes the finalizer as the Configurator's ServiceAccount, and falls back to the host's identity. When a namespace is deleted, the
 /// ServiceAccount can lose its rights first.
-async fn release_of_kind(
+async fn release_kind(
     host: &Client,
     account: Option<&ServiceAccount>,
     configurator: &ObjectRef,
@@ -181,21 +181,21 @@ async fn release_of_kind(
 }
 
 /// Returns whether the Configurator has the host's finalizer.
-pub(super) fn is_held(resource: &resource::Configurator) -> bool {
+pub(super) fn has_own_finalizer(resource: &resource::Configurator) -> bool {
     resource
         .finalizers()
         .iter()
         .any(|finalizer| finalizer == OWN_FINALIZER)
 }
 
-pub(super) async fn hold(client: &Client, key: &ObjectRef) -> Result<(), kube::Error> {
+pub(super) async fn add_own_finalizer(client: &Client, key: &ObjectRef) -> Result<(), kube::Error> {
     let kind = resource::kind_of(key);
     let body = json!({
         "apiVersion": kind.api_version,
         "kind": kind.kind,
         "metadata": {"name": key.name, "finalizers": [OWN_FINALIZER]},
     });
-    objects::of(client.clone(), &kind, &key.namespace)
+    objects::api_for(client.clone(), &kind, &key.namespace)
         .patch(
             &key.name,
             &PatchParams::apply(status::MANAGER).force(),
@@ -205,7 +205,10 @@ pub(super) async fn hold(client: &Client, key: &ObjectRef) -> Result<(), kube::E
         .map(drop)
 }
 
-async fn unhold(client: &Client, resource: &resource::Configurator) -> Result<(), kube::Error> {
+async fn remove_own_finalizer(
+    client: &Client,
+    resource: &resource::Configurator,
+) -> Result<(), kube::Error> {
     let key = resource.key();
     let remaining: Vec<&String> = resource
         .finalizers()
@@ -213,7 +216,7 @@ async fn unhold(client: &Client, resource: &resource::Configurator) -> Result<()
         .filter(|finalizer| *finalizer != OWN_FINALIZER)
         .collect();
     let body = json!({"metadata": {"uid": resource.uid(), "finalizers": remaining}});
-    let api = objects::of(client.clone(), &resource::kind_of(&key), &key.namespace);
+    let api = objects::api_for(client.clone(), &resource::kind_of(&key), &key.namespace);
     let params = PatchParams::default();
     match api.patch(&key.name, &params, &Patch::Merge(&body)).await {
         Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => Ok(()),

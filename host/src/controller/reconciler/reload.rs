@@ -19,7 +19,7 @@ use crate::observer::Notice;
 use crate::resource::{self, ModeStatus};
 
 /// The longest delay before the next check for a missing module or kind.
-const MAX_LOOK_AGAIN: Duration = Duration::from_secs(15);
+const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);
 
 /// The result of fetching and checking the module of a resource.
 pub(super) struct LoadResult {
@@ -32,13 +32,17 @@ pub(super) struct LoadResult {
 impl Reconciler {
     /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
-        self.asking = None;
+        self.source_poll = None;
         self.policy = self.shared.policies.of(&resource.key().namespace);
-        self.look_at_quota(resource);
+        self.update_quota_state(resource);
         let (shared, flows) = (self.shared.clone(), self.shared_flows());
         let resource = resource.clone();
         // A running worker already has the stable module, so it need not be fetched.
-        let before = self.known.stable.clone().filter(|_| self.worker.is_none());
+        let stable_digest = self
+            .observed
+            .stable
+            .clone()
+            .filter(|_| self.worker.is_none());
         let loading = async move {
             // The host sends no request on behalf of a Configurator that is not allowed to run.
             let checked = match check(&shared, &flows, &resource).await {
@@ -53,7 +57,7 @@ impl Reconciler {
             };
             let modules = &checked.policy.modules;
             let version = source::version(&*shared.modules, &resource.spec, modules).await;
-            let loaded = load(&shared, checked, &resource, before).await;
+            let loaded = load(&shared, checked, &resource, stable_digest).await;
             LoadResult {
                 resource,
                 version,
@@ -66,34 +70,34 @@ impl Reconciler {
 
     /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the result cannot run, the current worker
     /// continues, unless the refusal is a denial.
-    pub(super) async fn on_loaded(&mut self, arrived: LoadResult) {
+    pub(super) async fn on_loaded(&mut self, result: LoadResult) {
         let LoadResult {
             resource,
             version,
             loaded,
-        } = arrived;
+        } = result;
         let key = resource.key();
-        self.known.generation = resource.metadata.generation.unwrap_or_default();
-        self.known.mode = Some(match resource.spec.machine {
+        self.observed.generation = resource.metadata.generation.unwrap_or_default();
+        self.observed.mode = Some(match resource.spec.machine {
             None => ModeStatus::Chain,
             Some(_) => ModeStatus::Machine,
         });
         // A source that does not report versions is not polled.
-        self.ask_source = None;
+        self.poll_source_at = None;
         if !matches!(version, Ok(None)) {
-            self.ask_again();
+            self.schedule_source_poll();
         }
-        self.source = version.ok().flatten();
+        self.source_version = version.ok().flatten();
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
                 self.parameters = loaded.parameters.take();
                 self.failures = 0;
-                self.known.refusal = None;
+                self.observed.refusal = None;
                 // The version of a stored copy is unknown, so the module is fetched again as soon as the source responds.
-                if loaded.copied.is_some() {
-                    self.source = None;
+                if loaded.fallback_reason.is_some() {
+                    self.source_version = None;
                 }
-                self.report_source_error(loaded.copied.clone());
+                self.report_source_error(loaded.fallback_reason.clone());
                 self.roll_out(&resource, loaded).await;
             }
             Err(refusal) => {
@@ -101,8 +105,8 @@ impl Reconciler {
                     && let Some(worker) = self.worker.take()
                 {
                     worker.stop().await;
-                    self.known.running = None;
-                    self.rights.end();
+                    self.observed.running = None;
+                    self.rights.stop();
                 }
                 if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
                     let usage = &self.shared.quota_usage;
@@ -110,11 +114,12 @@ impl Reconciler {
                 }
                 if refusal.may_change {
                     self.failures = self.failures.saturating_add(1);
-                    let wait = Duration::from_secs(1 << self.failures.min(4)).min(MAX_LOOK_AGAIN);
+                    let wait =
+                        Duration::from_secs(1 << self.failures.min(4)).min(MAX_RECHECK_DELAY);
                     let wait = jittered(wait, self.shared.seed ^ u64::from(self.failures));
-                    self.look_again = Some(self.shared.clock.now().after(wait));
+                    self.recheck_at = Some(self.shared.clock.now().after(wait));
                 }
-                if self.known.refusal.as_ref() != Some(&refusal) {
+                if self.observed.refusal.as_ref() != Some(&refusal) {
                     let Refusal {
                         reason,
                         message,
@@ -132,7 +137,7 @@ impl Reconciler {
                             message: message.clone(),
                         }
                     };
-                    self.shared.observer.noticed(&key, &notice);
+                    self.shared.observer.on_notice(&key, &notice);
                     let uid = resource.uid().unwrap_or_default();
                     let subject = Subject::configurator(&key, &uid);
                     self.shared.publisher.publish(HostEvent::warning(
@@ -141,7 +146,7 @@ impl Reconciler {
                         message.clone(),
                     ));
                 }
-                self.known.refusal = Some(refusal);
+                self.observed.refusal = Some(refusal);
                 if self.worker.is_none() {
                     self.reporter.publish(ReconcilerReport {
                         is_bootstrapped: true,

@@ -4,7 +4,7 @@ use configurator_core::desired::marks::CONFIGURATOR;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
-use super::release::is_held;
+use super::release::has_own_finalizer;
 use crate::controller::status::Refusal;
 use crate::host::Shared;
 use crate::objects;
@@ -17,7 +17,7 @@ pub(super) async fn remaining_set(
     resource: &resource::Configurator,
 ) -> Result<Option<ObjectSet>, kube::Error> {
     // A Configurator gets its finalizer before its first set.
-    if !is_held(resource) {
+    if !has_own_finalizer(resource) {
         return Ok(None);
     }
     let api: Api<ObjectSet> = match resource.key().namespace.as_str() {
@@ -25,10 +25,10 @@ pub(super) async fn remaining_set(
         namespace => Api::namespaced(client.clone(), namespace),
     };
     let uid = resource.uid().unwrap_or_default();
-    let its = ListParams::default()
+    let params = ListParams::default()
         .labels(&format!("{CONFIGURATOR}={uid}"))
         .limit(1);
-    match api.list(&its).await {
+    match api.list(&params).await {
         Ok(found) => Ok(found.items.into_iter().next()),
         // A host that is not set up for sets may lack both the kind and the right to list it.
         Err(kube::Error::Api(status))
@@ -51,15 +51,15 @@ pub(super) async fn check_sets(
     }
     let found = remaining_set(&shared.client, resource).await;
     let found = found.map_err(|error| {
-        let error = objects::explained(&error);
-        Refusal::for_now(
+        let error = objects::describe_error(&error);
+        Refusal::temporary(
             "SetsUnknown",
             format!("the ObjectSets cannot be listed; the host retries: {error}"),
         )
     })?;
     match found {
         None => Ok(()),
-        Some(set) => Err(Refusal::for_now(
+        Some(set) => Err(Refusal::temporary(
             "SetsRemain",
             format!(
                 "`spec.sets` is missing, and the Configurator still has sets, such as the set of {}: restore it until their owners are deleted, or have abandoned their sets",

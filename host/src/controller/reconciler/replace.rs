@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use configurator_core::configurator::{Configurator, DeletionBy};
+use configurator_core::configurator::{Configurator, DeletionDetection};
 
 use super::Reconciler;
 use super::load::{Loaded, recorder};
-use super::release::hold;
+use super::release::add_own_finalizer;
 use crate::controller::driver::RunContext;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
@@ -26,7 +26,7 @@ use crate::suspect_requests::SuspectRequests;
 
 impl Reconciler {
     /// Returns whether the running Configurator differs from `loaded` at most in its module.
-    pub(super) fn is_of_same(&self, loaded: &Loaded) -> bool {
+    pub(super) fn is_same_except_module(&self, loaded: &Loaded) -> bool {
         let Some(worker) = &self.worker else {
             return false;
         };
@@ -57,13 +57,13 @@ impl Reconciler {
         let key = configurator.key.clone();
         let digest = module.digest().to_string();
         let shared = &self.shared;
-        let by_finalizer = configurator.deletion.by == DeletionBy::Finalizer;
-        if by_finalizer && let Err(error) = hold(&shared.client, &key).await {
+        let by_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
+        if by_finalizer && let Err(error) = add_own_finalizer(&shared.client, &key).await {
             tracing::warn!(configurator = %key, %error, "cannot add the finalizer to the Configurator");
         }
         self.kind_to_release = (!by_finalizer).then(|| Box::new(resource.clone()));
         if shared.shards.is_none() {
-            self.release_earlier().await;
+            self.release_stale_finalizers().await;
         }
         let shared = &self.shared;
         let ledger = needs_ledger(&configurator)
@@ -97,16 +97,16 @@ impl Reconciler {
             shared.state_key.clone(),
         );
         let recorder = recorder(shared, &configurator);
-        let earlier = PinnedModules::new(shared, &self.desired.borrow(), recorder.clone());
-        let rolled_back = self.known.rolled_back.as_ref();
+        let pinned_modules = PinnedModules::new(shared, &self.desired.borrow(), recorder.clone());
+        let rolled_back = self.observed.rolled_back.as_ref();
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {
-            machine: store.map(|store| Arc::new(MachineContext::new(store, earlier))),
+            machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
             guest: shared.guest.clone(),
             call_mode: shared.call_mode.clone(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
             executor: shared.executor.clone(),
-            answers: shared.answers.clone(),
+            responses: shared.response_budget.clone(),
             suspects: SuspectRequests::new(configurator.concurrency),
             clock: shared.clock.clone(),
             client: client.clone(),
@@ -126,15 +126,15 @@ impl Reconciler {
             observer: shared.observer.clone(),
             metrics: shared.metrics.clone(),
         });
-        let before = self.known.stable.replace(digest.clone());
+        let before = self.observed.stable.replace(digest.clone());
         if before.as_ref().is_some_and(|before| *before != digest) {
-            self.known.previous = before;
+            self.observed.previous = before;
         }
-        self.known.running = Some((configurator.generation, digest.clone()));
-        self.known.is_suspended = configurator.suspend;
-        self.known.report = WorkerReport::default();
+        self.observed.running = Some((configurator.generation, digest.clone()));
+        self.observed.is_suspended = configurator.suspend;
+        self.observed.report = WorkerReport::default();
         if self.shared.unreviewed.as_ref() != Some(&configurator.key) {
-            self.rights.begin(configurator.clone(), watched);
+            self.rights.start(configurator.clone(), watched);
         }
         self.reporter.publish(ReconcilerReport::default());
         tracing::info!(
@@ -167,6 +167,6 @@ impl Reconciler {
         }));
         self.shared
             .observer
-            .noticed(&key, &Notice::Started { digest, objects: 0 });
+            .on_notice(&key, &Notice::Started { digest, objects: 0 });
     }
 }

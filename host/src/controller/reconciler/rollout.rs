@@ -9,7 +9,7 @@ use kube::ResourceExt as _;
 
 use super::Reconciler;
 use super::handlers::check_handlers;
-use super::load::{Loaded, without_before};
+use super::load::{Loaded, predecessor_missing};
 use crate::controller::canary::{self, Canary, CanaryEnd};
 use crate::controller::status::Refusal;
 use crate::events::{HostEvent, Subject};
@@ -17,7 +17,7 @@ use crate::observer::Notice;
 use crate::resource::{self, RolledBackStatus};
 
 /// The time between two decisions about a canary.
-const DECIDE_AGAIN: Duration = Duration::from_secs(1);
+const DECISION_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Reconciler {
     /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module fits the current Configurator.
@@ -52,10 +52,15 @@ impl Reconciler {
         };
         let stable = before.filter(fits);
         let candidate = candidate.to_string();
-        let is_bad = |rolled_back: &RolledBackStatus| rolled_back.digest == candidate;
-        if stable.is_none() && self.known.rolled_back.as_ref().is_some_and(is_bad) {
-            let why = "no known module has the handlers that the Configurator names";
-            return Err(without_before(resource, &candidate, "was rolled back", why));
+        let is_candidate = |rolled_back: &RolledBackStatus| rolled_back.digest == candidate;
+        if stable.is_none() && self.observed.rolled_back.as_ref().is_some_and(is_candidate) {
+            let reason = "no known module has the handlers that the Configurator names";
+            return Err(predecessor_missing(
+                resource,
+                &candidate,
+                "was rolled back",
+                reason,
+            ));
         }
         loaded.stable = stable;
         Ok(loaded)
@@ -64,7 +69,7 @@ impl Reconciler {
     /// Runs the loaded module for all objects at once, or as a canary if the rollout specifies one.
     pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: Loaded) {
         let candidate = loaded.module.clone();
-        let is_same = self.is_of_same(&loaded);
+        let is_same = self.is_same_except_module(&loaded);
         self.promoted = None;
         let (Some(policy), Some(stable)) = (canary::policy(resource), loaded.stable.take()) else {
             self.end_canary(None);
@@ -75,22 +80,22 @@ impl Reconciler {
         };
         if is_same {
             let digest = stable.digest().to_string();
-            self.known.running = Some((loaded.configurator.generation, digest));
+            self.observed.running = Some((loaded.configurator.generation, digest));
         } else {
             self.canary = None;
             loaded.module = stable;
             self.replace(loaded).await;
         }
         let digest = candidate.digest().to_string();
-        let is_bad = |rolled_back: &RolledBackStatus| rolled_back.digest == digest;
-        if self.known.rolled_back.as_ref().is_some_and(is_bad) {
+        let is_candidate = |rolled_back: &RolledBackStatus| rolled_back.digest == digest;
+        if self.observed.rolled_back.as_ref().is_some_and(is_candidate) {
             return;
         }
-        let is_it = |canary: &&mut Canary| {
+        let is_same_canary = |canary: &&mut Canary| {
             canary.candidate.digest() == candidate.digest()
                 && canary.policy.fraction == policy.fraction
         };
-        match self.canary.as_mut().filter(is_it) {
+        match self.canary.as_mut().filter(is_same_canary) {
             Some(canary) => canary.policy = policy,
             None => self.start_canary(policy, candidate),
         }
@@ -106,7 +111,7 @@ impl Reconciler {
         let canary = Canary {
             candidate,
             policy,
-            since: now,
+            started_at: now,
         };
         let digest = canary.candidate.digest().to_string();
         let percent = policy.fraction.percent();
@@ -122,25 +127,25 @@ impl Reconciler {
             message,
         });
         let notice = Notice::CanaryStarted { digest, percent };
-        self.shared.observer.noticed(key, &notice);
-        let own = canary.host_status(RunCounts::default(), None);
-        let progress = canary::progress(&own, &self.status_reporter.others());
-        self.known.rolled_back = None;
-        self.known.canary = Some(canary.status(progress, now));
-        self.known.own_canary = Some(own);
+        self.shared.observer.on_notice(key, &notice);
+        let local = canary.host_status(RunCounts::default(), None);
+        let progress = canary::progress(&local, &self.status_reporter.others());
+        self.observed.rolled_back = None;
+        self.observed.canary = Some(canary.status(progress, now));
+        self.observed.local_canary = Some(local);
         self.canary = Some(canary);
-        self.decide_at = Some(now.after(DECIDE_AGAIN));
+        self.decide_at = Some(now.after(DECISION_INTERVAL));
         self.status_reporter.schedule_write();
     }
 
     /// Ends the canary, if there is one. `rolled_back` holds the reason if it was rolled back.
     fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
-        self.known.canary = None;
-        self.known.own_canary = None;
-        self.known.rolled_back = rolled_back;
+        self.observed.canary = None;
+        self.observed.local_canary = None;
+        self.observed.rolled_back = rolled_back;
         self.decide_at = None;
         if self.canary.take().is_some()
-            && self.known.rolled_back.is_some()
+            && self.observed.rolled_back.is_some()
             && let Some(worker) = &mut self.worker
         {
             worker.roll_back();
@@ -157,14 +162,14 @@ impl Reconciler {
         };
         let now = self.shared.clock.now();
         let digest = canary.candidate.digest().to_string();
-        let own = canary.host_status(
+        let local = canary.host_status(
             worker.rollout.canary_runs(&digest),
-            self.known.report.canary.as_ref(),
+            self.observed.report.canary.as_ref(),
         );
         let others = self.status_reporter.others();
-        let progress = canary::progress(&own, &others);
+        let progress = canary::progress(&local, &others);
         let status = canary.status(progress, now);
-        let decide = || match canary.policy.decide(progress, canary.since, now) {
+        let decide = || match canary.policy.decide(progress, canary.started_at, now) {
             CanaryDecision::Wait => None,
             CanaryDecision::Promote => Some(CanaryEnd::Promote),
             CanaryDecision::RollBack => {
@@ -179,10 +184,11 @@ impl Reconciler {
                 .flatten()
         }) {
             None => {
-                self.decide_at = Some(now.after(DECIDE_AGAIN));
-                let known = (Some(status), Some(own));
-                if (&self.known.canary, &self.known.own_canary) != (&known.0, &known.1) {
-                    (self.known.canary, self.known.own_canary) = known;
+                self.decide_at = Some(now.after(DECISION_INTERVAL));
+                let current = (Some(status), Some(local));
+                if (&self.observed.canary, &self.observed.local_canary) != (&current.0, &current.1)
+                {
+                    (self.observed.canary, self.observed.local_canary) = current;
                     self.status_reporter.schedule_write();
                 }
             }
@@ -215,8 +221,8 @@ impl Reconciler {
     }
 
     fn running_generation(&self) -> i64 {
-        let running = self.known.running.as_ref();
-        running.map_or(self.known.generation, |(generation, _)| *generation)
+        let running = self.observed.running.as_ref();
+        running.map_or(self.observed.generation, |(generation, _)| *generation)
     }
 
     /// Rolls the canary back.
@@ -229,15 +235,15 @@ impl Reconciler {
         let event = HostEvent::warning(subject, "ModuleRolledBack", message.clone());
         self.shared.publisher.publish(event);
         let notice = Notice::RolledBack { digest, message };
-        self.shared.observer.noticed(&key, &notice);
+        self.shared.observer.on_notice(&key, &notice);
         self.end_canary(Some(rolled_back));
     }
 
     /// Makes this module the stable one. New runs use it.
     fn swap(&mut self, generation: i64, module: Arc<Module>) {
         let digest = module.digest().to_string();
-        self.known.running = Some((generation, digest.clone()));
-        self.known.stable = Some(digest.clone());
+        self.observed.running = Some((generation, digest.clone()));
+        self.observed.stable = Some(digest.clone());
         let Some(worker) = &mut self.worker else {
             return;
         };
@@ -249,7 +255,7 @@ impl Reconciler {
         if before == digest {
             return;
         }
-        self.known.previous = Some(before.clone());
+        self.observed.previous = Some(before.clone());
         let (key, uid) = (&worker.configurator.key, &worker.configurator.uid);
         tracing::info!(
             configurator = %key,
@@ -261,7 +267,7 @@ impl Reconciler {
             before: before.clone(),
             digest: digest.clone(),
         };
-        self.shared.observer.noticed(key, &notice);
+        self.shared.observer.on_notice(key, &notice);
         let subject = Subject::configurator(key, uid);
         let message = format!("new runs use {digest} instead of {before}");
         self.shared.publisher.publish(HostEvent {

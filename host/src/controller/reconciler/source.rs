@@ -23,22 +23,22 @@ pub(super) async fn version(
 
 impl Reconciler {
     /// Polls the source for a change since the last fetch.
-    pub(super) fn ask_source(&mut self) {
-        self.ask_source = None;
+    pub(super) fn poll_source(&mut self) {
+        self.poll_source_at = None;
         let resource = self.desired.borrow().clone();
         if resource.metadata.deletion_timestamp.is_some() || self.loading.is_some() {
             return;
         }
         let modules = self.shared.modules.clone();
         let policy = self.policy.clone();
-        let asked = async move { version(&*modules, &resource.spec, &policy.modules).await };
-        self.asking = Some(asked.boxed());
+        let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
+        self.source_poll = Some(polling.boxed());
     }
 
-    pub(super) fn on_version(&mut self, answered: Result<Option<String>, SourceError>) {
-        self.ask_again();
-        match answered {
-            Ok(now) if now == self.source => {
+    pub(super) fn on_version(&mut self, result: Result<Option<String>, SourceError>) {
+        self.schedule_source_poll();
+        match result {
+            Ok(version) if version == self.source_version => {
                 self.report_source_error(None);
             }
             Ok(_) => {
@@ -50,7 +50,7 @@ impl Reconciler {
         }
     }
 
-    pub(super) fn ask_again(&mut self) {
+    pub(super) fn schedule_source_poll(&mut self) {
         let resource = self.desired.borrow().clone();
         // Use the longest interval, so that a file module does not make the host poll the registry of another module every second.
         let intervals = resource
@@ -58,16 +58,16 @@ impl Reconciler {
             .all_modules()
             .map(|module| self.shared.modules.interval(module.spec));
         let interval = intervals.max().unwrap_or_default();
-        self.ask_source = Some(self.shared.clock.now().after(interval));
+        self.poll_source_at = Some(self.shared.clock.now().after(interval));
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.
     pub(super) fn report_source_error(&mut self, source_error: Option<String>) {
-        if self.known.old_module == source_error {
+        if self.observed.source_error == source_error {
             return;
         }
         if let Some(message) = &source_error
-            && self.known.old_module.is_none()
+            && self.observed.source_error.is_none()
         {
             let resource = self.desired.borrow().clone();
             let key = resource.key();
@@ -77,7 +77,7 @@ impl Reconciler {
             let event = HostEvent::warning(subject, "ModuleSourceUnavailable", message.clone());
             self.shared.publisher.publish(event);
         }
-        self.known.old_module = source_error;
+        self.observed.source_error = source_error;
         self.status_reporter.schedule_write();
     }
 }

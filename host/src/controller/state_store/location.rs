@@ -1,19 +1,19 @@
 //! Reads and writes a state at its declared location: the status, a ConfigMap or the config store.
 
-use configurator_core::configurator::StatePlace;
+use configurator_core::configurator::StateLocation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
 use serde_json::{Map, Value, json};
 
-use super::{Saved, StateHandle, StateStore};
-use crate::controller::commands::namespace_beside;
+use super::{SaveOutcome, StateHandle, StateStore};
+use crate::controller::commands::companion_namespace;
 use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 
 /// The retry limit for a write that conflicts with another write to the object.
-const CONFLICTS: usize = 10;
+const MAX_CONFLICTS: usize = 10;
 
 /// The parts of a stored state.
 #[derive(Default)]
@@ -31,21 +31,21 @@ impl StateStore {
         uid: &str,
         object: &Value,
     ) -> Result<StoredParts, Fault> {
-        match &self.place {
-            StatePlace::Status { .. } => Ok(stored_parts_of(&self.place, object)),
-            StatePlace::ConfigMap => {
+        match &self.location {
+            StateLocation::Status { .. } => Ok(stored_parts_of(&self.location, object)),
+            StateLocation::ConfigMap => {
                 let name = config_map_name(&self.configurator, uid);
-                let what = format!(
+                let description = format!(
                     "the ConfigMap {}/{name}, which has the state",
-                    namespace_beside(&key.namespace)
+                    companion_namespace(&key.namespace)
                 );
                 let map = objects::get_json::<Value>(&self.config_maps(key), &name).await;
-                let map = map.map_err(|error| fault_of(&what, false, &error))?;
+                let map = map.map_err(|error| fault_of(&description, false, &error))?;
                 Ok(map
-                    .map(|map| stored_parts_of(&self.place, &map))
+                    .map(|map| stored_parts_of(&self.location, &map))
                     .unwrap_or_default())
             }
-            StatePlace::ConfigStore => {
+            StateLocation::ConfigStore => {
                 let Some(stored) = self.records.pointer(uid).await? else {
                     return Ok(StoredParts::default());
                 };
@@ -60,67 +60,69 @@ impl StateStore {
 
     pub(super) async fn write(
         &self,
-        held: &mut StateHandle,
+        handle: &mut StateHandle,
         phase: &str,
         nodes: Value,
         text: &str,
-    ) -> Result<Saved, Fault> {
-        let what = format!("the state of {}", held.key);
-        for _ in 0..CONFLICTS {
-            held.attempted = Some(text.to_owned());
-            match self.send(held, phase, &nodes, text).await {
-                Ok(carrier) => {
-                    held.version = objects::text(&carrier, "/metadata/resourceVersion").to_owned();
-                    if let StatePlace::Status { .. } = self.place {
-                        held.object = carrier;
+    ) -> Result<SaveOutcome, Fault> {
+        let description = format!("the state of {}", handle.key);
+        for _ in 0..MAX_CONFLICTS {
+            handle.attempted = Some(text.to_owned());
+            match self.send(handle, phase, &nodes, text).await {
+                Ok(container) => {
+                    handle.version =
+                        objects::text(&container, "/metadata/resourceVersion").to_owned();
+                    if let StateLocation::Status { .. } = self.location {
+                        handle.object = container;
                     }
-                    return Ok(Saved::Stored);
+                    return Ok(SaveOutcome::Stored);
                 }
                 Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
-                    return Ok(Saved::Gone);
+                    return Ok(SaveOutcome::Gone);
                 }
                 Err(kube::Error::Api(status)) if status.code == 409 => {
-                    let Some(object) = self.object(&held.key, &held.uid).await? else {
-                        return Ok(Saved::Gone);
+                    let Some(object) = self.object(&handle.key, &handle.uid).await? else {
+                        return Ok(SaveOutcome::Gone);
                     };
-                    let parts = self.read_parts(&held.key, &held.uid, &object).await?;
-                    held.object = object;
-                    held.version = parts.version;
+                    let parts = self.read_parts(&handle.key, &handle.uid, &object).await?;
+                    handle.object = object;
+                    handle.version = parts.version;
                     if parts.memento.as_deref() == Some(text) {
-                        return Ok(Saved::Stored);
+                        return Ok(SaveOutcome::Stored);
                     }
-                    let is_own = parts.memento == held.stored || parts.memento == held.attempted;
+                    let is_own =
+                        parts.memento == handle.stored || parts.memento == handle.attempted;
                     if !is_own {
-                        return Ok(Saved::Foreign);
+                        return Ok(SaveOutcome::Conflict);
                     }
                 }
-                Err(error) => return Err(fault_of(&what, true, &error)),
+                Err(error) => return Err(fault_of(&description, true, &error)),
             }
         }
-        let message = format!("{what}: another writer keeps changing the object");
+        let message = format!("{description}: another writer keeps changing the object");
         Err(Fault::new(FaultKind::ResourceConflict, message))
     }
 
     async fn send(
         &self,
-        held: &StateHandle,
+        handle: &StateHandle,
         phase: &str,
         nodes: &Value,
         text: &str,
     ) -> Result<Value, kube::Error> {
         let params = PatchParams::apply(&field_manager::of_states(&self.configurator)).force();
         let mut metadata = Map::new();
-        if !held.version.is_empty() {
-            metadata.insert("resourceVersion".into(), held.version.clone().into());
+        if !handle.version.is_empty() {
+            metadata.insert("resourceVersion".into(), handle.version.clone().into());
         }
-        match &self.place {
-            StatePlace::Status {
+        match &self.location {
+            StateLocation::Status {
                 phase: phase_path,
                 state,
                 memento,
             } => {
-                metadata.insert("name".into(), held.key.name.clone().into());
-                metadata.insert("uid".into(), held.uid.clone().into());
+                metadata.insert("name".into(), handle.key.name.clone().into());
+                metadata.insert("uid".into(), handle.uid.clone().into());
                 let mut body = json!({
                     "apiVersion": self.resource.api_version,
                     "kind": self.resource.kind,
@@ -129,17 +131,18 @@ impl StateStore {
                 put(&mut body, phase_path, phase.into());
                 put(&mut body, state, nodes.clone());
                 put(&mut body, memento, text.into());
-                let api = objects::of(self.client.clone(), &self.resource, &held.key.namespace);
-                objects::apply_status(&api, &held.key.name, &params, &body).await
+                let api =
+                    objects::api_for(self.client.clone(), &self.resource, &handle.key.namespace);
+                objects::apply_status(&api, &handle.key.name, &params, &body).await
             }
-            StatePlace::ConfigMap | StatePlace::ConfigStore => {
-                let name = config_map_name(&self.configurator, &held.uid);
+            StateLocation::ConfigMap | StateLocation::ConfigStore => {
+                let name = config_map_name(&self.configurator, &handle.uid);
                 metadata.insert("name".into(), name.clone().into());
                 let owner = json!({
                     "apiVersion": self.resource.api_version,
                     "kind": self.resource.kind,
-                    "name": held.key.name,
-                    "uid": held.uid,
+                    "name": handle.key.name,
+                    "uid": handle.uid,
                 });
                 metadata.insert("ownerReferences".into(), json!([owner]));
                 let body = json!({
@@ -148,14 +151,18 @@ impl StateStore {
                     "metadata": metadata,
                     "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
                 });
-                objects::apply_json(&self.config_maps(&held.key), &name, &params, &body).await
+                objects::apply_json(&self.config_maps(&handle.key), &name, &params, &body).await
             }
         }
     }
 
     fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {
         let kind = ApiResource::erase::<k8s_openapi::api::core::v1::ConfigMap>(&());
-        Api::namespaced_with(self.client.clone(), namespace_beside(&key.namespace), &kind)
+        Api::namespaced_with(
+            self.client.clone(),
+            companion_namespace(&key.namespace),
+            &kind,
+        )
     }
 }
 
@@ -169,21 +176,21 @@ pub fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
     format!("{kind}-{}-{uid}", configurator.name)
 }
 
-pub(super) fn stored_parts_of(place: &StatePlace, carrier: &Value) -> StoredParts {
-    let version = objects::text(carrier, "/metadata/resourceVersion").to_owned();
-    match place {
-        StatePlace::Status {
+pub(super) fn stored_parts_of(location: &StateLocation, container: &Value) -> StoredParts {
+    let version = objects::text(container, "/metadata/resourceVersion").to_owned();
+    match location {
+        StateLocation::Status {
             phase,
             state,
             memento,
         } => StoredParts {
             version,
-            phase: text_of(at(carrier, phase)),
-            nodes: at(carrier, state).cloned(),
-            memento: text_of(at(carrier, memento)),
+            phase: text_of(value_at(container, phase)),
+            nodes: value_at(container, state).cloned(),
+            memento: text_of(value_at(container, memento)),
         },
-        StatePlace::ConfigMap => {
-            let field = |name: &str| text_of(carrier.get("data").and_then(|data| data.get(name)));
+        StateLocation::ConfigMap => {
+            let field = |name: &str| text_of(container.get("data").and_then(|data| data.get(name)));
             StoredParts {
                 version,
                 phase: field("phase"),
@@ -191,7 +198,7 @@ pub(super) fn stored_parts_of(place: &StatePlace, carrier: &Value) -> StoredPart
                 memento: field("memento"),
             }
         }
-        StatePlace::ConfigStore => StoredParts::default(),
+        StateLocation::ConfigStore => StoredParts::default(),
     }
 }
 
@@ -199,22 +206,22 @@ fn text_of(value: Option<&Value>) -> Option<String> {
     value.and_then(Value::as_str).map(str::to_owned)
 }
 
-pub(super) fn at<'v>(object: &'v Value, path: &[String]) -> Option<&'v Value> {
+pub(super) fn value_at<'v>(object: &'v Value, path: &[String]) -> Option<&'v Value> {
     path.iter().try_fold(object, |value, name| value.get(name))
 }
 
-pub(super) fn at_mut<'v>(object: &'v mut Value, path: &[String]) -> Option<&'v mut Value> {
+pub(super) fn value_at_mut<'v>(object: &'v mut Value, path: &[String]) -> Option<&'v mut Value> {
     path.iter()
         .try_fold(object, |value, name| value.get_mut(name))
 }
 
 fn put(object: &mut Value, path: &[String], value: Value) {
-    let mut place = object;
+    let mut target = object;
     for name in path {
-        if !place.is_object() {
-            *place = json!({});
+        if !target.is_object() {
+            *target = json!({});
         }
-        place = &mut place[name.as_str()];
+        target = &mut target[name.as_str()];
     }
-    *place = value;
+    *target = value;
 }

@@ -1,6 +1,6 @@
 //! The text format of a stored memento, and the check that a state follows the recorded state.
 
-use configurator_core::configurator::StatePlace;
+use configurator_core::configurator::StateLocation;
 use configurator_core::document::Document;
 use configurator_core::machine::memento::Memento;
 use configurator_core::machine::state::State;
@@ -10,19 +10,19 @@ use super::location::stored_parts_of;
 use crate::controller::state_records::Entry;
 
 /// The format version of the memento text.
-pub(super) const FORM: &str = "2";
+pub(super) const FORMAT_VERSION: &str = "2";
 
 /// Returns the state in an object or its ConfigMap without verifying who wrote it. Use this only for inspection.
 ///
 /// # Errors
 /// Fails if the content is not a valid state, or if the state is kept in the config store.
-pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
-    let stored_parts = stored_parts_of(place, carrier);
+pub fn read_unverified(location: &StateLocation, container: &Value) -> Result<State, String> {
+    let stored_parts = stored_parts_of(location, container);
     let Some(text) = stored_parts.memento else {
         return Ok(State::default());
     };
     let (_, _, _, engine) =
-        parts(&text).ok_or("its memento was not written by a host of this version")?;
+        split_memento(&text).ok_or("its memento was not written by a host of this version")?;
     if engine.is_empty() {
         return Err("it is so large that it is kept in the config store".to_owned());
     }
@@ -36,7 +36,7 @@ pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, Str
 }
 
 /// Returns the fields that a seal covers.
-pub(super) fn sealed<'a>(
+pub(super) fn sealed_fields<'a>(
     base: &'a str,
     uid: &'a str,
     revision: &'a str,
@@ -44,20 +44,29 @@ pub(super) fn sealed<'a>(
     nodes: &'a Document,
     engine: &'a str,
 ) -> [&'a [u8]; 7] {
-    [FORM, base, uid, revision, phase, nodes.as_str(), engine].map(str::as_bytes)
+    [
+        FORMAT_VERSION,
+        base,
+        uid,
+        revision,
+        phase,
+        nodes.as_str(),
+        engine,
+    ]
+    .map(str::as_bytes)
 }
 
 /// Splits a memento text into revision, base, seal and engine part.
-pub(super) fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
+pub(super) fn split_memento(text: &str) -> Option<(u64, &str, &str, &str)> {
     let mut fields = text.splitn(5, '.');
-    let form = fields.next()?;
+    let version = fields.next()?;
     let revision = fields.next()?.parse().ok()?;
     let (base, seal, engine) = (fields.next()?, fields.next()?, fields.next()?);
-    (form == FORM).then_some((revision, base, seal, engine))
+    (version == FORMAT_VERSION).then_some((revision, base, seal, engine))
 }
 
 /// Checks that a sealed state is the recorded state or a successor of it. Otherwise returns the reason for rejecting it.
-pub(super) fn follows(
+pub(super) fn check_successor(
     recorded: Option<&Entry>,
     revision: u64,
     base: &str,
@@ -95,8 +104,8 @@ mod tests {
             namespace: "shop".into(),
             name: "web".into(),
         };
-        let begun = Entry::begin(&object, 0).unwrap();
-        let recorded = begun.follow(7, "seal-7");
+        let initial = Entry::initial(&object, 0).unwrap();
+        let recorded = initial.successor(7, "seal-7");
         let states = [
             ("recorded", 7, "seal-4", "seal-7"),
             ("later", 8, "seal-7", "seal-8"),
@@ -105,11 +114,11 @@ mod tests {
             ("of another branch", 7, "seal-4", "other"),
             ("later, of another branch", 9, "seal-4", "seal-9"),
         ];
-        let verdicts = states.map(|(what, revision, base, seal)| {
-            let follows = follows(Some(&recorded), revision, base, seal);
+        let verdicts = states.map(|(case, revision, base, seal)| {
+            let result = check_successor(Some(&recorded), revision, base, seal);
             format!(
-                "{what}: {}\n",
-                follows.err().as_deref().unwrap_or("accepted")
+                "{case}: {}\n",
+                result.err().as_deref().unwrap_or("accepted")
             )
         });
         expect![[r#"
@@ -121,8 +130,8 @@ mod tests {
             later, of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
         "#]]
         .assert_eq(&verdicts.concat());
-        assert!(follows(Some(&begun), 1, begun.seal(), "seal-1").is_ok());
-        assert!(follows(Some(&begun), 1, "", "seal-1").is_err());
-        assert!(follows(None, 1, "", "seal-1").is_err());
+        assert!(check_successor(Some(&initial), 1, initial.seal(), "seal-1").is_ok());
+        assert!(check_successor(Some(&initial), 1, "", "seal-1").is_err());
+        assert!(check_successor(None, 1, "", "seal-1").is_err());
     }
 }

@@ -7,7 +7,7 @@ use super::conditions;
 use crate::resource::ConfiguratorStatus;
 
 /// A compact summary of a published status. It suffices to detect a changed status and to preserve the transition times of the conditions.
-pub struct Published {
+pub struct PublishedStatus {
     digest: String,
     transitions: Box<[Transition]>,
 }
@@ -19,7 +19,7 @@ pub struct Transition {
     since: Time,
 }
 
-impl Published {
+impl PublishedStatus {
     /// Summarizes a status.
     #[must_use]
     pub fn new(status: &ConfiguratorStatus) -> Self {
@@ -31,7 +31,7 @@ impl Published {
 
     /// Returns whether `status` equals the published status.
     #[must_use]
-    pub fn is(&self, status: &ConfiguratorStatus) -> bool {
+    pub fn matches(&self, status: &ConfiguratorStatus) -> bool {
         self.digest == digest(status)
     }
 
@@ -47,8 +47,8 @@ impl Transition {
     pub(super) fn of<'a>(all: &'a [Self], condition: &str, status: &str) -> Option<&'a Time> {
         let found = all
             .iter()
-            .find(|one| one.condition == condition && one.status == status);
-        found.map(|one| &one.since)
+            .find(|item| item.condition == condition && item.status == status);
+        found.map(|item| &item.since)
     }
 }
 
@@ -56,11 +56,11 @@ impl Transition {
 #[must_use]
 pub fn transitions(status: &ConfiguratorStatus) -> Box<[Transition]> {
     const STATUSES: [&str; 3] = ["True", "False", "Unknown"];
-    let same = |all: &[&'static str], text: &str| all.iter().copied().find(|one| *one == text);
+    let intern = |all: &[&'static str], text: &str| all.iter().copied().find(|item| *item == text);
     let transitions = status.conditions.iter().filter_map(|condition| {
         Some(Transition {
-            condition: same(&conditions::ALL, &condition.type_)?,
-            status: same(&STATUSES, &condition.status)?,
+            condition: intern(&conditions::ALL, &condition.type_)?,
+            status: intern(&STATUSES, &condition.status)?,
             since: condition.last_transition_time.clone(),
         })
     });

@@ -5,16 +5,16 @@ use super::*;
 /// Returns the state that [kstatus](https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md) derives from the
 /// conditions, as `kubectl wait`, Flux and Argo CD show it.
 fn kstatus(conditions: &[Condition]) -> &'static str {
-    let is = |name: &str, status: &str| {
+    let has_status = |name: &str, status: &str| {
         conditions
             .iter()
             .any(|condition| condition.type_ == name && condition.status == status)
     };
-    if is(conditions::RECONCILING, "True") {
+    if has_status(conditions::RECONCILING, "True") {
         "InProgress"
-    } else if is(conditions::STALLED, "True") {
+    } else if has_status(conditions::STALLED, "True") {
         "Failed"
-    } else if is(conditions::READY, "True") {
+    } else if has_status(conditions::READY, "True") {
         "Current"
     } else {
         "InProgress"
@@ -26,11 +26,14 @@ fn argo_cd(conditions: &[Condition], is_suspended: bool) -> &'static str {
     if is_suspended {
         return "Suspended";
     }
-    let of = |name: &str| {
+    let condition_status = |name: &str| {
         let found = conditions.iter().find(|condition| condition.type_ == name);
         found.map_or("", |condition| condition.status.as_str())
     };
-    match (of(conditions::READY), of(conditions::RECONCILING)) {
+    match (
+        condition_status(conditions::READY),
+        condition_status(conditions::RECONCILING),
+    ) {
         ("Unknown", "True") => "Progressing",
         ("True", _) => "Healthy",
         _ => "Degraded",
@@ -38,10 +41,10 @@ fn argo_cd(conditions: &[Condition], is_suspended: bool) -> &'static str {
 }
 
 #[track_caller]
-fn check(known: ObservedState, expected: Expect) {
-    let is_suspended = known.is_suspended;
-    let status = status_of(&known, &[], &[], Timestamp::default());
-    let shown = status.conditions.iter().filter(|condition| {
+fn check(state: ObservedState, expected: Expect) {
+    let is_suspended = state.is_suspended;
+    let status = status_of(&state, &[], &[], Timestamp::default());
+    let selected = status.conditions.iter().filter(|condition| {
         let name = condition.type_.as_str();
         [
             conditions::READY,
@@ -50,7 +53,7 @@ fn check(known: ObservedState, expected: Expect) {
         ]
         .contains(&name)
     });
-    let lines: Vec<String> = shown
+    let lines: Vec<String> = selected
         .map(|condition| {
             let Condition {
                 type_,
@@ -72,13 +75,13 @@ fn check(known: ObservedState, expected: Expect) {
 }
 
 fn running() -> ObservedState {
-    let mut known = ObservedState {
+    let mut state = ObservedState {
         generation: 1,
         running: Some((1, "sha256:1".into())),
         ..ObservedState::default()
     };
-    known.report.is_listed = true;
-    known
+    state.report.is_listed = true;
+    state
 }
 
 fn refusal(may_change: bool) -> Refusal {
@@ -91,7 +94,7 @@ fn refusal(may_change: bool) -> Refusal {
 }
 
 #[test]
-fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
+fn the_newest_generation_is_ready_reconciling_or_stalled() {
     check(
         ObservedState::default(),
         expect![[r#"
@@ -110,10 +113,10 @@ fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
             Stalled False AsExpected: 
         "#]],
     );
-    let mut known = running();
-    known.report.is_listed = false;
+    let mut state = running();
+    state.report.is_listed = false;
     check(
-        known,
+        state,
         expect![[r#"
             InProgress, Progressing
             Ready Unknown Listing: the watched objects are being listed
@@ -144,13 +147,13 @@ fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
             Stalled True ModuleNotFound: there is no a.wasm
         "#]],
     );
-    let nothing = ObservedState {
+    let not_running = ObservedState {
         refusal: Some(refusal(false)),
         running: None,
         ..running()
     };
     check(
-        nothing,
+        not_running,
         expect![[r#"
             Failed, Degraded
             Ready False ModuleNotFound: there is no a.wasm
@@ -161,18 +164,18 @@ fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
 }
 
 #[test]
-fn what_others_deny_is_stalled() {
+fn a_denied_configurator_is_stalled() {
     let denied = Refusal {
         is_denial: true,
         ..refusal(true)
     };
-    let known = ObservedState {
+    let state = ObservedState {
         refusal: Some(denied),
         running: None,
         ..running()
     };
     check(
-        known,
+        state,
         expect![[r#"
         Failed, Degraded
         Ready False ModuleNotFound: there is no a.wasm
@@ -184,12 +187,12 @@ fn what_others_deny_is_stalled() {
 
 #[test]
 fn a_suspended_configurator_is_not_ready() {
-    let known = ObservedState {
+    let state = ObservedState {
         is_suspended: true,
         ..running()
     };
     check(
-        known,
+        state,
         expect![[r#"
             InProgress, Suspended
             Ready False Suspended: spec.suspend is true: no new runs start
@@ -200,13 +203,13 @@ fn a_suspended_configurator_is_not_ready() {
 }
 
 #[test]
-fn a_refused_module_of_the_generation_that_runs_leaves_it_ready() {
-    let known = ObservedState {
+fn the_running_generation_stays_ready_when_its_new_module_is_refused() {
+    let state = ObservedState {
         refusal: Some(refusal(false)),
         ..running()
     };
     check(
-        known,
+        state,
         expect![[r#"
             Current, Healthy
             Ready True Running: runs start when objects change
@@ -217,7 +220,7 @@ fn a_refused_module_of_the_generation_that_runs_leaves_it_ready() {
 }
 
 #[test]
-fn lists_of_objects_have_a_largest_number_and_size() {
+fn object_lists_are_limited_in_length_and_size() {
     let failure = |number: usize, message: &str| FailureStatus {
         namespace: String::new(),
         name: format!("object-{number}"),
@@ -233,38 +236,38 @@ fn lists_of_objects_have_a_largest_number_and_size() {
         let last = failures.last().map(|failure| failure.name.clone());
         (failures.len(), first.unwrap(), last.unwrap())
     };
-    let mut known = running();
-    known.report.failures = (0..30).map(|number| failure(number, "")).collect();
+    let mut state = running();
+    state.report.failures = (0..30).map(|number| failure(number, "")).collect();
     let mut other = host_status(&running(), "other", 1, 2);
     other.failures = (30..60).map(|number| failure(number, "")).collect();
-    let status = status_of(&known, &[other], &[], Timestamp::default());
+    let status = status_of(&state, &[other], &[], Timestamp::default());
     assert_eq!(
         names(status.failures),
         (50, "object-10".into(), "object-59".into())
     );
 
     let long = "é".repeat(1024);
-    known.report.failures = (0..50).map(|number| failure(number, &long)).collect();
-    let status = status_of(&known, &[], &[], Timestamp::default());
+    state.report.failures = (0..50).map(|number| failure(number, &long)).collect();
+    let status = status_of(&state, &[], &[], Timestamp::default());
     assert!(serde_json::to_vec(&status.failures).unwrap().len() < MAX_LIST_SIZE + 100);
     assert_eq!(
         names(status.failures),
         (30, "object-20".into(), "object-49".into())
     );
-    let of_many = host_status(&known, "one", 1, 64);
+    let one_of_many_hosts = host_status(&state, "one", 1, 64);
     assert_eq!(
-        names(of_many.failures),
+        names(one_of_many_hosts.failures),
         (1, "object-49".into(), "object-49".into())
     );
 }
 
 #[test]
-fn a_condition_keeps_its_time_while_its_status_stays() {
+fn a_condition_keeps_its_transition_time_while_its_status_is_unchanged() {
     let second = |seconds: i64| Timestamp::from_millis(seconds * 1000);
-    let mut known = running();
-    let published = Published::new(&status_of(&known, &[], &[], second(1)));
-    known.is_suspended = true;
-    let status = status_of(&known, &[], published.transitions(), second(2));
+    let mut state = running();
+    let published = PublishedStatus::new(&status_of(&state, &[], &[], second(1)));
+    state.is_suspended = true;
+    let status = status_of(&state, &[], published.transitions(), second(2));
     let since = |name: &str| {
         let mut conditions = status.conditions.iter();
         let found = conditions.find(|condition| condition.type_ == name);
@@ -272,6 +275,6 @@ fn a_condition_keeps_its_time_while_its_status_stays() {
     };
     assert_eq!(since(conditions::READY), 2);
     assert_eq!(since(conditions::MODULE_LOADED), 1);
-    assert!(!published.is(&status));
-    assert!(Published::new(&status).is(&status));
+    assert!(!published.matches(&status));
+    assert!(PublishedStatus::new(&status).matches(&status));
 }

@@ -6,17 +6,17 @@ use futures::StreamExt;
 use kube::ResourceExt as _;
 use kube::runtime::watcher::Event;
 
-use super::{OrderStream, Worker, WorkerParts};
+use super::{CommandStream, Worker, WorkerParts};
 use crate::controller::commands::{
     self, CLUSTER_NAMESPACE, CommandEvent, CommandRef, CommandTask, PendingCommand,
 };
 use crate::controller::inbox::Wake;
-use crate::controller::pending::{Expired, Kept};
+use crate::controller::pending::{EnqueueOutcome, Expired};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 
 /// Lists and then watches the Commands, if the Configurator has a machine.
-pub(super) fn orders(parts: &WorkerParts) -> OrderStream {
+pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
     if parts.context.machine.is_none() {
         return futures::stream::pending().boxed();
     }
@@ -24,23 +24,24 @@ pub(super) fn orders(parts: &WorkerParts) -> OrderStream {
         (true, watch) => watch.namespaces.clone(),
         (false, _) => vec![CLUSTER_NAMESPACE.to_owned()],
     };
-    commands::watched(&parts.host_client, &namespaces, parts.seed).boxed()
+    commands::watch_commands(&parts.host_client, &namespaces, parts.seed).boxed()
 }
 
 impl Worker {
     pub(super) async fn on_command_event(&mut self, (scope, event): CommandEvent) {
         match event {
-            Ok(Event::Init) => self.pending.list(&scope),
-            Ok(Event::InitDone) => self.pending.listed(&scope),
+            Ok(Event::Init) => self.pending.start_listing(&scope),
+            Ok(Event::InitDone) => self.pending.finish_listing(&scope),
             Ok(Event::Delete(command)) => {
                 self.pending.remove(&command.uid().unwrap_or_default());
             }
             Ok(Event::InitApply(command) | Event::Apply(command)) => {
-                self.pending.see(&scope, &command.uid().unwrap_or_default());
+                self.pending
+                    .record_listed(&scope, &command.uid().unwrap_or_default());
                 self.on_command(&command).await;
             }
             Err(error) => {
-                let error = objects::explained(&error);
+                let error = objects::describe_error(&error);
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,
                     error,
@@ -56,50 +57,55 @@ impl Worker {
         let target_uid = commands::target_uid(command);
         // Until the target's uid is known, the Command's own uid determines which host handles it.
         if commands::configurator_of(command) != self.parts.configurator.key
-            || !self.has(target_uid.unwrap_or(&uid))
+            || !self.is_responsible_for(target_uid.unwrap_or(&uid))
         {
             return;
         }
         let now = self.now();
         if let Some(finished) = commands::finished(command) {
             let (key, at) = (objects::key_of(command), finished.time.unwrap_or(now));
-            return self.pending.finished(key, uid, at, finished.ttl);
+            return self.pending.record_finished(key, uid, at, finished.ttl);
         }
         let command_ref = CommandRef {
             key: objects::key_of(command),
-            is_verified: self.parts.requesters.are_verified(command).await,
+            is_verified: self.parts.requesters.is_verified(command).await,
             uid,
         };
-        if let Err(why) = self.check_target(&command.spec.target) {
-            return self.refuse(command_ref, why);
+        if let Err(reason) = self.check_target(&command.spec.target) {
+            return self.refuse(command_ref, reason);
         }
         let Some(target_uid) = target_uid else {
             let target = self.target_of(command);
             let version = command.resource_version().unwrap_or_default();
-            return self
-                .errands
-                .push(CommandTask::LookUp(command_ref, version, target));
+            return self.command_tasks.push(CommandTask::ResolveTarget(
+                command_ref,
+                version,
+                target,
+            ));
         };
         let target = self.target_of(command);
-        let Some(command) = commands::read(command, command_ref, target, target_uid) else {
+        let Some(command) = commands::parse(command, command_ref, target, target_uid) else {
             return;
         };
-        if self.is_known(&command) && self.is_listed && self.unlisted == 0 {
-            self.pending.remove(&command.own.uid);
+        if self.is_known(&command) && self.is_listed && self.pending_listings == 0 {
+            self.pending.remove(&command.reference.uid);
             let PendingCommand {
-                own, target, order, ..
+                reference: own,
+                target,
+                order,
+                ..
             } = command;
             return self.wake_machine(&target, Wake::Command(own, order)).await;
         }
-        match self.pending.keep(command.clone(), now) {
-            Kept::Known => {}
-            Kept::New => self.ask(&command),
-            Kept::Full => {
-                let most = self.pending.limits().max_pending;
-                let why = format!(
-                    "{most} Commands of the Configurator wait for objects that it does not select; delete some, or raise the host's setting max_pending_commands"
+        match self.pending.enqueue(command.clone(), now) {
+            EnqueueOutcome::Duplicate => {}
+            EnqueueOutcome::New => self.check_target_exists(&command),
+            EnqueueOutcome::Full => {
+                let max_pending = self.pending.limits().max_pending;
+                let reason = format!(
+                    "{max_pending} Commands of the Configurator wait for objects that it does not select; delete some, or raise the host's setting max_pending_commands"
                 );
-                self.refuse(command.own, why);
+                self.refuse(command.reference, reason);
             }
         }
     }
@@ -140,10 +146,10 @@ impl Worker {
     }
 
     /// Checks whether the target of a Command exists, but only after all objects are listed.
-    fn ask(&mut self, command: &PendingCommand) {
-        if self.is_listed && self.unlisted == 0 {
-            self.errands.push(CommandTask::Ask(
-                command.own.uid.clone(),
+    fn check_target_exists(&mut self, command: &PendingCommand) {
+        if self.is_listed && self.pending_listings == 0 {
+            self.command_tasks.push(CommandTask::CheckTarget(
+                command.reference.uid.clone(),
                 command.target.clone(),
                 command.target_uid.clone(),
             ));
@@ -151,7 +157,7 @@ impl Worker {
     }
 
     /// Handles the result of the check whether a Command's target exists.
-    pub(super) fn on_asked(&mut self, command: &str, exists: bool) {
+    pub(super) fn on_target_checked(&mut self, command: &str, exists: bool) {
         if !exists {
             if let Some(pending) = self.pending.remove(command) {
                 self.refuse_without_object(pending);
@@ -161,12 +167,12 @@ impl Worker {
         if let Some(pending) = self.pending.get_mut(command)
             && !std::mem::replace(&mut pending.is_reported_pending, true)
         {
-            let why = format!(
+            let reason = format!(
                 "the Configurator does not select the {} {}; the Command waits until it does",
                 self.parts.resource.kind, pending.target
             );
-            self.errands
-                .push(CommandTask::Wait(pending.own.clone(), why));
+            self.command_tasks
+                .push(CommandTask::MarkPending(pending.reference.clone(), reason));
         }
     }
 
@@ -178,7 +184,7 @@ impl Worker {
         for command in self.pending.take(key) {
             match self.is_known(&command) {
                 true => {
-                    self.wake_machine(key, Wake::Command(command.own, command.order))
+                    self.wake_machine(key, Wake::Command(command.reference, command.order))
                         .await;
                 }
                 false => self.refuse_without_object(command),
@@ -195,35 +201,38 @@ impl Worker {
             };
             match self.is_known(&command) {
                 true => self.deliver(&command.target).await,
-                false => self.ask(&command),
+                false => self.check_target_exists(&command),
             }
         }
     }
 
     fn refuse_without_object(&mut self, command: PendingCommand) {
-        let why = format!(
+        let reason = format!(
             "there is no {} {} with the uid {}",
             self.parts.resource.kind, command.target, command.target_uid
         );
-        self.refuse(command.own, why);
+        self.refuse(command.reference, reason);
     }
 
-    fn refuse(&mut self, command: CommandRef, why: String) {
-        self.errands.push(CommandTask::Refuse(command, why));
+    fn refuse(&mut self, command: CommandRef, reason: String) {
+        self.command_tasks
+            .push(CommandTask::Refuse(command, reason));
     }
 
     /// Deletes expired finished Commands, and refuses expired pending ones.
     pub(super) fn expire(&mut self, now: Timestamp) {
         for expired in self.pending.expire(now) {
             match expired {
-                Expired::Finished(key, uid) => self.errands.push(CommandTask::Delete(key, uid)),
+                Expired::Finished(key, uid) => {
+                    self.command_tasks.push(CommandTask::Delete(key, uid))
+                }
                 Expired::Pending(command) => {
-                    let why = format!(
+                    let reason = format!(
                         "the Configurator has not selected {} within {:?}",
                         command.target,
                         self.pending.limits().ttl
                     );
-                    self.refuse(command.own, why);
+                    self.refuse(command.reference, reason);
                 }
             }
         }

@@ -9,17 +9,17 @@ use configurator_core::request::ObjectRef;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
 
-use super::commands::orders;
-use super::handle::Renewal;
-use super::{EndedRun, ObjectStream, OrderStream, RelatedStream, ScopedEvent, Worker};
-use crate::clock::until;
-use crate::controller::awaited::Awaited;
+use super::commands::command_stream;
+use super::handle::ModuleChange;
+use super::{CommandStream, EndedRun, ObjectStream, RelatedStream, ScopedEvent, Worker};
+use crate::clock::sleep_until;
+use crate::controller::awaited::AwaitedWatches;
 use crate::controller::call_mode::CallMode;
 use crate::controller::commands::CommandEvent;
 use crate::controller::inbox::Wake;
-use crate::controller::places::PlaceEvent;
 use crate::controller::related::RelatedChanges;
 use crate::controller::round_robin::RoundRobin;
+use crate::controller::slots::SlotEvent;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
 use crate::shards::changed;
 use crate::tasks::if_some;
@@ -37,11 +37,11 @@ pub(super) enum WorkerEvent<E> {
     /// A retry of every permanently failed object was requested.
     Retry,
     /// The reconciler has changed the module or the canary for future runs.
-    Renewals(Vec<Renewal>),
+    ModuleChanges(Vec<ModuleChange>),
     /// Runs have lent or taken back their slots.
-    Places(Vec<PlaceEvent>),
+    Slots(Vec<SlotEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
-    Asked(String, bool),
+    TargetChecked(String, bool),
     /// A run has ended.
     Ended(E),
     /// A watch of the watched objects has an event.
@@ -49,7 +49,7 @@ pub(super) enum WorkerEvent<E> {
     /// Related objects have changed.
     Related(RelatedChanges),
     /// The watch of Commands has an event.
-    Order(Box<CommandEvent>),
+    Command(Box<CommandEvent>),
     /// An object that this machine waits for has changed.
     Awaited(ObjectRef, Seen),
     /// A watch of members of sets has an event.
@@ -65,8 +65,8 @@ struct Watches<'a> {
     streams: &'a mut SelectAll<ObjectStream>,
     related: Option<&'a mut RelatedStream>,
     /// `None` while the worker accepts no more Commands.
-    orders: Option<&'a mut OrderStream>,
-    awaited: Option<&'a mut Awaited>,
+    command_events: Option<&'a mut CommandStream>,
+    awaited: Option<&'a mut AwaitedWatches>,
     member_watches: Option<&'a mut MemberWatches>,
 }
 
@@ -80,12 +80,12 @@ impl Worker {
             report_due,
         ];
         let next = next.into_iter().flatten().min();
-        let deadline = until(self.parts.context.clock.clone(), next);
-        let takes_commands = !self.errands.is_full();
+        let deadline = sleep_until(self.parts.context.clock.clone(), next);
+        let takes_commands = !self.command_tasks.is_full();
         let watches = Watches {
             streams: &mut self.streams,
             related: self.related.as_mut(),
-            orders: takes_commands.then_some(&mut self.orders),
+            command_events: takes_commands.then_some(&mut self.command_events),
             awaited: self.awaited.as_deref_mut(),
             member_watches: self.member_watches.as_deref_mut(),
         };
@@ -99,11 +99,11 @@ impl Worker {
         let namespaces = pin!(if_some(namespaces.map(|selected| selected.changed())));
         let unavailable = pin!(self.unavailable.changed());
         let retry = pin!(self.retry.notified());
-        let renewals = pin!(self.renewals.next());
-        let places = pin!(self.lending.next());
-        let kinds = pin!(if_some(sets.map(Sets::wanted)));
-        let asked = pin!(self.errands.next());
-        let event = pin!(next_event(&mut self.turns, &mut self.runs, watches));
+        let module_changes = pin!(self.module_changes.next());
+        let slots = pin!(self.slot_events.next());
+        let kinds = pin!(if_some(sets.map(Sets::kinds_changed)));
+        let target_checked = pin!(self.command_tasks.next());
+        let event = pin!(next_event(&mut self.round_robin, &mut self.runs, watches));
         tokio::select! {
             biased;
             () = stop, if !is_draining => Some(WorkerEvent::Stop),
@@ -114,26 +114,26 @@ impl Worker {
                 Err(_) => WorkerEvent::Stop,
             }),
             () = retry => Some(WorkerEvent::Retry),
-            renewals = renewals => Some(WorkerEvent::Renewals(renewals)),
-            events = places => Some(WorkerEvent::Places(events)),
+            module_changes = module_changes => Some(WorkerEvent::ModuleChanges(module_changes)),
+            events = slots => Some(WorkerEvent::Slots(events)),
             () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
             }
-            (command, exists) = asked, if !is_draining => Some(WorkerEvent::Asked(command, exists)),
+            (command, exists) = target_checked, if !is_draining => Some(WorkerEvent::TargetChecked(command, exists)),
             event = event => Some(event),
             () = deadline => None,
         }
     }
 
-    pub(super) async fn on(&mut self, worker_event: WorkerEvent<EndedRun>) {
+    pub(super) async fn handle(&mut self, worker_event: WorkerEvent<EndedRun>) {
         match worker_event {
             WorkerEvent::Stop => self.stop.cancel(),
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
-                    self.share(&claim).await;
+                    self.sync_shards(&claim).await;
                     // List the Commands again, because those for another host's objects were skipped.
-                    self.orders = orders(&self.parts);
+                    self.command_events = command_stream(&self.parts);
                 }
             }
             // Objects that are no longer selected are missing from the new listing, so they count as deleted.
@@ -142,22 +142,22 @@ impl Worker {
             WorkerEvent::Retry => {
                 let now = self.now();
                 let actions = self.queue.retry_failed(now);
-                self.act(actions).await;
+                self.execute(actions).await;
             }
-            WorkerEvent::Renewals(renewals) => {
-                for renewal in renewals {
-                    self.on_renewal(renewal).await;
+            WorkerEvent::ModuleChanges(module_changes) => {
+                for change in module_changes {
+                    self.on_module_change(change).await;
                 }
             }
-            WorkerEvent::Places(events) => self.on_places(events).await,
-            WorkerEvent::Asked(command, exists) => self.on_asked(&command, exists),
+            WorkerEvent::Slots(events) => self.on_slot_events(events).await,
+            WorkerEvent::TargetChecked(command, exists) => self.on_target_checked(&command, exists),
             WorkerEvent::Ended(ended) => self.on_ended(ended).await,
             WorkerEvent::Object(event) => {
                 let (scope, event) = *event;
                 self.on_event(&scope, event).await;
             }
             WorkerEvent::Related(changes) => self.on_related(changes).await,
-            WorkerEvent::Order(event) => self.on_command_event(*event).await,
+            WorkerEvent::Command(event) => self.on_command_event(*event).await,
             WorkerEvent::Awaited(machine, seen) => {
                 self.wake_machine(&machine, Wake::Changed(seen)).await
             }
@@ -180,7 +180,7 @@ impl Worker {
                 else {
                     return;
                 };
-                for owner in watches.take_in(*event, sets, now) {
+                for owner in watches.apply_batch(*event, sets, now) {
                     self.on_members(owner).await;
                 }
             }
@@ -191,7 +191,7 @@ impl Worker {
 /// Returns the next event. Runs and watches are polled in turn. With many short runs, some run has always just ended, which would otherwise
 /// hide all changes and deletions until the queue is empty.
 async fn next_event<E>(
-    turns: &mut RoundRobin,
+    round_robin: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
     mut watches: Option<Watches<'_>>,
 ) -> WorkerEvent<E> {
@@ -209,11 +209,11 @@ async fn next_event<E>(
         let Watches {
             streams,
             related,
-            orders,
+            command_events: orders,
             awaited,
             member_watches,
         } = watches;
-        turns.poll(
+        round_robin.poll(
             context,
             [
                 &mut |context| item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
@@ -228,8 +228,8 @@ async fn next_event<E>(
                     None => Poll::Pending,
                 },
                 &mut |context| match orders {
-                    Some(orders) => item(orders.poll_next_unpin(context))
-                        .map(|event| WorkerEvent::Order(Box::new(event))),
+                    Some(command_events) => item(command_events.poll_next_unpin(context))
+                        .map(|event| WorkerEvent::Command(Box::new(event))),
                     None => Poll::Pending,
                 },
                 &mut |context| match awaited {
@@ -271,36 +271,36 @@ mod tests {
             std::future::pending::<Result<Response<Body>, Infallible>>().await
         });
         let silent = Client::new(silent, "default");
-        let mut awaited = Awaited::new(silent.clone(), 0);
+        let mut awaited = AwaitedWatches::new(silent.clone(), 0);
         let options = WatchOptions {
             configurator: "uid".to_owned(),
-            is_wide: true,
+            spans_namespaces: true,
             max_watches: 1,
             interval: Duration::from_secs(1),
             clock: Arc::new(crate::clock::SystemClock),
             seed: 0,
         };
         let mut member_watches = MemberWatches::new(silent, options);
-        let mut turns = RoundRobin::default();
+        let mut round_robin = RoundRobin::default();
         let mut runs = stream::repeat(());
         let events = stream::iter([Event::Init, Event::InitDone]);
         let mut streams = SelectAll::new();
         streams.push(events.map(|event| (String::new(), Ok(event))).boxed());
-        let mut orders = stream::iter([(String::new(), Ok(Event::Init))]).boxed();
+        let mut command_events = stream::iter([(String::new(), Ok(Event::Init))]).boxed();
         let mut seen = Vec::new();
         for _ in 0..7 {
             let watches = Watches {
                 streams: &mut streams,
                 related: None,
-                orders: Some(&mut orders),
+                command_events: Some(&mut command_events),
                 awaited: Some(&mut awaited),
                 member_watches: Some(&mut member_watches),
             };
-            let worker_event = next_event(&mut turns, &mut runs, Some(watches)).await;
+            let worker_event = next_event(&mut round_robin, &mut runs, Some(watches)).await;
             seen.push(match worker_event {
                 WorkerEvent::Ended(()) => "run",
                 WorkerEvent::Object(_) => "object",
-                WorkerEvent::Order(_) => "Command",
+                WorkerEvent::Command(_) => "Command",
                 WorkerEvent::Awaited(..) => "awaited",
                 _ => "other",
             });

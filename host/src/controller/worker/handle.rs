@@ -15,7 +15,7 @@ use crate::controller::mailbox::Mailbox;
 use crate::controller::rollout::Rollout;
 
 /// A change of the modules of a Configurator.
-pub(super) enum Renewal {
+pub(super) enum ModuleChange {
     /// Makes this module the stable module for all objects.
     Swap(Arc<Module>),
     /// Starts a canary for these objects.
@@ -23,19 +23,23 @@ pub(super) enum Renewal {
     /// Rolls the canary back.
     RollBack,
     /// The modules of the selected objects were already changed. The fraction, if set, is the one that the canary handles.
-    Done(Selection, Option<Fraction>),
+    Applied(Selection, Option<Fraction>),
 }
 
-impl Renewal {
+impl ModuleChange {
     /// Changes the modules. Returns the objects whose module changed, and the fraction that the canary now handles.
     pub(super) fn apply(self, rollout: &Rollout) -> (Selection, Option<Fraction>) {
         let canary = rollout.canary();
         match self {
             Self::Swap(module) => {
-                let is_it = |other: &Arc<Module>| other.digest() == module.digest();
+                let is_same_module = |other: &Arc<Module>| other.digest() == module.digest();
                 let changed = match canary {
-                    Some((fraction, canary)) if is_it(&canary) => Selection::Outside(fraction),
-                    Some((fraction, _)) if is_it(&rollout.stable()) => Selection::Within(fraction),
+                    Some((fraction, canary)) if is_same_module(&canary) => {
+                        Selection::Outside(fraction)
+                    }
+                    Some((fraction, _)) if is_same_module(&rollout.stable()) => {
+                        Selection::Within(fraction)
+                    }
                     _ => Selection::All,
                 };
                 rollout.swap(module);
@@ -48,7 +52,7 @@ impl Renewal {
                 let changed = Selection::Within(fraction.larger(before));
                 (changed, Some(fraction))
             }
-            Self::Done(changed, canary) => (changed, canary),
+            Self::Applied(changed, canary) => (changed, canary),
             Self::RollBack => {
                 rollout.roll_back();
                 let changed =
@@ -94,7 +98,7 @@ pub struct WorkerHandle {
     pub(super) stable: Arc<Module>,
     pub(super) has_canary: bool,
     pub(super) is_machine: bool,
-    pub(super) renewals: Arc<Mailbox<Renewal>>,
+    pub(super) module_changes: Arc<Mailbox<ModuleChange>>,
     pub(super) task: JoinHandle<Option<()>>,
 }
 
@@ -114,32 +118,32 @@ impl WorkerHandle {
     pub fn swap(&mut self, module: Arc<Module>) {
         self.stable = module.clone();
         self.has_canary = false;
-        self.renew(Renewal::Swap(module));
+        self.change_module(ModuleChange::Swap(module));
     }
 
     /// Starts a canary. Works like [`swap`](Self::swap), but only for these objects.
     pub fn start_canary(&mut self, fraction: Fraction, module: Arc<Module>) {
         self.has_canary = true;
-        self.renew(Renewal::StartCanary(fraction, module));
+        self.change_module(ModuleChange::StartCanary(fraction, module));
     }
 
     /// Rolls the canary back. Each of its objects gets one more run, with the stable module.
     pub fn roll_back(&mut self) {
         if std::mem::take(&mut self.has_canary) {
-            self.renew(Renewal::RollBack);
+            self.change_module(ModuleChange::RollBack);
         }
     }
 
-    fn renew(&self, renewal: Renewal) {
+    fn change_module(&self, change: ModuleChange) {
         // In a machine, apply the change now. Each new entry chooses its own module and is not repeated.
-        let renewal = match self.is_machine {
+        let change = match self.is_machine {
             true => {
-                let (changed, canary) = renewal.apply(&self.rollout);
-                Renewal::Done(changed, canary)
+                let (changed, canary) = change.apply(&self.rollout);
+                ModuleChange::Applied(changed, canary)
             }
-            false => renewal,
+            false => change,
         };
-        self.renewals.post(renewal);
+        self.module_changes.post(change);
     }
 
     /// Returns the module of all objects that the canary does not handle.

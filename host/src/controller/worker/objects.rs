@@ -35,7 +35,7 @@ impl Worker {
         let selectors = (&*watch.label_selector, &*watch.field_selector);
         self.streams = self.streams(&self.parts.resource, self.parts.is_namespaced, selectors);
         self.related = self.related_changes();
-        self.unlisted = self.streams.len();
+        self.pending_listings = self.streams.len();
     }
 
     pub(super) fn stop_watching(&mut self) {
@@ -44,16 +44,16 @@ impl Worker {
     }
 
     /// Takes over the objects of gained shards, and releases the objects of lost shards.
-    pub(super) async fn share(&mut self, claim: &ConfiguratorClaim) {
+    pub(super) async fn sync_shards(&mut self, claim: &ConfiguratorClaim) {
         let held = claim.held();
-        let before = std::mem::replace(&mut self.held, held.clone());
+        let before = std::mem::replace(&mut self.held_shards, held.clone());
         if before.difference(&held).next().is_some() {
-            let is_released = |uid: &str| !held.contains(&claim.of(uid));
+            let is_released = |uid: &str| !held.contains(&claim.shard_of(uid));
             if let Some(ledger) = &self.parts.context.ledger {
                 ledger.release_objects(is_released);
             }
             if let Some(finalizer) = &self.parts.context.finalizer {
-                finalizer.release_objects(is_released);
+                finalizer.forget_objects(is_released);
             }
             if let Some(sets) = &self.parts.context.sets {
                 sets.release_owners(is_released);
@@ -62,11 +62,11 @@ impl Worker {
             self.pending.retain(|uid| !is_released(uid));
             let now = self.now();
             let actions = self.queue.release_objects(is_released, now);
-            self.act(actions).await;
+            self.execute(actions).await;
         }
         if held.is_empty() {
             self.stop_watching();
-            self.unlisted = 0;
+            self.pending_listings = 0;
         } else if held.difference(&before).next().is_some() {
             // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list().await;
@@ -84,9 +84,9 @@ impl Worker {
     }
 
     /// Returns whether this host is responsible for the object with this uid.
-    pub(super) fn has(&self, uid: &str) -> bool {
+    pub(super) fn is_responsible_for(&self, uid: &str) -> bool {
         let claim = self.parts.claim.as_ref();
-        claim.is_none_or(|claim| self.held.contains(&claim.of(uid)))
+        claim.is_none_or(|claim| self.held_shards.contains(&claim.shard_of(uid)))
     }
 
     /// Watches the related kinds. Returns `None` if the Configurator has no related kinds.
@@ -115,7 +115,7 @@ impl Worker {
         match changes {
             Ok(affected) => {
                 let actions = self.queue.on_related(affected, self.now());
-                self.act(actions).await;
+                self.execute(actions).await;
             }
             Err(error) => tracing::warn!(
                 configurator = %self.parts.configurator.key,
@@ -154,12 +154,15 @@ impl Worker {
                 label_selector: labels.to_owned(),
                 field_selector: fields.to_owned(),
             };
-            let own = OwnWatch {
+            let own_watch = OwnWatch {
                 subject: Arc::new(subject),
                 api,
                 seed: self.parts.seed,
             };
-            let events = self.parts.object_watches.watch(own, &self.parts.tasks);
+            let events = self
+                .parts
+                .object_watches
+                .watch(own_watch, &self.parts.tasks);
             streams.push(events.map(move |event| (namespace.clone(), event)).boxed());
         }
         streams
@@ -187,21 +190,21 @@ impl Worker {
             return;
         }
         let now = self.now();
-        let mut shown = None;
-        let mut is_listing_over = false;
+        let mut observed_key = None;
+        let mut is_listing_complete = false;
         let actions = match event {
             Event::Init => {
                 self.queue.list(scope);
                 Vec::new()
             }
             Event::InitApply(object) => {
-                shown = Some(object.key());
+                observed_key = Some(object.key());
                 // Where hosts share objects, another host may have handled it before.
                 let is_known_new = self.is_listed && self.parts.claim.is_none();
                 self.observe(object, is_known_new.then_some(now))
             }
             Event::Apply(object) => {
-                shown = Some(object.key());
+                observed_key = Some(object.key());
                 self.observe(object, Some(now))
             }
             Event::Delete(object) => {
@@ -211,31 +214,31 @@ impl Worker {
                 self.queue.gone(&object.key(), object.uid(), now)
             }
             Event::InitDone => {
-                if self.unlisted == 0 {
+                if self.pending_listings == 0 {
                     self.recorded = self.read_recorded().await;
                 }
-                self.unlisted = self.unlisted.saturating_sub(1);
-                is_listing_over = self.unlisted == 0;
-                self.is_listed |= self.unlisted == 0;
+                self.pending_listings = self.pending_listings.saturating_sub(1);
+                is_listing_complete = self.pending_listings == 0;
+                self.is_listed |= self.pending_listings == 0;
                 // The last listing also covers the objects that were handled in namespaces that are no longer watched.
-                let is_last = self.unlisted == 0;
+                let is_last = self.pending_listings == 0;
                 let in_scope = |(key, _): &mut (ObjectRef, String)| {
                     is_last || scope.is_empty() || key.namespace == scope
                 };
                 let expected = self.recorded.extract_if(.., in_scope).collect();
                 self.queue
-                    .listed(scope, expected, self.unlisted == 0, self.now())
+                    .listed(scope, expected, self.pending_listings == 0, self.now())
             }
         };
-        self.act(actions).await;
-        if self.is_listed && self.unlisted == 0 {
+        self.execute(actions).await;
+        if self.is_listed && self.pending_listings == 0 {
             if !std::mem::replace(&mut self.has_swept, true) {
                 self.sweep().await;
             }
-            if let Some(key) = shown {
+            if let Some(key) = observed_key {
                 self.deliver(&key).await;
             }
-            if is_listing_over {
+            if is_listing_complete {
                 self.deliver_all().await;
             }
         }
@@ -243,16 +246,16 @@ impl Worker {
 
     /// Removes the stored records of objects that were deleted while no host was running.
     pub(super) async fn sweep(&mut self) {
-        let known = match cleanup::stored_objects(&self.parts.context).await {
-            Ok(known) => known,
+        let stored = match cleanup::stored_objects(&self.parts.context).await {
+            Ok(stored) => stored,
             Err(fault) => {
                 return tracing::warn!(%fault, "cannot list the objects that have stored data; the host cleans up after deleted objects at its next start");
             }
         };
-        let there = self.queue.uids();
-        let gone: Vec<(ObjectRef, String)> = known
+        let existing = self.queue.uids();
+        let gone: Vec<(ObjectRef, String)> = stored
             .into_iter()
-            .filter(|(_, uid)| self.has(uid) && !there.contains(uid.as_str()))
+            .filter(|(_, uid)| self.is_responsible_for(uid) && !existing.contains(uid.as_str()))
             .collect();
         if gone.is_empty() {
             return;
@@ -286,20 +289,20 @@ impl Worker {
         object: LazyObject,
         appeared: Option<Timestamp>,
     ) -> Vec<Action<PausedWork>> {
-        if !self.has(object.uid()) {
+        if !self.is_responsible_for(object.uid()) {
             let now = self.now();
             return self.queue.displaced(&object.key(), object.uid(), now);
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
-        if self.parts.configurator.ending().is_some() && !object.has_finalizer(&finalizer) {
+        if self.parts.configurator.teardown().is_some() && !object.has_finalizer(&finalizer) {
             // Without the finalizer, the object has no set.
             let now = self.now();
             return self.queue.displaced(&object.key(), object.uid(), now);
         }
-        if let Some(placed) = &self.parts.context.finalizer
+        if let Some(tracker) = &self.parts.context.finalizer
             && object.has_finalizer(&finalizer)
         {
-            placed.note_placed(object.uid(), object.version());
+            tracker.note_placed(object.uid(), object.version());
         }
         let is_cancelled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
@@ -334,19 +337,19 @@ impl Worker {
         loop {
             let read = match (&context.ledger, &context.finalizer) {
                 (Some(ledger), _) => ledger.read().await,
-                (None, Some(finalizer)) => finalizer.held().await,
+                (None, Some(finalizer)) => finalizer.list_holders().await,
                 (None, None) => Ok(Vec::new()),
             };
             match read {
                 Ok(mut recorded) => {
-                    self.unread = None;
-                    recorded.retain(|(_, uid)| self.has(uid));
+                    self.ledger_error = None;
+                    recorded.retain(|(_, uid)| self.is_responsible_for(uid));
                     return recorded;
                 }
                 Err(fault) => {
                     failures += 1;
                     let sink = fault.kind.sink().unwrap_or(SinkName::Kubernetes);
-                    self.unread = Some((sink, fault.message.clone()));
+                    self.ledger_error = Some((sink, fault.message.clone()));
                     self.report();
                     tracing::warn!(configurator = %self.parts.configurator.key, %fault, "the ledger cannot be read; the host retries");
                     let wait = jittered(

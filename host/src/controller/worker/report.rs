@@ -51,8 +51,8 @@ impl Worker {
         let refused = self.refused.iter();
         let refused =
             refused.filter(|(sink, _)| unavailable.keys().any(|server| server.sink == **sink));
-        let refused = refused.map(|(sink, why)| (*sink, why.clone()));
-        refused.chain(self.unread.clone()).collect()
+        let refused = refused.map(|(sink, reason)| (*sink, reason.clone()));
+        refused.chain(self.ledger_error.clone()).collect()
     }
 
     /// Returns the digest of the canary, and the number of objects that it handles.
@@ -74,7 +74,7 @@ impl Worker {
 
     pub(super) fn report(&mut self) {
         // Other hosts handle all objects.
-        let is_idle = self.parts.claim.is_some() && self.held.is_empty();
+        let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty();
         let counts = self.queue.counts();
         let delayed = match counts.delayed {
             0 => Vec::new(),
@@ -86,7 +86,7 @@ impl Worker {
             is_bootstrapped: self.is_bootstrapped || is_idle,
             counts,
             delayed: delayed.into_iter().map(delay_status).collect(),
-            is_settled: self.unlisted == 0 && (self.queue.is_settled() || is_idle),
+            is_settled: self.pending_listings == 0 && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
             failures: self.failures.iter().cloned().collect(),
             looping: self.looping.iter().cloned().collect(),
@@ -103,10 +103,10 @@ impl Worker {
             is_settled: report.is_settled,
             has_stalled_poll: report.has_stalled_poll,
         });
-        self.reports.send_if_modified(|known| {
-            let is_new = *known != report;
+        self.reports.send_if_modified(|current| {
+            let is_new = *current != report;
             if is_new {
-                *known = report;
+                *current = report;
             }
             is_new
         });

@@ -8,7 +8,7 @@ use configurator_core::handler::WatchEvent;
 use configurator_core::plan::Failure;
 use configurator_core::queue::{Action, Ticket};
 use configurator_core::request::ObjectRef;
-use configurator_core::retry::Tries;
+use configurator_core::retry::Attempts;
 use configurator_core::run::{
     Chain, Finish, Member, Pause, Run, RunEnd, RunOutcome, RunStart, Step, host_failure,
 };
@@ -20,7 +20,7 @@ use super::{EndedRun, MAX_LISTED, MAX_MACHINE_MEMORIES, MAX_MESSAGE, Worker, Wor
 use crate::controller::cleanup::{Cleanup, Cleanups, Records};
 use crate::controller::driver::{PausedWork, RunReport, drive};
 use crate::controller::machine_run::{TurnParts, take_turn};
-use crate::controller::places::{Place, PlaceEvent};
+use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
 use crate::resource::FailureStatus;
 use crate::shards::{ConfiguratorClaim, Elsewhere, Permit};
@@ -39,11 +39,11 @@ impl Worker {
         self.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
         let outcome = match report {
-            None => broken_off(members),
+            None => aborted_outcome(members),
             Some(report) => {
                 // A turn of a machine.
                 if let Some((awaited, key)) = self.awaited.as_mut().zip(keys.first()) {
-                    awaited.wait(key, report.awaited);
+                    awaited.set_awaited(key, report.awaited);
                     if let Some(memory) = report.memory
                         && self.machine_memories.len() < MAX_MACHINE_MEMORIES
                     {
@@ -59,9 +59,9 @@ impl Worker {
             }
         };
         let actions = self.queue.end(ticket, outcome, now);
-        self.act_with(actions, permit.as_ref()).await;
+        self.execute_with_permit(actions, permit.as_ref()).await;
         drop(permit);
-        self.requeue_if_inbox_has_mail(&keys).await;
+        self.requeue_if_events_pending(&keys).await;
         for key in &keys {
             if self.members_changed.remove(key) {
                 self.on_members(key.clone()).await;
@@ -77,7 +77,7 @@ impl Worker {
         }
         let now = self.now();
         let actions = self.queue.on_members(&key, now);
-        self.act(actions).await;
+        self.execute(actions).await;
     }
 
     /// Handles a run that a server refused temporarily or did not respond to. The host's own requests to that server are not monitored
@@ -93,7 +93,7 @@ impl Worker {
     }
 
     /// Schedules another turn for each object whose mailbox received events as its turn ended.
-    pub(super) async fn requeue_if_inbox_has_mail(&mut self, keys: &[ObjectRef]) {
+    pub(super) async fn requeue_if_events_pending(&mut self, keys: &[ObjectRef]) {
         for key in keys {
             let is_empty = self.inboxes.get(key).is_none_or(|inbox| inbox.is_empty());
             let now = self.now();
@@ -101,45 +101,49 @@ impl Worker {
                 true => Vec::new(),
                 false => self.queue.nudge(key, now),
             };
-            self.act(actions).await;
+            self.execute(actions).await;
             if is_empty && !self.queue.is_running(key) {
                 self.inboxes.remove(key);
             }
         }
     }
 
-    pub(super) async fn on_places(&mut self, events: Vec<PlaceEvent>) {
+    pub(super) async fn on_slot_events(&mut self, events: Vec<SlotEvent>) {
         for event in events {
             let now = self.now();
             let actions = match event {
-                PlaceEvent::Lent(ticket) => self.queue.lend(ticket, now),
-                PlaceEvent::TakenBack(ticket) => {
+                SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
+                SlotEvent::TakenBack(ticket) => {
                     // Entries of the same machine that wait for the slot continue.
                     self.reclaiming.remove(&ticket);
                     self.queue.take_back(ticket, now)
                 }
-                PlaceEvent::Reclaimed(ticket, grant) => {
+                SlotEvent::Reclaimed(ticket, grant) => {
                     self.reclaiming.insert(ticket, grant);
                     self.queue.reclaim(ticket, now)
                 }
             };
-            self.act(actions).await;
+            self.execute(actions).await;
         }
     }
 
-    pub(super) async fn act(&mut self, actions: Vec<Action<PausedWork>>) {
-        self.act_with(actions, None).await;
+    pub(super) async fn execute(&mut self, actions: Vec<Action<PausedWork>>) {
+        self.execute_with_permit(actions, None).await;
     }
 
     /// Executes the queue's actions. `permit` belongs to the run whose end caused them.
-    async fn act_with(&mut self, actions: Vec<Action<PausedWork>>, permit: Option<&Arc<Permit>>) {
+    async fn execute_with_permit(
+        &mut self,
+        actions: Vec<Action<PausedWork>>,
+        permit: Option<&Arc<Permit>>,
+    ) {
         for action in actions {
             match action {
                 Action::Start {
                     ticket,
                     members,
                     chain,
-                    tries,
+                    attempts: tries,
                     is_suspect,
                 } => {
                     let start = self.run_start(members, chain, tries);
@@ -166,7 +170,7 @@ impl Worker {
                     failures,
                 } => self.fail_permanently(&key, uid, &failure, failures),
                 Action::Recover { key } => {
-                    self.failures.retain(|failed| !names(failed, &key));
+                    self.failures.retain(|failed| !is_failure_of(failed, &key));
                 }
                 Action::Loop {
                     key,
@@ -180,20 +184,20 @@ impl Worker {
                 } => {
                     self.looping.remove(&key);
                 }
-                Action::Bootstrapped { given_up } => {
+                Action::Bootstrapped { failed } => {
                     self.is_bootstrapped = true;
                     let objects = self.queue.counts().objects;
                     tracing::info!(
                         configurator = %self.parts.configurator.key,
                         objects,
-                        given_up,
+                        failed,
                         "every object has been processed"
                     );
                     let notice = Notice::Bootstrapped { objects };
                     self.parts
                         .context
                         .observer
-                        .noticed(&self.parts.configurator.key, &notice);
+                        .on_notice(&self.parts.configurator.key, &notice);
                 }
             }
         }
@@ -207,14 +211,14 @@ impl Worker {
         self.drive(ticket, run, step, is_suspect);
     }
 
-    fn run_start(&self, members: Vec<Member>, chain: Chain, tries: Tries) -> RunStart {
+    fn run_start(&self, members: Vec<Member>, chain: Chain, attempts: Attempts) -> RunStart {
         RunStart {
             configurator: self.parts.configurator.clone(),
             ceiling: self.ceiling(),
             module: self.parts.context.rollout.choose(&members),
             members,
             chain,
-            tries,
+            attempts,
         }
     }
 
@@ -222,25 +226,25 @@ impl Worker {
         &mut self,
         ticket: Ticket,
         members: Vec<Member>,
-        resting: PausedWork,
+        paused: PausedWork,
         is_suspect: bool,
     ) {
-        match resting {
+        match paused {
             PausedWork::Run(mut run) => {
                 let step = run.resume();
                 self.drive(ticket, *run, step, is_suspect);
             }
-            PausedWork::Turn(tries) => {
+            PausedWork::Turn(attempts) => {
                 // The previous turn already delivered this change.
-                let seen = |member: Member| Member {
+                let as_resync = |member: Member| Member {
                     event: match member.event {
                         WatchEvent::Modified => WatchEvent::Resync,
                         event => event,
                     },
                     ..member
                 };
-                let members = members.into_iter().map(seen).collect();
-                let start = self.run_start(members, Chain::Phases, tries);
+                let members = members.into_iter().map(as_resync).collect();
+                let start = self.run_start(members, Chain::Phases, attempts);
                 self.take_turn(ticket, start, is_suspect);
             }
         }
@@ -248,10 +252,10 @@ impl Worker {
 
     pub(super) fn drive(&mut self, ticket: Ticket, run: Run, step: Step, is_suspect: bool) {
         let context = self.parts.context.clone();
-        let place = Place::new(ticket, is_suspect, self.lending.clone());
+        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
         let members = run.members().to_vec();
         self.spawn(ticket, members, |permit| {
-            let driving = drive(context, run, step, permit, None, place.enter());
+            let driving = drive(context, run, step, permit, None, slot.enter());
             let report = driving.map(|outcome| RunReport {
                 outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
                 memory: None,
@@ -264,24 +268,26 @@ impl Worker {
     /// Starts a turn of one object's machine, which is the unit of work in a machine.
     pub(super) fn take_turn(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
         let context = self.parts.context.clone();
-        let (Some(own), Some(member)) = (context.machine.clone(), start.members.first()) else {
+        let (Some(machine_context), Some(member)) =
+            (context.machine.clone(), start.members.first())
+        else {
             return;
         };
         let inbox = self.inboxes.entry(member.key.clone()).or_default().clone();
         let memory = self.machine_memories.remove(&member.key);
         let members = start.members.clone();
         let stop = self.stop.clone();
-        let place = Place::new(ticket, is_suspect, self.lending.clone());
+        let slot = Slot::new(ticket, is_suspect, self.slot_events.clone());
         self.spawn(ticket, members, |permit| {
             let parts = TurnParts {
                 stop,
                 context,
-                own,
+                machine_context,
                 start,
                 inbox,
                 memory,
                 permit,
-                place,
+                slot,
             };
             take_turn(parts).boxed()
         });
@@ -295,7 +301,7 @@ impl Worker {
     ) {
         let claim = self.parts.claim.as_ref();
         let uids = || members.iter().map(|member| member.uid.as_str());
-        let permit = claim.map(|claim| claim.claim(uids()).begin().map(Arc::new));
+        let permit = claim.map(|claim| claim.claim(uids()).acquire().map(Arc::new));
         self.members.insert(ticket, members);
         let permit = match permit {
             None => None,
@@ -312,9 +318,9 @@ impl Worker {
         };
         let driving = driving(permit.clone());
         let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
-        let held = permit.clone();
+        let task_permit = permit.clone();
         let task = self.parts.tasks.spawn(TaskKind::Run, async move {
-            let Some(permit) = held else {
+            let Some(permit) = task_permit else {
                 return driving.await.ok();
             };
             tokio::select! {
@@ -342,12 +348,12 @@ impl Worker {
         self.machine_memories.remove(&key);
         self.members_changed.remove(&key);
         if let Some(awaited) = &mut self.awaited {
-            awaited.wait(&key, Vec::new());
+            awaited.set_awaited(&key, Vec::new());
         }
         let ledger = self.parts.context.ledger.as_ref();
         let records = Records::All(ledger.and_then(|ledger| ledger.end(&key, &uid)));
         if let Some(finalizer) = &self.parts.context.finalizer {
-            finalizer.end(&uid);
+            finalizer.mark_for_release(&uid);
         }
         let permit = match permit {
             Some(permit) => Some(permit.clone()),
@@ -377,7 +383,7 @@ impl Worker {
         } = &self.parts;
         let cleanups = self
             .cleanups
-            .get_or_insert_with(|| Cleanups::begin(context.clone(), declarative.clone(), tasks));
+            .get_or_insert_with(|| Cleanups::start(context.clone(), declarative.clone(), tasks));
         cleanups.queue()
     }
 
@@ -395,7 +401,7 @@ impl Worker {
             _ => "RunFailed",
         };
         self.warn_about(key, &uid, reason, failure.fault.to_string());
-        self.failures.retain(|failed| !names(failed, key));
+        self.failures.retain(|failed| !is_failure_of(failed, key));
         if self.failures.len() >= MAX_LISTED {
             self.failures.pop_front();
         }
@@ -412,28 +418,32 @@ impl Worker {
     }
 }
 
-fn names(failed: &FailureStatus, key: &ObjectRef) -> bool {
+fn is_failure_of(failed: &FailureStatus, key: &ObjectRef) -> bool {
     failed.namespace == key.namespace && failed.name == key.name
 }
 
 /// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when another
 /// host takes over a shard of its objects. The remaining objects run again.
-fn broken_off(members: Vec<Member>) -> RunOutcome<PausedWork> {
+fn aborted_outcome(members: Vec<Member>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
         "the run was aborted: another host took over one of its objects, or the host has a bug",
     );
-    let tries = Tries {
+    let attempts = Attempts {
         failures: 1,
         refusals: 0,
     };
     let finish = Finish::Restart {
         after: Duration::from_secs(5),
         failure: host_failure(fault, Reaction::Restart),
-        tries,
+        attempts,
     };
     RunOutcome {
         holds_readiness: true,
-        ..RunOutcome::new(RunEnd::Finished(finish), PausedWork::Turn(tries), members)
+        ..RunOutcome::new(
+            RunEnd::Finished(finish),
+            PausedWork::Turn(attempts),
+            members,
+        )
     }
 }

@@ -50,7 +50,7 @@ fn check(change: impl FnOnce(&mut Value), expected: Expect) {
             let handlers: Vec<String> = machine
                 .handlers()
                 .into_iter()
-                .map(|(place, handler)| format!("{place}: {}", handler.name))
+                .map(|(location, handler)| format!("{location}: {}", handler.name))
                 .collect();
             handlers.join("\n")
         }
@@ -122,7 +122,7 @@ fn a_node_that_does_nothing_is_refused() {
 }
 
 #[test]
-fn names_are_there_and_differ() {
+fn node_names_are_required_and_unique() {
     check(
         |machine| machine["phases"][0]["serial"][1]["name"] = json!(null),
         expect!["spec.machine.phases[0].serial[1].name: a node needs a name"],
@@ -148,7 +148,7 @@ fn names_are_there_and_differ() {
 }
 
 #[test]
-fn flows_exist_and_do_not_go_in_circles() {
+fn invalid_flows_and_oversized_trees_are_refused() {
     check(
         |machine| machine["phases"][0]["serial"][2]["flow"] = json!("none"),
         expect![[
@@ -201,7 +201,7 @@ fn flows_exist_and_do_not_go_in_circles() {
 }
 
 #[test]
-fn phases_lead_to_phases() {
+fn invalid_phases_and_transitions_are_refused() {
     check(
         |machine| machine["phases"][0]["onDone"] = json!("None"),
         expect![[
@@ -269,7 +269,7 @@ fn phases_lead_to_phases() {
 }
 
 #[test]
-fn numbers_and_times_have_sense() {
+fn invalid_counts_durations_and_remedies_are_refused() {
     check(
         |machine| machine["phases"][0]["retry"] = json!({"threshold": 0}),
         expect![
@@ -308,7 +308,7 @@ fn numbers_and_times_have_sense() {
 }
 
 #[test]
-fn the_state_is_in_fields_of_the_status() {
+fn state_paths_must_be_separate_status_fields() {
     check(
         |machine| machine["state"] = json!({"phasePath": ".spec.phase"}),
         expect![[

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::{Flows, positive_duration};
 use crate::declaration::handler::{handler_ref, parameters};
-use crate::declaration::{DeclarationError, invalid_field, span};
+use crate::declaration::{DeclarationError, check_duration, invalid_field};
 use crate::resource::machine::{
     FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
 };
@@ -25,21 +25,21 @@ const MAX_NODES: usize = 1000;
 #[derive(Default)]
 struct TreeWalk {
     /// The flows that enclose the current node, outermost first.
-    within: Vec<String>,
+    enclosing_flows: Vec<String>,
     depth: usize,
     nodes: usize,
 }
 
 /// The flows that trees may use.
 pub(super) struct Trees<'a> {
-    own: &'a BTreeMap<String, FlowSpec>,
+    inline: &'a BTreeMap<String, FlowSpec>,
     shared: &'a Flows,
 }
 
 impl<'a> Trees<'a> {
     /// Creates a validator for trees that may use the Configurator's own flows and the shared flow resources.
-    pub(super) fn new(own: &'a BTreeMap<String, FlowSpec>, shared: &'a Flows) -> Self {
-        Self { own, shared }
+    pub(super) fn new(inline: &'a BTreeMap<String, FlowSpec>, shared: &'a Flows) -> Self {
+        Self { inline, shared }
     }
 
     /// Checks a flow of the Configurator.
@@ -58,31 +58,31 @@ impl<'a> Trees<'a> {
         &self,
         path: &str,
         spec: &NodeSpec,
-        growth: &mut TreeWalk,
+        walk: &mut TreeWalk,
     ) -> Result<Node, DeclarationError> {
-        growth.nodes += 1;
-        if growth.depth >= MAX_DEPTH {
+        walk.nodes += 1;
+        if walk.depth >= MAX_DEPTH {
             let message = format!("trees and flows are nested deeper than {MAX_DEPTH}");
             return Err(invalid_field(path, &message));
         }
-        if growth.nodes > MAX_NODES {
+        if walk.nodes > MAX_NODES {
             let message =
                 format!("a phase has at most {MAX_NODES} nodes, those of its flows included");
             return Err(invalid_field(path, &message));
         }
-        let own = [
+        let kinds = [
             ("handler", spec.handler.is_some()),
             ("pipeline", spec.pipeline.is_some()),
             ("serial", spec.serial.is_some()),
             ("parallel", spec.parallel.is_some()),
             ("flow", spec.flow.is_some()),
         ];
-        let own: Vec<&str> = own
+        let kinds: Vec<&str> = kinds
             .iter()
-            .filter(|(_, is)| *is)
+            .filter(|(_, is_set)| *is_set)
             .map(|(name, _)| *name)
             .collect();
-        match own.as_slice() {
+        match kinds.as_slice() {
             [_] => {}
             [] => {
                 let message = "no handler: set handler, pipeline, serial, parallel or flow";
@@ -91,7 +91,7 @@ impl<'a> Trees<'a> {
             [_, second, ..] => {
                 let message = format!(
                     "a node is one of handler, pipeline, serial, parallel and flow; this is {}",
-                    own.join(" and ")
+                    kinds.join(" and ")
                 );
                 return Err(invalid_field(&format!("{path}.{second}"), &message));
             }
@@ -117,12 +117,12 @@ impl<'a> Trees<'a> {
                 once: spec.once,
             }
         } else if let Some(flow) = &spec.flow {
-            NodeKind::Flow(self.flow(&format!("{path}.flow"), flow, growth)?)
+            NodeKind::Flow(self.flow(&format!("{path}.flow"), flow, walk)?)
         } else if let Some(children) = &spec.serial {
-            NodeKind::Serial(self.children(&format!("{path}.serial"), children, growth)?)
+            NodeKind::Serial(self.children(&format!("{path}.serial"), children, walk)?)
         } else {
             let children = spec.parallel.as_deref().unwrap_or_default();
-            NodeKind::Parallel(self.children(&format!("{path}.parallel"), children, growth)?)
+            NodeKind::Parallel(self.children(&format!("{path}.parallel"), children, walk)?)
         };
         let name = spec
             .name
@@ -163,7 +163,7 @@ impl<'a> Trees<'a> {
         &self,
         path: &str,
         specs: &[Value],
-        growth: &mut TreeWalk,
+        walk: &mut TreeWalk,
     ) -> Result<Vec<Node>, DeclarationError> {
         if specs.is_empty() {
             return Err(invalid_field(
@@ -171,13 +171,13 @@ impl<'a> Trees<'a> {
                 "invalid composite handler: it has no nodes",
             ));
         }
-        growth.depth += 1;
+        walk.depth += 1;
         let mut nodes: Vec<Node> = Vec::with_capacity(specs.len());
         for (index, spec) in specs.iter().enumerate() {
             let path = format!("{path}[{index}]");
             let spec = NodeSpec::deserialize_value(spec)
                 .map_err(|error| invalid_field(&path, &error.to_string()))?;
-            let node = self.node(&path, &spec, growth)?;
+            let node = self.node(&path, &spec, walk)?;
             if nodes.iter().any(|other| other.name == node.name) {
                 let message = format!(
                     "two sibling nodes are named {:?}; names must be unique",
@@ -187,7 +187,7 @@ impl<'a> Trees<'a> {
             }
             nodes.push(node);
         }
-        growth.depth -= 1;
+        walk.depth -= 1;
         Ok(nodes)
     }
 
@@ -195,43 +195,43 @@ impl<'a> Trees<'a> {
         &self,
         path: &str,
         name: &str,
-        growth: &mut TreeWalk,
+        walk: &mut TreeWalk,
     ) -> Result<Arc<Flow>, DeclarationError> {
-        let own = self.own.get_key_value(name);
-        let Some((key, spec)) = own.or_else(|| self.shared.get_key_value(name)) else {
+        let inline = self.inline.get_key_value(name);
+        let Some((key, spec)) = inline.or_else(|| self.shared.get_key_value(name)) else {
             let message =
                 format!("there is no flow {name:?}, neither in spec.machine.flows nor as a Flow");
             return Err(invalid_field(path, &message));
         };
-        if growth.within.contains(key) {
-            let round = growth.within.iter().chain([key]).map(String::as_str);
-            let round: Vec<&str> = round.collect();
-            let message = format!("flows form a cycle: {}", round.join(" → "));
+        if walk.enclosing_flows.contains(key) {
+            let cycle = walk.enclosing_flows.iter().chain([key]).map(String::as_str);
+            let cycle: Vec<&str> = cycle.collect();
+            let message = format!("flows form a cycle: {}", cycle.join(" → "));
             return Err(invalid_field(path, &message));
         }
-        let at = match own {
+        let flow_path = match inline {
             Some(_) => format!("spec.machine.flows[{name:?}]"),
             None => format!("Flow {name:?}: spec"),
         };
         if let Some(other) = &spec.flow_name
-            && own.is_some()
+            && inline.is_some()
             && other != name
         {
             let message = format!("the flow is named {name:?} by its key, and {other:?} here");
-            return Err(invalid_field(&format!("{at}.flowName"), &message));
+            return Err(invalid_field(&format!("{flow_path}.flowName"), &message));
         }
         let (field, steps) = match (&spec.serial, &spec.steps) {
             (Some(serial), None) => ("serial", serial.clone()),
             (None, Some(steps)) => ("steps", steps.iter().map(step).collect()),
             (None, None) => {
                 return Err(invalid_field(
-                    &at,
+                    &flow_path,
                     "a flow needs steps: set serial or steps",
                 ));
             }
             (Some(_), Some(_)) => {
                 return Err(invalid_field(
-                    &format!("{at}.steps"),
+                    &format!("{flow_path}.steps"),
                     "set serial or steps, not both",
                 ));
             }
@@ -241,16 +241,16 @@ impl<'a> Trees<'a> {
             | (Some(RecoverFromSpec::FirstStep), Some(false)) => {
                 let message = "contradicts recoverFrom: leave one of them out";
                 return Err(invalid_field(
-                    &format!("{at}.recoverFromFirstStep"),
+                    &format!("{flow_path}.recoverFromFirstStep"),
                     message,
                 ));
             }
             (Some(RecoverFromSpec::FirstStep), _) | (None, Some(true)) => RecoverFrom::FirstStep,
             (Some(RecoverFromSpec::FailedStep) | None, _) => RecoverFrom::FailedStep,
         };
-        growth.within.push(key.clone());
-        let steps = self.children(&format!("{at}.{field}"), &steps, growth)?;
-        growth.within.pop();
+        walk.enclosing_flows.push(key.clone());
+        let steps = self.children(&format!("{flow_path}.{field}"), &steps, walk)?;
+        walk.enclosing_flows.pop();
         Ok(Arc::new(Flow {
             name: key.clone(),
             recover_from,
@@ -275,7 +275,7 @@ impl NodeSpec {
 fn step(step: &Value) -> Value {
     let mut step = step.clone();
     if let Value::Object(fields) = &mut step {
-        const WORK: [&str; 6] = [
+        const WORK_FIELDS: [&str; 6] = [
             "handler",
             "className",
             "pipeline",
@@ -283,7 +283,7 @@ fn step(step: &Value) -> Value {
             "parallel",
             "flow",
         ];
-        if !WORK.iter().any(|name| fields.contains_key(*name))
+        if !WORK_FIELDS.iter().any(|name| fields.contains_key(*name))
             && let Some(name) = fields.get("stepName").cloned()
         {
             fields.insert("handler".into(), name);
@@ -301,7 +301,7 @@ fn retry(path: &str, spec: &NodeRetrySpec) -> Result<NodeRetry, DeclarationError
     }
     let delay = spec
         .delay
-        .map(|delay| span(&format!("{path}.delay"), delay));
+        .map(|delay| check_duration(&format!("{path}.delay"), delay));
     Ok(NodeRetry {
         threshold: spec.threshold,
         delay: delay.transpose()?,

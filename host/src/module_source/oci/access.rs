@@ -8,7 +8,7 @@ use super::client::RegistryOptions;
 use crate::network::{ClientOptions, Clients, NetworkError, authority};
 
 /// The timeout for connecting to a registry.
-const CONNECT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The trust domain of all pulls.
 const DOMAIN: &str = "modules";
 
@@ -32,7 +32,7 @@ impl Access {
                 authorities: authorities.cloned().collect(),
                 customize: |builder| {
                     builder
-                        .connect_timeout(CONNECT)
+                        .connect_timeout(CONNECT_TIMEOUT)
                         .user_agent(concat!("configurator/", env!("CARGO_PKG_VERSION")))
                 },
                 ..ClientOptions::default()

@@ -6,7 +6,7 @@ use configurator_guest::digest::Digest;
 use oci_client::manifest::{OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageManifest};
 use serde::Serialize;
 
-use super::super::MAX_MODULE;
+use super::super::MAX_MODULE_SIZE;
 use super::client::RegistryError;
 
 /// The media type of a Wasm artifact's configuration.
@@ -18,7 +18,7 @@ const OLD_LAYER: &str = "application/vnd.wasm.content.layer.v1+wasm";
 
 /// A module's metadata, for people who browse the registry. Every field may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct About {
+pub struct ArtifactMetadata {
     /// The module's name.
     pub name: Option<String>,
     /// The module's version.
@@ -59,25 +59,25 @@ struct Component<'a> {
 
 impl Artifact {
     /// Builds the artifact for a component, and returns it with its configuration.
-    pub(super) fn of(component: &[u8], about: &About) -> (Self, Vec<u8>) {
+    pub(super) fn of(component: &[u8], metadata: &ArtifactMetadata) -> (Self, Vec<u8>) {
         let layer = descriptor(LAYER, component);
         let config = Config {
-            created: &about.created,
+            created: &metadata.created,
             architecture: "wasm",
             os: "wasip2",
             layer_digests: [&layer.digest],
             component: Component {
-                exports: &about.exports,
-                imports: &about.imports,
+                exports: &metadata.exports,
+                imports: &metadata.imports,
                 target: None,
             },
         };
         let config = serde_json::to_vec(&config).unwrap_or_default();
         let fields = [
-            ("created", Some(&about.created)),
-            ("title", about.name.as_ref()),
-            ("version", about.version.as_ref()),
-            ("revision", about.revision.as_ref()),
+            ("created", Some(&metadata.created)),
+            ("title", metadata.name.as_ref()),
+            ("version", metadata.version.as_ref()),
+            ("revision", metadata.revision.as_ref()),
         ];
         let annotations: BTreeMap<String, String> = fields
             .into_iter()
@@ -102,9 +102,9 @@ impl Artifact {
     /// Fails if the text is not a manifest, or does not describe exactly one component.
     pub(super) fn read(text: Vec<u8>) -> Result<Self, RegistryError> {
         let manifest: OciImageManifest = serde_json::from_slice(&text).map_err(|error| {
-            RegistryError::Garbled(format!(
+            RegistryError::Malformed(format!(
                 "the registry returned an invalid manifest: {}",
-                place_of(&error)
+                describe_position(&error)
             ))
         })?;
         let is_module = |layer: &&OciDescriptor| matches!(&*layer.media_type, LAYER | OLD_LAYER);
@@ -115,9 +115,9 @@ impl Artifact {
             )));
         };
         let size = u64::try_from(layer.size).unwrap_or(u64::MAX);
-        if size > MAX_MODULE {
+        if size > MAX_MODULE_SIZE {
             return Err(RegistryError::Refused(format!(
-                "the module has {size} bytes; {MAX_MODULE} are allowed"
+                "the module has {size} bytes; {MAX_MODULE_SIZE} are allowed"
             )));
         }
         let layer = OciDescriptor {
@@ -153,7 +153,7 @@ impl Artifact {
 
 /// Describes the position of a parse error. The parser's own message quotes the server's response, which authors of Configurators must not
 /// see.
-pub(super) fn place_of(error: &serde_json::Error) -> String {
+pub(super) fn describe_position(error: &serde_json::Error) -> String {
     let (line, column) = (error.line(), error.column());
     format!("line {line}, column {column} is not as expected")
 }
@@ -190,16 +190,16 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_that_was_made_is_read() {
-        let about = About {
+    fn a_built_manifest_can_be_read() {
+        let metadata = ArtifactMetadata {
             name: Some("greeter".to_owned()),
             created: "2026-01-01T00:00:00Z".to_owned(),
-            ..About::default()
+            ..ArtifactMetadata::default()
         };
-        let (made, config) = Artifact::of(b"component", &about);
-        let read = Artifact::read(made.text().to_vec()).unwrap();
-        assert_eq!(read.digest(), made.digest());
-        assert_eq!(made.component(), Digest::of(b"component").to_string());
+        let (built, config) = Artifact::of(b"component", &metadata);
+        let read = Artifact::read(built.text().to_vec()).unwrap();
+        assert_eq!(read.digest(), built.digest());
+        assert_eq!(built.component(), Digest::of(b"component").to_string());
         expect![[r#"{"created":"2026-01-01T00:00:00Z","architecture":"wasm","os":"wasip2","layerDigests":["sha256:6985ca1f4daa5a584a28eae043a239cb96689af1337ea13afb63e00c2bf512fa"],"component":{"exports":[],"imports":[],"target":null}}"#]]
             .assert_eq(&String::from_utf8(config).unwrap());
     }
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn garbage_is_no_manifest() {
+    fn an_invalid_manifest_is_refused() {
         check(
             "<html>",
             expect![

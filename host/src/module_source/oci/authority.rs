@@ -12,14 +12,14 @@ pub struct Authority(Vec<CertificateDer<'static>>);
 pub enum AuthorityError {
     /// The text contains no certificate.
     #[error("no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----")]
-    Nothing,
+    Empty,
     /// One of the certificates is invalid.
-    #[error("its certificate {number} cannot be read: {why}")]
-    Strange {
+    #[error("its certificate {number} cannot be read: {reason}")]
+    Invalid {
         /// The certificate's position, starting at 1.
         number: usize,
         /// The reason why the certificate is invalid.
-        why: String,
+        reason: String,
     },
 }
 
@@ -31,17 +31,17 @@ impl Authority {
     pub fn from_pem(pem: &[u8]) -> Result<Self, AuthorityError> {
         let mut found = Vec::new();
         for (index, certificate) in CertificateDer::pem_slice_iter(pem).enumerate() {
-            let strange = |why: String| AuthorityError::Strange {
+            let invalid = |reason: String| AuthorityError::Invalid {
                 number: index + 1,
-                why,
+                reason,
             };
-            let certificate = certificate.map_err(|error| strange(error.to_string()))?;
+            let certificate = certificate.map_err(|error| invalid(error.to_string()))?;
             webpki::anchor_from_trusted_cert(&certificate)
-                .map_err(|error| strange(error.to_string()))?;
+                .map_err(|error| invalid(error.to_string()))?;
             found.push(certificate);
         }
         match found.is_empty() {
-            true => Err(AuthorityError::Nothing),
+            true => Err(AuthorityError::Empty),
             false => Ok(Self(found)),
         }
     }
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_certificate_is_no_authority() {
+    fn pem_without_a_valid_certificate_is_refused() {
         check(
             "",
             expect![

@@ -21,9 +21,9 @@ pub(super) fn challenges(headers: &HeaderMap) -> Vec<Challenge> {
     for value in headers.get_all(WWW_AUTHENTICATE) {
         let text = value.to_str().unwrap_or_default();
         for challenge in ChallengeParser::new(text).map_while(Result::ok) {
-            let parameter = |wanted: &str| {
+            let parameter = |key: &str| {
                 let mut parameters = challenge.params.iter();
-                let found = parameters.find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+                let found = parameters.find(|(name, _)| name.eq_ignore_ascii_case(key));
                 found.map(|(_, value)| value.to_unescaped())
             };
             if challenge.scheme.eq_ignore_ascii_case("basic") {
@@ -62,8 +62,8 @@ mod tests {
             r#"Bearer realm="https://a/token", Basic realm="b""#,
             expect![[r#"[Token { realm: "https://a/token", service: None }, Password]"#]],
         );
-        for strange in ["", "Bearer", r#"Bearer realm="#, "Digest nonce=x", "\"\""] {
-            check_challenge(strange, expect!["[]"]);
+        for invalid in ["", "Bearer", r#"Bearer realm="#, "Digest nonce=x", "\"\""] {
+            check_challenge(invalid, expect!["[]"]);
         }
     }
 }

@@ -17,7 +17,7 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, HeaderMap, HeaderValue};
 
 use super::access::Access;
-use super::artifact::{About, Artifact, descriptor, place_of};
+use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor};
 use super::authority::Authority;
 use super::login::Login;
 use super::signature::{
@@ -27,11 +27,11 @@ use super::transport::{Transport, read, receive};
 use crate::network::Reach;
 
 /// The total timeout for a small response.
-const ANSWER: Duration = Duration::from_secs(30);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The total timeout for fetching all signatures.
-const SIGNATURES: Duration = Duration::from_secs(120);
+const SIGNATURES_TIMEOUT: Duration = Duration::from_secs(120);
 /// The total timeout for transferring a component.
-const TRANSFER: Duration = Duration::from_secs(600);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(600);
 /// The maximum size of a manifest or manifest list, in bytes. Registries accept at least this size.
 const MAX_MANIFEST: usize = 4 << 20;
 /// The accepted manifest media types: the OCI type, which this client writes, and Docker's equivalent.
@@ -39,7 +39,7 @@ const MANIFESTS: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
 /// The media types of manifest lists.
 const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE];
 /// The header that names the digest of a manifest.
-const DIGEST: &str = "docker-content-digest";
+const DIGEST_HEADER: &str = "docker-content-digest";
 /// The maximum number of signatures that are checked per module.
 const MAX_SIGNATURES: usize = 32;
 
@@ -64,7 +64,7 @@ pub enum RegistryError {
     Unavailable(String),
     /// The registry responded with a server error.
     #[error("the registry is unavailable: it answers {code}")]
-    Failing {
+    ServerError {
         /// The HTTP status, 500 or above.
         code: u16,
     },
@@ -73,7 +73,7 @@ pub enum RegistryError {
     NotPermitted(String),
     /// The response is malformed. The server is not a registry, or a proxy interfered.
     #[error("{0}")]
-    Garbled(String),
+    Malformed(String),
     /// The requested item does not exist.
     #[error("the registry has no artifact with this name")]
     Missing,
@@ -119,11 +119,11 @@ impl Registry {
         login: Login,
         options: &RegistryOptions,
     ) -> Result<Self, RegistryError> {
-        Self::through(Arc::new(Access::new(options)), reference, login)
+        Self::with_access(Arc::new(Access::new(options)), reference, login)
     }
 
     /// Creates a client like [`new`](Self::new), but reuses shared connections.
-    pub(super) fn through(
+    pub(super) fn with_access(
         access: Arc<Access>,
         reference: Reference,
         login: Login,
@@ -154,17 +154,17 @@ impl Registry {
     pub async fn resolve(&self) -> Result<String, RegistryError> {
         let url = self.transport.url(&manifest_path(&self.reference))?;
         let headers = accepting(&[MANIFESTS, INDEXES].concat());
-        within(ANSWER, async {
-            let asked = self
+        with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self
                 .transport
-                .ask(Method::HEAD, url.clone(), headers.clone());
-            let answer = asked.await?;
-            let digest = answer.headers().get(DIGEST);
+                .request(Method::HEAD, url.clone(), headers.clone());
+            let response = request.await?;
+            let digest = response.headers().get(DIGEST_HEADER);
             if let Some(digest) = digest.and_then(|digest| digest.to_str().ok()) {
                 return Ok(digest.to_owned());
             }
-            let answer = self.transport.ask(Method::GET, url, headers).await?;
-            let text = read(answer, MAX_MANIFEST).await?;
+            let response = self.transport.request(Method::GET, url, headers).await?;
+            let text = read(response, MAX_MANIFEST).await?;
             Ok(Digest::of(&text).to_string())
         })
         .await
@@ -178,7 +178,7 @@ impl Registry {
         let text = self.manifest(&self.reference, &MANIFESTS).await?;
         let artifact = Artifact::read(text)?;
         match self.reference.digest() {
-            Some(pinned) if pinned != artifact.digest() => Err(RegistryError::Garbled(format!(
+            Some(pinned) if pinned != artifact.digest() => Err(RegistryError::Malformed(format!(
                 "the registry returned the manifest {}, which is not the requested one",
                 artifact.digest()
             ))),
@@ -192,9 +192,9 @@ impl Registry {
         types: &[&str],
     ) -> Result<Vec<u8>, RegistryError> {
         let url = self.transport.url(&manifest_path(reference))?;
-        within(ANSWER, async {
-            let asked = self.transport.ask(Method::GET, url, accepting(types));
-            read(asked.await?, MAX_MANIFEST).await
+        with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self.transport.request(Method::GET, url, accepting(types));
+            read(request.await?, MAX_MANIFEST).await
         })
         .await
     }
@@ -204,32 +204,35 @@ impl Registry {
     /// # Errors
     /// See [`RegistryError`].
     pub async fn component(&self, artifact: &Artifact) -> Result<ModuleBytes, RegistryError> {
-        self.blob(artifact.layer(), TRANSFER).await
+        self.blob(artifact.layer(), TRANSFER_TIMEOUT).await
     }
 
     async fn blob(
         &self,
         blob: &OciDescriptor,
-        time: Duration,
+        timeout: Duration,
     ) -> Result<ModuleBytes, RegistryError> {
-        let garbled = |what: String| RegistryError::Garbled(format!("the registry {what}"));
-        let named = &blob.digest;
-        if named.parse::<Digest>().is_err() {
-            return Err(garbled("has a manifest with an invalid digest".to_owned()));
+        let malformed =
+            |problem: String| RegistryError::Malformed(format!("the registry {problem}"));
+        let expected = &blob.digest;
+        if expected.parse::<Digest>().is_err() {
+            return Err(malformed(
+                "has a manifest with an invalid digest".to_owned(),
+            ));
         }
         let limit = usize::try_from(blob.size).unwrap_or_default();
-        let url = self.transport.url(&format!("blobs/{named}"))?;
-        let bytes = within(time, async {
-            let asked = self.transport.ask(Method::GET, url, HeaderMap::new());
-            let answer = asked.await.map_err(|error| match error {
+        let url = self.transport.url(&format!("blobs/{expected}"))?;
+        let bytes = with_timeout(timeout, async {
+            let request = self.transport.request(Method::GET, url, HeaderMap::new());
+            let response = request.await.map_err(|error| match error {
                 RegistryError::Missing => {
-                    garbled(format!("lacks {named}, which the manifest names"))
+                    malformed(format!("lacks {expected}, which the manifest names"))
                 }
                 error => error,
             })?;
-            match receive(answer, limit).await? {
+            match receive(response, limit).await? {
                 (bytes, true) => Ok(bytes),
-                (_, false) => Err(garbled(format!(
+                (_, false) => Err(malformed(format!(
                     "returned more than the {limit} bytes that the manifest declares"
                 ))),
             }
@@ -237,11 +240,11 @@ impl Registry {
         .await?;
         // Hashing a large blob takes a while.
         let hashed = tokio::task::spawn_blocking(move || ModuleBytes::from(bytes)).await;
-        let bytes = hashed.map_err(|_| garbled("sent an incomplete response".to_owned()))?;
+        let bytes = hashed.map_err(|_| malformed("sent an incomplete response".to_owned()))?;
         let found = bytes.digest();
-        if found.to_string() != *named {
-            return Err(garbled(format!(
-                "returned content that does not match the manifest: {found} instead of {named}"
+        if found.to_string() != *expected {
+            return Err(malformed(format!(
+                "returned content that does not match the manifest: {found} instead of {expected}"
             )));
         }
         Ok(bytes)
@@ -258,29 +261,29 @@ impl Registry {
         artifact: &Artifact,
         signers: &[Signer],
     ) -> Result<Vec<Signature>, RegistryError> {
-        let mut found = Found {
+        let mut found = FetchedSignatures {
             manifest: artifact.digest(),
             signers,
             signatures: Vec::new(),
             first_error: None,
         };
-        within(SIGNATURES, async {
+        with_timeout(SIGNATURES_TIMEOUT, async {
             self.tagged_signatures(artifact, &mut found).await;
-            if !found.is_enough() {
+            if !found.is_signed() {
                 self.bundled_signatures(artifact, &mut found).await;
             }
             match found.first_error.take() {
-                Some(first_error) if !found.is_enough() => Err(first_error),
+                Some(first_error) if !found.is_signed() => Err(first_error),
                 _ => Ok(found.signatures),
             }
         })
         .await
     }
 
-    async fn bundled_signatures(&self, artifact: &Artifact, found: &mut Found<'_>) {
+    async fn bundled_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {
         let listed = match self.referrers(artifact).await {
             Ok(listed) => listed.manifests,
-            Err(error) => return found.lacks(error),
+            Err(error) => return found.record_error(error),
         };
         let bundles = listed.into_iter().filter(|entry| {
             let kind = entry.artifact_type.as_deref().unwrap_or_default();
@@ -289,9 +292,9 @@ impl Registry {
         for entry in bundles.take(MAX_SIGNATURES) {
             match self.bundle(entry.digest).await {
                 Ok(signatures) => found.signatures.extend(signatures),
-                Err(error) => found.lacks(error),
+                Err(error) => found.record_error(error),
             }
-            if found.is_enough() {
+            if found.is_signed() {
                 return;
             }
         }
@@ -303,9 +306,11 @@ impl Registry {
     async fn referrers(&self, artifact: &Artifact) -> Result<OciImageIndex, RegistryError> {
         let digest = artifact.digest();
         let url = self.transport.url(&format!("referrers/{digest}"))?;
-        let listed = within(ANSWER, async {
-            let asked = self.transport.ask(Method::GET, url, accepting(&INDEXES));
-            read(asked.await?, MAX_MANIFEST).await
+        let listed = with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self
+                .transport
+                .request(Method::GET, url, accepting(&INDEXES));
+            read(request.await?, MAX_MANIFEST).await
         })
         .await;
         let text = match listed {
@@ -316,9 +321,9 @@ impl Registry {
             listed => listed?,
         };
         serde_json::from_slice(&text).map_err(|error| {
-            RegistryError::Garbled(format!(
+            RegistryError::Malformed(format!(
                 "the registry returned an unreadable list of signatures: {}",
-                place_of(&error)
+                describe_position(&error)
             ))
         })
     }
@@ -333,16 +338,18 @@ impl Registry {
             usize::try_from(layer.size).is_ok_and(|size| size <= MAX_BUNDLE)
         };
         match layer.filter(is_small) {
-            Some(layer) => Ok(Signature::of_bundle(&self.blob(&layer, ANSWER).await?)),
+            Some(layer) => Ok(Signature::of_bundle(
+                &self.blob(&layer, RESPONSE_TIMEOUT).await?,
+            )),
             None => Ok(Vec::new()),
         }
     }
 
-    async fn tagged_signatures(&self, artifact: &Artifact, found: &mut Found<'_>) {
+    async fn tagged_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {
         let manifest = match self.signature_manifest(artifact).await {
             Ok(Some(manifest)) => manifest,
             Ok(None) => return,
-            Err(error) => return found.lacks(error),
+            Err(error) => return found.record_error(error),
         };
         for layer in manifest.layers.iter().take(MAX_SIGNATURES) {
             let annotations = layer.annotations.as_ref();
@@ -352,15 +359,15 @@ impl Registry {
             else {
                 continue;
             };
-            match self.blob(layer, ANSWER).await {
+            match self.blob(layer, RESPONSE_TIMEOUT).await {
                 Ok(payload) => found.signatures.push(Signature {
                     payload: String::from_utf8_lossy(&payload).into_owned(),
                     signature: signature.clone(),
                     payload_type: None,
                 }),
-                Err(error) => found.lacks(error),
+                Err(error) => found.record_error(error),
             }
-            if found.is_enough() {
+            if found.is_signed() {
                 return;
             }
         }
@@ -387,8 +394,8 @@ impl Registry {
             text => text?,
         };
         let manifest = serde_json::from_slice(&text).map_err(|error| {
-            let place = place_of(&error);
-            RegistryError::Garbled(format!("the signatures have no manifest: {place}"))
+            let position = describe_position(&error);
+            RegistryError::Malformed(format!("the signatures have no manifest: {position}"))
         })?;
         Ok(Some(manifest))
     }
@@ -397,26 +404,32 @@ impl Registry {
     ///
     /// # Errors
     /// See [`RegistryError`].
-    pub async fn push(&self, component: Vec<u8>, about: &About) -> Result<Artifact, RegistryError> {
+    pub async fn push(
+        &self,
+        component: Vec<u8>,
+        about: &ArtifactMetadata,
+    ) -> Result<Artifact, RegistryError> {
         let (artifact, config) = Artifact::of(&component, about);
-        self.push_blob(config, ANSWER).await?;
-        self.push_blob(component, TRANSFER).await?;
+        self.push_blob(config, RESPONSE_TIMEOUT).await?;
+        self.push_blob(component, TRANSFER_TIMEOUT).await?;
         let text = artifact.text().to_vec();
         self.push_manifest(&self.reference, text).await?;
         Ok(artifact)
     }
 
     /// Uploads a blob: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#pushing-blobs>.
-    async fn push_blob(&self, bytes: Vec<u8>, time: Duration) -> Result<(), RegistryError> {
+    async fn push_blob(&self, bytes: Vec<u8>, timeout: Duration) -> Result<(), RegistryError> {
         let digest = Digest::of(&bytes).to_string();
         let url = self.transport.url("blobs/uploads/")?;
         let kind = HeaderValue::from_static("application/octet-stream");
-        within(time, async {
-            let (post, nothing) = (Method::POST, bytes::Bytes::new());
-            let begun = self.transport.put(post, url, nothing, kind.clone()).await?;
-            let mut place = Transport::location(&begun)?;
-            place.query_pairs_mut().append_pair("digest", &digest);
-            let put = self.transport.put(Method::PUT, place, bytes.into(), kind);
+        with_timeout(timeout, async {
+            let (post, empty) = (Method::POST, bytes::Bytes::new());
+            let started = self.transport.put(post, url, empty, kind.clone()).await?;
+            let mut location = Transport::location(&started)?;
+            location.query_pairs_mut().append_pair("digest", &digest);
+            let put = self
+                .transport
+                .put(Method::PUT, location, bytes.into(), kind);
             put.await.map(drop)
         })
         .await
@@ -430,7 +443,7 @@ impl Registry {
         let url = self.transport.url(&manifest_path(reference))?;
         let kind = HeaderValue::from_static(OCI_IMAGE_MEDIA_TYPE);
         let put = self.transport.put(Method::PUT, url, text.into(), kind);
-        within(ANSWER, put).await.map(drop)
+        with_timeout(RESPONSE_TIMEOUT, put).await.map(drop)
     }
 
     /// Signs a pushed manifest, and adds the signature to its existing signatures.
@@ -443,19 +456,20 @@ impl Registry {
         } = key
             .sign(&repository(&self.reference), &artifact.digest())
             .map_err(|error| RegistryError::Refused(error.to_string()))?;
-        let there = self.signature_manifest(artifact).await?;
-        let mut layers = there.map(|manifest| manifest.layers).unwrap_or_default();
+        let existing = self.signature_manifest(artifact).await?;
+        let mut layers = existing.map(|manifest| manifest.layers).unwrap_or_default();
         let annotations = BTreeMap::from([(ANNOTATION.to_owned(), signature)]);
         let layer = OciDescriptor {
             annotations: Some(annotations),
             ..descriptor(PAYLOAD, payload.as_bytes())
         };
-        self.push_blob(payload.into_bytes(), ANSWER).await?;
+        self.push_blob(payload.into_bytes(), RESPONSE_TIMEOUT)
+            .await?;
         layers.push(layer);
-        let layers_digests: Vec<&str> = layers.iter().map(|layer| &*layer.digest).collect();
+        let layer_digests: Vec<&str> = layers.iter().map(|layer| &*layer.digest).collect();
         let config = serde_json::json!({
             "architecture": "", "os": "", "config": {},
-            "rootfs": {"type": "layers", "diff_ids": layers_digests},
+            "rootfs": {"type": "layers", "diff_ids": layer_digests},
         });
         let config = config.to_string().into_bytes();
         let manifest = OciImageManifest {
@@ -464,7 +478,7 @@ impl Registry {
             layers,
             ..OciImageManifest::default()
         };
-        self.push_blob(config, ANSWER).await?;
+        self.push_blob(config, RESPONSE_TIMEOUT).await?;
         let text = serde_json::to_vec(&manifest)
             .map_err(|error| RegistryError::Refused(error.to_string()))?;
         self.push_manifest(&self.signature_reference(artifact), text)
@@ -473,7 +487,7 @@ impl Registry {
 }
 
 /// The signatures of a manifest that could be fetched.
-struct Found<'s> {
+struct FetchedSignatures<'s> {
     manifest: String,
     signers: &'s [Signer],
     signatures: Vec<Signature>,
@@ -481,17 +495,17 @@ struct Found<'s> {
     first_error: Option<RegistryError>,
 }
 
-impl Found<'_> {
-    fn is_enough(&self) -> bool {
+impl FetchedSignatures<'_> {
+    fn is_signed(&self) -> bool {
         is_signed(&self.manifest, &self.signatures, self.signers)
     }
 
     /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, since that is permanent. An unavailable one
     /// is remembered, because it may be the valid signature.
-    fn lacks(&mut self, error: RegistryError) {
+    fn record_error(&mut self, error: RegistryError) {
         match error {
             RegistryError::Unavailable(_)
-            | RegistryError::Failing { .. }
+            | RegistryError::ServerError { .. }
             | RegistryError::NotPermitted(_) => {
                 self.first_error.get_or_insert(error);
             }
@@ -512,14 +526,14 @@ fn accepting(types: &[&str]) -> HeaderMap {
     types.into_iter().map(|types| (ACCEPT, types)).collect()
 }
 
-async fn within<T>(
-    time: Duration,
-    asked: impl Future<Output = Result<T, RegistryError>>,
+async fn with_timeout<T>(
+    timeout: Duration,
+    request: impl Future<Output = Result<T, RegistryError>>,
 ) -> Result<T, RegistryError> {
-    let answered = tokio::time::timeout(time, asked).await;
-    answered.unwrap_or_else(|_| {
-        let seconds = time.as_secs();
-        let late = format!("it has not answered within {seconds} s");
-        Err(RegistryError::Unavailable(late))
+    let result = tokio::time::timeout(timeout, request).await;
+    result.unwrap_or_else(|_| {
+        let seconds = timeout.as_secs();
+        let message = format!("it has not answered within {seconds} s");
+        Err(RegistryError::Unavailable(message))
     })
 }

@@ -32,12 +32,12 @@ pub(super) enum Credentials {
 pub enum LoginError {
     /// The configuration is malformed.
     #[error("it is not a login configuration as `docker login` writes it: {0}")]
-    Form(String),
+    Malformed(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
         "the login at {registry} is kept by the program docker-credential-{program}, which is unsupported"
     )]
-    Elsewhere {
+    CredentialHelper {
         /// The registry.
         registry: String,
         /// The suffix of the credential helper's name.
@@ -93,24 +93,24 @@ impl Login {
         let configuration: Configuration =
             serde_json::from_slice(configuration).map_err(|error| {
                 let (line, column) = (error.line(), error.column());
-                LoginError::Form(format!("line {line}, column {column} is not as expected"))
+                LoginError::Malformed(format!("line {line}, column {column} is not as expected"))
             })?;
         let mut best: Option<(usize, &Entry)> = None;
         for (key, entry) in &configuration.auths {
-            let place = normalize_key(key);
-            if covers(&place, registry, repository)
-                && best.is_none_or(|(length, _)| length < place.len())
+            let scope = normalize_key(key);
+            if covers(&scope, registry, repository)
+                && best.is_none_or(|(length, _)| length < scope.len())
             {
-                best = Some((place.len(), entry));
+                best = Some((scope.len(), entry));
             }
         }
         if let Some(login) = best.map(|(_, entry)| login(entry)).transpose()?.flatten() {
             return Ok(Some(login));
         }
         let helper = configuration.cred_helpers.get(registry);
-        let kept = best.and(configuration.creds_store.as_ref());
-        match helper.or(kept) {
-            Some(program) => Err(LoginError::Elsewhere {
+        let store = best.and(configuration.creds_store.as_ref());
+        match helper.or(store) {
+            Some(program) => Err(LoginError::CredentialHelper {
                 registry: registry.to_owned(),
                 program: program.clone(),
             }),
@@ -124,7 +124,7 @@ impl Login {
         !matches!(self.0, Credentials::Anonymous)
     }
 
-    pub(super) const fn who(&self) -> &Credentials {
+    pub(super) const fn credentials(&self) -> &Credentials {
         &self.0
     }
 }
@@ -152,10 +152,10 @@ fn normalize_key(key: &str) -> String {
     }
 }
 
-fn covers(place: &str, registry: &str, repository: &str) -> bool {
-    let whole = format!("{registry}/{repository}");
-    let rest = whole.strip_prefix(place);
-    !place.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+fn covers(scope: &str, registry: &str, repository: &str) -> bool {
+    let full_name = format!("{registry}/{repository}");
+    let rest = full_name.strip_prefix(scope);
+    !scope.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
@@ -175,8 +175,9 @@ fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
     let text = BASE64_STANDARD.decode(auth).ok();
     let text = text.and_then(|bytes| String::from_utf8(bytes).ok());
     let parts = text.as_deref().and_then(|text| text.split_once(':'));
-    let (user, password) = parts
-        .ok_or_else(|| LoginError::Form("`auth` is not the Base64 of NAME:PASSWORD".to_owned()))?;
+    let (user, password) = parts.ok_or_else(|| {
+        LoginError::Malformed("`auth` is not the Base64 of NAME:PASSWORD".to_owned())
+    })?;
     Ok(Some(Login::basic(user, password)))
 }
 
@@ -216,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn docker_writes_its_own_registry_by_another_name() {
+    fn the_docker_hub_alias_is_recognized() {
         let text = r#"{"auths": {"https://index.docker.io/v1/": {"identitytoken": "t"}}}"#;
         check(text, "docker.io/library/a", expect!["identity t"]);
     }
@@ -235,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn another_form_is_refused_without_being_shown() {
+    fn a_malformed_configuration_is_refused_without_being_quoted() {
         check(
             r#"{"auths": {"a.com": {"auth": "!secret!"}}}"#,
             "a.com/a",
@@ -253,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_a_login_is_in_a_message() {
+    fn error_messages_never_contain_credentials() {
         for text in [
             r#"{"auths": {"a.com": "s3cret"}}"#,
             r#"{"auths": {"a.com": {"auth": ["s3cret"], "username": 1}}}"#,

@@ -12,7 +12,7 @@ mod signature;
 mod source;
 mod transport;
 
-pub use self::artifact::{About, Artifact};
+pub use self::artifact::{Artifact, ArtifactMetadata};
 pub use self::authority::{Authority, AuthorityError};
 pub use self::client::{Registry, RegistryError, RegistryOptions, repository};
 pub use self::login::{Login, LoginError};

@@ -13,11 +13,11 @@ const MAX_REFUSAL: usize = 64 << 10;
 /// The body of a registry's error response: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes>.
 #[derive(Deserialize)]
 struct Envelope {
-    errors: Vec<Stated>,
+    errors: Vec<ErrorEntry>,
 }
 
 #[derive(Deserialize)]
-struct Stated {
+struct ErrorEntry {
     #[serde(default)]
     code: String,
 }
@@ -43,10 +43,10 @@ const CODES: [&str; 15] = [
 
 /// Converts an unsuccessful response to an error. The body goes only to the debug log, because authors of Configurators see error messages
 /// and also choose which server is contacted.
-pub(super) async fn refusal(answer: Response) -> RegistryError {
-    let code = answer.status();
-    let host = authority(answer.url());
-    let text = match receive(answer, MAX_REFUSAL).await {
+pub(super) async fn refusal(response: Response) -> RegistryError {
+    let code = response.status();
+    let host = authority(response.url());
+    let text = match receive(response, MAX_REFUSAL).await {
         Ok((text, _)) => text,
         Err(_) => Vec::new(),
     };
@@ -56,15 +56,15 @@ pub(super) async fn refusal(answer: Response) -> RegistryError {
         answer = ?shortened(&String::from_utf8_lossy(&text)),
         "a registry or its token server refused a request"
     );
-    refused(code, &text)
+    classify(code, &text)
 }
 
-fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
-    let stated =
+fn classify(code: StatusCode, text: &[u8]) -> RegistryError {
+    let entries =
         serde_json::from_slice(text).map_or_else(|_| Vec::new(), |Envelope { errors }| errors);
-    let is = |wanted: &str| stated.iter().any(|error| error.code == wanted);
-    let known: Vec<&str> = CODES.into_iter().filter(|code| is(code)).collect();
-    let answer = match &*known {
+    let has_code = |expected: &str| entries.iter().any(|error| error.code == expected);
+    let known: Vec<&str> = CODES.into_iter().filter(|code| has_code(code)).collect();
+    let summary = match &*known {
         [] => code.as_u16().to_string(),
         known => format!("{} {}", code.as_u16(), known.join(", ")),
     };
@@ -79,15 +79,15 @@ fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
             "the registry, or a proxy in front of it, rejects a request of this size with status 413"
                 .to_owned(),
         ),
-        code if code.is_server_error() => RegistryError::Failing {
+        code if code.is_server_error() => RegistryError::ServerError {
             code: code.as_u16(),
         },
-        _ if is("TOOMANYREQUESTS") => {
+        _ if has_code("TOOMANYREQUESTS") => {
             RegistryError::Unavailable("it has received too many requests".to_owned())
         }
-        _ if is("UNAUTHORIZED") => RegistryError::Unauthorized,
-        _ if is("DENIED") => RegistryError::Forbidden,
-        _ => RegistryError::Refused(format!("the registry answers {answer}")),
+        _ if has_code("UNAUTHORIZED") => RegistryError::Unauthorized,
+        _ if has_code("DENIED") => RegistryError::Forbidden,
+        _ => RegistryError::Refused(format!("the registry answers {summary}")),
     }
 }
 
@@ -107,12 +107,12 @@ mod tests {
     use super::*;
 
     fn check_refused(code: u16, text: &str, expected: Expect) {
-        let refused = refused(StatusCode::from_u16(code).unwrap(), text.as_bytes());
+        let refused = classify(StatusCode::from_u16(code).unwrap(), text.as_bytes());
         expected.assert_eq(&refused.to_string());
     }
 
     #[test]
-    fn a_refusal_shows_known_codes_and_no_text_of_the_answer() {
+    fn a_refusal_shows_known_codes_and_no_text_from_the_response() {
         let unknown = r#"{"errors": [{"code": "MANIFEST_UNKNOWN", "message": "no manifest"}]}"#;
         check_refused(
             404,

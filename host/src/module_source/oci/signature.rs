@@ -32,7 +32,7 @@ pub(super) const MAX_BUNDLE: usize = 256 << 10;
 const STATEMENT: &str = "application/vnd.in-toto+json";
 /// The predicate type of a statement that is a signature. Other statements, such as a bill of materials, are signed with the same keys but
 /// do not count as signatures.
-const SIGNED: &str = "https://sigstore.dev/cosign/sign/v1";
+const SIGNATURE_PREDICATE: &str = "https://sigstore.dev/cosign/sign/v1";
 
 /// A signed payload and its Base64 signature.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,16 +92,16 @@ impl Signature {
         let Some(payload) = payload.and_then(|payload| String::from_utf8(payload).ok()) else {
             return Vec::new();
         };
-        let one = |signature: EnvelopeSignature| Self {
+        let convert = |signature: EnvelopeSignature| Self {
             payload: payload.clone(),
             signature: signature.sig,
             payload_type: Some(envelope.payload_type.clone()),
         };
-        envelope.signatures.into_iter().map(one).collect()
+        envelope.signatures.into_iter().map(convert).collect()
     }
 
     /// Returns whether the payload is a signature statement for this manifest.
-    fn is_of(&self, manifest: &str) -> bool {
+    fn covers(&self, manifest: &str) -> bool {
         match self.payload_type.as_deref() {
             None => {
                 let payload: Option<Payload> = serde_json::from_str(&self.payload).ok();
@@ -120,7 +120,7 @@ impl Signature {
                          subject,
                          predicate_type,
                      }| {
-                        predicate_type == SIGNED && subject.iter().any(names)
+                        predicate_type == SIGNATURE_PREDICATE && subject.iter().any(names)
                     },
                 )
             }
@@ -230,7 +230,7 @@ impl Signer {
     #[must_use]
     pub fn has_signed(&self, manifest: &str, signature: &Signature) -> bool {
         let (true, Ok(bytes), Ok(key)) = (
-            signature.is_of(manifest),
+            signature.covers(manifest),
             BASE64_STANDARD.decode(&signature.signature),
             RawPublicKeyEntity::try_from(&self.key),
         ) else {
@@ -288,8 +288,8 @@ impl SigningKey {
     /// # Errors
     /// Fails if the text is not a valid key, or the password is wrong.
     pub fn from_pem(pem: &str, password: &str) -> Result<Self, KeyError> {
-        let pkcs8 = match encrypted(pem)? {
-            Some(text) => decrypted(&text, password)?,
+        let pkcs8 = match encrypted_body(pem)? {
+            Some(text) => decrypt(&text, password)?,
             None => PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes())
                 .map_err(|_| {
                     KeyError::new("a signing key must be PEM that begins with -----BEGIN PRIVATE KEY----- or -----BEGIN ENCRYPTED SIGSTORE PRIVATE KEY-----")
@@ -340,7 +340,7 @@ impl SigningKey {
 }
 
 /// Returns the decoded PEM body of an encrypted key, or `None` if the key is not encrypted.
-fn encrypted(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
+fn encrypted_body(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
     for name in [
         "ENCRYPTED SIGSTORE PRIVATE KEY",
         "ENCRYPTED COSIGN PRIVATE KEY",
@@ -359,28 +359,30 @@ fn encrypted(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
     Ok(None)
 }
 
-fn decrypted(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
-    let strange = || KeyError::new("the encryption of the key is unsupported");
+fn decrypt(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
+    let unsupported = || KeyError::new("the encryption of the key is unsupported");
     let Encrypted {
         kdf,
         cipher,
         ciphertext,
-    } = serde_json::from_slice(text).map_err(|_| strange())?;
+    } = serde_json::from_slice(text).map_err(|_| unsupported())?;
     if kdf.name != "scrypt" || cipher.name != "nacl/secretbox" || !kdf.params.n.is_power_of_two() {
-        return Err(strange());
+        return Err(unsupported());
     }
-    let bytes = |text: &str| BASE64_STANDARD.decode(text).map_err(|_| strange());
+    let bytes = |text: &str| BASE64_STANDARD.decode(text).map_err(|_| unsupported());
     let Scrypt { n, r, p } = kdf.params;
-    let rounds = u8::try_from(n.ilog2()).map_err(|_| strange())?;
+    let rounds = u8::try_from(n.ilog2()).map_err(|_| unsupported())?;
     // Limit the scrypt cost that a key file can request to a few times what cosign uses.
     if rounds > 18 || r > 8 || p > 4 {
-        return Err(strange());
+        return Err(unsupported());
     }
-    let params = scrypt::Params::new(rounds, r, p).map_err(|_| strange())?;
+    let params = scrypt::Params::new(rounds, r, p).map_err(|_| unsupported())?;
     let mut key = [0; 32];
     scrypt::scrypt(password.as_bytes(), &bytes(&kdf.salt)?, &params, &mut key)
-        .map_err(|_| strange())?;
-    let nonce: [u8; 24] = bytes(&cipher.nonce)?.try_into().map_err(|_| strange())?;
+        .map_err(|_| unsupported())?;
+    let nonce: [u8; 24] = bytes(&cipher.nonce)?
+        .try_into()
+        .map_err(|_| unsupported())?;
     XSalsa20Poly1305::new(&key.into())
         .decrypt(&Nonce::from(nonce), &*bytes(&ciphertext)?)
         .map_err(|_| {
@@ -416,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_attested_is_not_signed() {
+    fn an_attestation_does_not_count_as_a_signature() {
         let signatures = Signature::of_bundle(ATTESTATION.as_bytes());
         assert_eq!(signatures.len(), 1);
         assert!(!is_signed(MANIFEST, &signatures, &signers()));
@@ -445,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_of_cosign_signs_for_its_owner() {
+    fn a_signature_by_a_cosign_key_verifies_with_its_public_key() {
         let key = SigningKey::from_pem(KEY, "").unwrap();
         let signature = key.sign("ghcr.io/team/greeter", MANIFEST).unwrap();
         assert!(is_signed(

@@ -12,7 +12,7 @@ use oci_client::Reference;
 use serde::{Deserialize, Serialize};
 
 use super::super::{
-    Copies, Fetched, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
+    Fetched, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
 };
 use super::access::Access;
 use super::artifact::Artifact;
@@ -23,7 +23,7 @@ use crate::objects;
 use crate::resource::{ModuleSpec, OciSpec, SecretReference};
 
 /// The type of Secrets that hold registry logins.
-const LOGINS: &str = "kubernetes.io/dockerconfigjson";
+const LOGINS_SECRET_TYPE: &str = "kubernetes.io/dockerconfigjson";
 /// The data key of the logins in such a Secret.
 const LOGINS_KEY: &str = ".dockerconfigjson";
 /// The minimum interval between resolutions of a tag.
@@ -36,13 +36,13 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 pub struct Registries {
     access: Arc<Access>,
     policy: Arc<ModulePolicy>,
-    copies: Option<Arc<Copies>>,
+    copies: Option<Arc<ModuleCopies>>,
     secrets: Option<Client>,
 }
 
 /// The cached record of a pull, which lets the host find the module without the registry.
 #[derive(Serialize, Deserialize)]
-struct Pulled {
+struct PullRecord {
     manifest: String,
     signatures: Vec<Signature>,
 }
@@ -61,7 +61,7 @@ impl Registries {
 
     /// Sets the cache for pulled modules.
     #[must_use]
-    pub fn copies(mut self, copies: Arc<Copies>) -> Self {
+    pub fn copies(mut self, copies: Arc<ModuleCopies>) -> Self {
         self.copies = Some(copies);
         self
     }
@@ -96,7 +96,11 @@ impl Registries {
             Some(secret) => self.login(secret, &reference).await?,
             None => Login::anonymous(),
         };
-        Ok(Registry::through(self.access.clone(), reference, login)?)
+        Ok(Registry::with_access(
+            self.access.clone(),
+            reference,
+            login,
+        )?)
     }
 
     async fn login(
@@ -105,22 +109,23 @@ impl Registries {
         reference: &Reference,
     ) -> Result<Login, SourceError> {
         let SecretReference { namespace, name } = secret;
-        let refused =
-            |what: &str| SourceError::Refused(format!("the pull secret {namespace}/{name} {what}"));
+        let refused = |problem: &str| {
+            SourceError::Refused(format!("the pull secret {namespace}/{name} {problem}"))
+        };
         let Some(client) = &self.secrets else {
             return Err(refused("cannot be read: this host has no cluster for it"));
         };
         let api: Api<Secret> = Api::namespaced(client.clone(), namespace);
         let found = api.get_opt(name).await.map_err(|error| {
-            let error = objects::explained(&error);
+            let error = objects::describe_error(&error);
             SourceError::Unavailable(format!(
                 "the pull secret {namespace}/{name} cannot be read: {error}"
             ))
         })?;
         let found = found.ok_or_else(|| refused("is not there"))?;
-        if found.type_.as_deref() != Some(LOGINS) {
+        if found.type_.as_deref() != Some(LOGINS_SECRET_TYPE) {
             return Err(refused(&format!(
-                "does not have the type {LOGINS}: create it with `kubectl create secret docker-registry`"
+                "does not have the type {LOGINS_SECRET_TYPE}: create it with `kubectl create secret docker-registry`"
             )));
         }
         let data = found.data.unwrap_or_default();
@@ -146,8 +151,8 @@ impl Registries {
             if !signers.is_empty() && !is_signed(&digest, signatures, signers) {
                 return Err(policy.unsigned(match signatures.len() {
                     0 => format!("the manifest {digest} has no signature"),
-                    some => format!(
-                        "none of the {some} signatures of the manifest {digest} matches a signer"
+                    count => format!(
+                        "none of the {count} signatures of the manifest {digest} matches a signer"
                     ),
                 }));
             }
@@ -159,7 +164,7 @@ impl Registries {
         &self,
         registry: &Registry,
         policies: &ModulePolicies,
-    ) -> Result<(Artifact, Pulled, ModuleBytes), SourceError> {
+    ) -> Result<(Artifact, PullRecord, ModuleBytes), SourceError> {
         let artifact = registry.artifact().await?;
         let signers = policies.iter().flat_map(|policy| policy.signers());
         let signers: Vec<Signer> = signers.cloned().collect();
@@ -173,7 +178,7 @@ impl Registries {
             Some(bytes) => bytes,
             None => registry.component(&artifact).await?,
         };
-        let pulled = Pulled {
+        let pulled = PullRecord {
             manifest: String::from_utf8_lossy(artifact.text()).into_owned(),
             signatures,
         };
@@ -187,31 +192,31 @@ impl Registries {
         found.await.flatten()
     }
 
-    async fn keep(&self, names: Vec<String>, pulled: Pulled, bytes: ModuleBytes) {
+    async fn store(&self, names: Vec<String>, pulled: PullRecord, bytes: ModuleBytes) {
         let Some(copies) = self.copies.clone() else {
             return;
         };
-        let keep = move |copies: &Copies| {
+        let store = move |copies: &ModuleCopies| {
             copies.put(&bytes);
             for name in names {
                 copies.put_record(&name, &pulled);
             }
         };
-        copies.on_thread(keep).await;
+        copies.on_thread(store).await;
     }
 
     /// Returns the module cached under this name, if it matches the pinned digests and all policies currently allow it.
-    async fn kept(
+    async fn cached(
         &self,
         name: String,
-        pinned: &Pinned<'_>,
+        pinned: &PinnedDigests<'_>,
         policies: &ModulePolicies,
     ) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let record = copies.on_thread(move |copies| copies.record(&name));
-        let pulled: Pulled = record.await.flatten()?;
+        let pulled: PullRecord = record.await.flatten()?;
         let artifact = Artifact::read(pulled.manifest.into_bytes()).ok()?;
-        if !pinned.is_met(&artifact) {
+        if !pinned.matches(&artifact) {
             return None;
         }
         self.check_signatures(policies, &artifact, &pulled.signatures)
@@ -221,12 +226,12 @@ impl Registries {
 }
 
 /// The digests that a Configurator pins: the manifest digest in its reference, and the component digest.
-struct Pinned<'m> {
+struct PinnedDigests<'m> {
     manifest: Option<&'m str>,
     component: Option<&'m str>,
 }
 
-impl<'m> Pinned<'m> {
+impl<'m> PinnedDigests<'m> {
     fn of(module: &'m ModuleSpec, reference: &'m Reference) -> Self {
         Self {
             manifest: reference.digest(),
@@ -234,7 +239,7 @@ impl<'m> Pinned<'m> {
         }
     }
 
-    fn is_met(&self, artifact: &Artifact) -> bool {
+    fn matches(&self, artifact: &Artifact) -> bool {
         self.manifest
             .is_none_or(|digest| digest == artifact.digest())
             && self
@@ -264,9 +269,9 @@ impl From<RegistryError> for SourceError {
         match error {
             // A malformed response may not come from the registry at all. As in an outage, the registry's content is unknown.
             RegistryError::Unavailable(_)
-            | RegistryError::Failing { .. }
+            | RegistryError::ServerError { .. }
             | RegistryError::NotPermitted(_)
-            | RegistryError::Garbled(_) => Self::Unavailable(message),
+            | RegistryError::Malformed(_) => Self::Unavailable(message),
             RegistryError::Missing
             | RegistryError::Unauthorized
             | RegistryError::Forbidden
@@ -287,26 +292,26 @@ impl ModuleSource for Registries {
                 known: "oci".to_owned(),
             });
         };
-        let named = |error: SourceError| match error {
-            SourceError::Refused(what) => {
-                SourceError::Refused(format!("{}: {what}", oci.reference))
+        let with_reference = |error: SourceError| match error {
+            SourceError::Refused(problem) => {
+                SourceError::Refused(format!("{}: {problem}", oci.reference))
             }
-            SourceError::Unavailable(what) => {
-                SourceError::Unavailable(format!("{}: {what}", oci.reference))
+            SourceError::Unavailable(problem) => {
+                SourceError::Unavailable(format!("{}: {problem}", oci.reference))
             }
             error => error,
         };
         let policies = &policies.and(&self.policy);
         let reference = self.reference(oci, policies)?;
-        let pinned = Pinned::of(module, &reference);
+        let pinned = PinnedDigests::of(module, &reference);
         let repository = repository(&reference);
-        let whole = by_reference(&reference);
+        let record_name = by_reference(&reference);
         if pinned.is_pinned() {
             let name = match pinned.component {
                 Some(digest) => by_component(&repository, digest),
-                None => whole.clone(),
+                None => record_name.clone(),
             };
-            if let Some(bytes) = self.kept(name, &pinned, policies).await {
+            if let Some(bytes) = self.cached(name, &pinned, policies).await {
                 return Ok(bytes.into());
             }
         }
@@ -316,21 +321,21 @@ impl ModuleSource for Registries {
         };
         match pulled {
             Ok((artifact, pulled, bytes)) => {
-                let names = vec![whole, by_component(&repository, artifact.component())];
-                self.keep(names, pulled, bytes.clone()).await;
+                let names = vec![record_name, by_component(&repository, artifact.component())];
+                self.store(names, pulled, bytes.clone()).await;
                 Ok(bytes.into())
             }
             Err(error @ SourceError::Unavailable(_)) => {
-                let error = named(error);
-                match self.kept(whole, &pinned, policies).await {
+                let error = with_reference(error);
+                match self.cached(record_name, &pinned, policies).await {
                     Some(bytes) => Ok(Fetched {
                         bytes,
-                        copied: Some(error.to_string()),
+                        stale_reason: Some(error.to_string()),
                     }),
                     None => Err(error),
                 }
             }
-            Err(error) => Err(named(error)),
+            Err(error) => Err(with_reference(error)),
         }
     }
 
@@ -343,14 +348,14 @@ impl ModuleSource for Registries {
             return Ok(None);
         };
         let reference = self.reference(oci, &policies.and(&self.policy))?;
-        if Pinned::of(module, &reference).is_pinned() {
+        if PinnedDigests::of(module, &reference).is_pinned() {
             return Ok(None);
         }
         let registry = self.registry(oci, reference).await?;
         let resolved = registry.resolve().await;
-        let named =
+        let with_reference =
             |error: RegistryError| SourceError::Unavailable(format!("{}: {error}", oci.reference));
-        resolved.map(Some).map_err(named)
+        resolved.map(Some).map_err(with_reference)
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {
@@ -364,17 +369,17 @@ mod tests {
     use http::{Request, Response};
     use kube::client::Body;
 
-    use super::super::artifact::About;
+    use super::super::artifact::ArtifactMetadata;
     use super::*;
-    use crate::module_source::DEFAULT_COPIES;
+    use crate::module_source::DEFAULT_COPIES_SIZE;
 
     /// Returns a client whose requests all fail.
     fn failing_cluster() -> Client {
-        let answer = async |_: Request<Body>| {
+        let respond = async |_: Request<Body>| {
             let response = Response::builder().status(500).body(Body::empty());
             Ok::<_, std::convert::Infallible>(response.unwrap())
         };
-        Client::new(tower::service_fn(answer), "default")
+        Client::new(tower::service_fn(respond), "default")
     }
 
     fn module(reference: &str) -> ModuleSpec {
@@ -386,17 +391,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn while_the_pull_secret_cannot_be_read_a_tag_stands_for_what_it_stood_for() {
+    async fn a_tag_resolves_to_its_cached_module_while_the_pull_secret_is_unreadable() {
         let folder = tempfile::tempdir().unwrap();
-        let copies = Copies::open(folder.path(), DEFAULT_COPIES).unwrap();
+        let copies = ModuleCopies::open(folder.path(), DEFAULT_COPIES_SIZE).unwrap();
         let policies = ModulePolicies::default();
         let registries = |policy: &str| {
             let policy = serde_json::from_str(policy).unwrap();
             Registries::new(&RegistryOptions::default(), Arc::new(policy))
                 .pull_secrets(failing_cluster())
         };
-        let (artifact, _) = Artifact::of(b"component", &About::default());
-        let pulled = Pulled {
+        let (artifact, _) = Artifact::of(b"component", &ArtifactMetadata::default());
+        let pulled = PullRecord {
             manifest: String::from_utf8(artifact.text().to_vec()).unwrap(),
             signatures: Vec::new(),
         };
@@ -406,14 +411,15 @@ mod tests {
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
         // A record stored under another manifest's name is not accepted as that manifest.
         let names = [&tag, &other].map(|name| by_reference(&name.parse().unwrap()));
-        open.keep(names.to_vec(), pulled, b"component".into()).await;
+        open.store(names.to_vec(), pulled, b"component".into())
+            .await;
 
         let fetched = open.fetch(&module(&tag), &policies).await.unwrap();
         assert_eq!(*fetched.bytes, *b"component");
-        let why = fetched.copied.unwrap();
+        let reason = fetched.stale_reason.unwrap();
         assert!(
-            why.contains("the pull secret shop/logins cannot be read"),
-            "{why}"
+            reason.contains("the pull secret shop/logins cannot be read"),
+            "{reason}"
         );
         assert!(open.fetch(&module(&other), &policies).await.is_err());
         let closed = registries(r#"{"registries": []}"#).copies(copies);

@@ -19,19 +19,19 @@ use super::refusal::{refusal, shortened};
 use crate::network::{NetworkError, authority};
 
 /// The time that a registry may stay silent, except during an upload.
-const SILENCE: Duration = Duration::from_secs(20);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum size of a token response, in bytes.
 const MAX_TOKEN: usize = 256 << 10;
 /// The maximum number of redirects followed per request.
 const MAX_REDIRECTS: usize = 5;
 /// The access that a request needs to a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Right {
+pub(super) enum Permission {
     Pull,
     Push,
 }
 
-impl Right {
+impl Permission {
     /// Returns the actions of the token scope: <https://distribution.github.io/distribution/spec/auth/scope/>.
     const fn actions(self) -> &'static str {
         match self {
@@ -50,10 +50,10 @@ pub(super) struct Transport {
     base: Url,
     repository: String,
     login: Login,
-    /// The idle timeout. See [`SILENCE`].
-    silence: Duration,
+    /// The idle timeout. See [`IDLE_TIMEOUT`].
+    idle_timeout: Duration,
     /// The last `Authorization` header, and the access that it was obtained for.
-    last_authorization: Mutex<Option<(Right, Option<HeaderValue>)>>,
+    last_authorization: Mutex<Option<(Permission, Option<HeaderValue>)>>,
 }
 
 /// A token server's response: <https://distribution.github.io/distribution/spec/auth/token/>.
@@ -74,23 +74,23 @@ impl Transport {
         access: Arc<Access>,
     ) -> Result<Self, RegistryError> {
         let registry = reference.resolve_registry();
-        let at = |scheme: &str| {
+        let base_url = |scheme: &str| {
             let url = Url::parse(&format!("{scheme}://{registry}/v2/"));
             url.map_err(|error| {
                 RegistryError::Refused(format!("{registry} is not a valid registry: {error}"))
             })
         };
-        let plain = at("http")?;
+        let plain = base_url("http")?;
         let base = match access.is_plain(&plain) {
             true => plain,
-            false => at("https")?,
+            false => base_url("https")?,
         };
         Ok(Self {
             access,
             base,
             repository: reference.repository().to_owned(),
             login,
-            silence: SILENCE,
+            idle_timeout: IDLE_TIMEOUT,
             last_authorization: Mutex::default(),
         })
     }
@@ -109,28 +109,28 @@ impl Transport {
     }
 
     /// Returns the URL at which an upload continues, from the response's `Location` header.
-    pub fn location(answer: &Response) -> Result<Url, RegistryError> {
-        let garbled = |why: &str| {
-            RegistryError::Garbled(format!(
-                "the registry accepted an upload, but its Location header is {why}"
+    pub fn location(response: &Response) -> Result<Url, RegistryError> {
+        let malformed = |problem: &str| {
+            RegistryError::Malformed(format!(
+                "the registry accepted an upload, but its Location header is {problem}"
             ))
         };
-        let location = answer.headers().get(LOCATION);
-        let location = location.ok_or_else(|| garbled("missing"))?;
+        let location = response.headers().get(LOCATION);
+        let location = location.ok_or_else(|| malformed("missing"))?;
         let location = location.to_str().ok();
-        let url = location.and_then(|location| answer.url().join(location).ok());
-        url.ok_or_else(|| garbled("invalid"))
+        let url = location.and_then(|location| response.url().join(location).ok());
+        url.ok_or_else(|| malformed("invalid"))
     }
 
     /// Sends a read request with these headers.
-    pub async fn ask(
+    pub async fn request(
         &self,
         method: Method,
         url: Url,
         headers: HeaderMap,
     ) -> Result<Response, RegistryError> {
-        let silence = Some(self.silence);
-        let sent = self.send(Right::Pull, &url, silence, |client, url| {
+        let idle_timeout = Some(self.idle_timeout);
+        let sent = self.send(Permission::Pull, &url, idle_timeout, |client, url| {
             let request = client.request(method.clone(), url);
             request.headers(headers.clone())
         });
@@ -145,7 +145,7 @@ impl Transport {
         body: bytes::Bytes,
         media_type: HeaderValue,
     ) -> Result<Response, RegistryError> {
-        let sent = self.send(Right::Push, &url, None, |client, url| {
+        let sent = self.send(Permission::Push, &url, None, |client, url| {
             let request = client.request(method.clone(), url);
             let request = request.header(CONTENT_TYPE, media_type.clone());
             request.body(body.clone())
@@ -156,25 +156,25 @@ impl Transport {
     /// Sends an authenticated request. After a 401, retries once if new authorization is available. Any unsuccessful status is an error.
     async fn send(
         &self,
-        right: Right,
+        permission: Permission,
         url: &Url,
-        silence: Option<Duration>,
+        idle_timeout: Option<Duration>,
         request: impl Fn(&Client, Url) -> RequestBuilder,
     ) -> Result<Response, RegistryError> {
-        let auth_header = self.authorization(right).await?;
-        let sent = self.send_once(url, silence, &request, auth_header.as_ref());
-        let mut answer = sent.await?;
-        if answer.status() == StatusCode::UNAUTHORIZED {
-            let better = self.authorized(&answer, right).await?;
-            if better.is_some() && better != auth_header {
-                *self.last_authorization.lock().await = Some((right, better.clone()));
-                let sent = self.send_once(url, silence, &request, better.as_ref());
-                answer = sent.await?;
+        let auth_header = self.authorization(permission).await?;
+        let sent = self.send_once(url, idle_timeout, &request, auth_header.as_ref());
+        let mut response = sent.await?;
+        if response.status() == StatusCode::UNAUTHORIZED {
+            let renewed = self.meet_challenge(&response, permission).await?;
+            if renewed.is_some() && renewed != auth_header {
+                *self.last_authorization.lock().await = Some((permission, renewed.clone()));
+                let sent = self.send_once(url, idle_timeout, &request, renewed.as_ref());
+                response = sent.await?;
             }
         }
-        match answer.status().is_success() {
-            true => Ok(answer),
-            false => Err(refusal(answer).await),
+        match response.status().is_success() {
+            true => Ok(response),
+            false => Err(refusal(response).await),
         }
     }
 
@@ -182,7 +182,7 @@ impl Transport {
     async fn send_once(
         &self,
         url: &Url,
-        silence: Option<Duration>,
+        idle_timeout: Option<Duration>,
         request: &impl Fn(&Client, Url) -> RequestBuilder,
         auth_header: Option<&HeaderValue>,
     ) -> Result<Response, RegistryError> {
@@ -193,15 +193,17 @@ impl Transport {
             if let Some(auth_header) = auth_header.filter(|_| url.origin() == self.base.origin()) {
                 outgoing = outgoing.header(AUTHORIZATION, auth_header);
             }
-            let outgoing = outgoing.build().map_err(|error| self.failed(&url, error))?;
+            let outgoing = outgoing
+                .build()
+                .map_err(|error| self.client_error(&url, error))?;
             let method = outgoing.method().clone();
-            let answer = self.execute(&client, outgoing, silence).await?;
-            match redirect(&method, &answer)? {
+            let response = self.execute(&client, outgoing, idle_timeout).await?;
+            match redirect(&method, &response)? {
                 Some(next) => url = next,
-                None => return Ok(answer),
+                None => return Ok(response),
             }
         }
-        Err(RegistryError::Garbled(format!(
+        Err(RegistryError::Malformed(format!(
             "the registry redirects more than {MAX_REDIRECTS} times"
         )))
     }
@@ -210,17 +212,17 @@ impl Transport {
         &self,
         client: &Client,
         request: Request,
-        silence: Option<Duration>,
+        idle_timeout: Option<Duration>,
     ) -> Result<Response, RegistryError> {
         let url = request.url().clone();
         let sent = client.execute(request);
-        let sent = match silence {
-            Some(silence) => tokio::time::timeout(silence, sent)
+        let sent = match idle_timeout {
+            Some(idle_timeout) => tokio::time::timeout(idle_timeout, sent)
                 .await
-                .map_err(|_| silent())?,
+                .map_err(|_| idle_timeout_error())?,
             None => sent.await,
         };
-        sent.map_err(|error| self.failed(&url, error))
+        sent.map_err(|error| self.client_error(&url, error))
     }
 
     /// Returns the client for a URL, which may come from the registry.
@@ -229,7 +231,7 @@ impl Transport {
     /// Fails if the URL lacks TLS and the operator does not permit that for its server, or if its address is not permitted.
     fn client(&self, url: &Url) -> Result<Client, RegistryError> {
         if !url.username().is_empty() || url.password().is_some() {
-            return Err(RegistryError::Garbled(
+            return Err(RegistryError::Malformed(
                 "the registry names a server with credentials in its URL".to_owned(),
             ));
         }
@@ -265,48 +267,51 @@ impl Transport {
         }
     }
 
-    fn failed(&self, url: &Url, error: reqwest::Error) -> RegistryError {
-        match NetworkError::within(&error) {
+    fn client_error(&self, url: &Url, error: reqwest::Error) -> RegistryError {
+        match NetworkError::find_in(&error) {
             Some(reason) => self.unreachable(url, reason),
-            None => failed(error),
+            None => client_error(error),
         }
     }
 
     /// Returns the `Authorization` header: the cached one if it grants this access, or else one for the registry's initial challenge.
-    async fn authorization(&self, right: Right) -> Result<Option<HeaderValue>, RegistryError> {
-        let mut known = self.last_authorization.lock().await;
-        if let Some((of, auth_header)) = &*known
-            && *of >= right
+    async fn authorization(
+        &self,
+        permission: Permission,
+    ) -> Result<Option<HeaderValue>, RegistryError> {
+        let mut cached = self.last_authorization.lock().await;
+        if let Some((granted, auth_header)) = &*cached
+            && *granted >= permission
         {
             return Ok(auth_header.clone());
         }
-        let asked = |client: &Client, url: Url| client.get(url);
-        let sent = self.send_once(&self.base, Some(self.silence), &asked, None);
-        let answer = sent.await?;
-        let auth_header = self.authorized(&answer, right).await?;
-        *known = Some((right, auth_header.clone()));
+        let request = |client: &Client, url: Url| client.get(url);
+        let sent = self.send_once(&self.base, Some(self.idle_timeout), &request, None);
+        let response = sent.await?;
+        let auth_header = self.meet_challenge(&response, permission).await?;
+        *cached = Some((permission, auth_header.clone()));
         Ok(auth_header)
     }
 
     /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because they
     /// could name their own token server and receive the login.
-    async fn authorized(
+    async fn meet_challenge(
         &self,
-        answer: &Response,
-        right: Right,
+        response: &Response,
+        permission: Permission,
     ) -> Result<Option<HeaderValue>, RegistryError> {
-        if answer.url().origin() != self.base.origin() {
+        if response.url().origin() != self.base.origin() {
             return Ok(None);
         }
-        for challenge in challenges(answer.headers()) {
-            match (challenge, self.login.who()) {
+        for challenge in challenges(response.headers()) {
+            match (challenge, self.login.credentials()) {
                 (Challenge::Token { realm, service }, _) => {
-                    let token = self.token(&realm, service.as_deref(), right);
+                    let token = self.token(&realm, service.as_deref(), permission);
                     return token.await.map(Some);
                 }
                 (Challenge::Password, Credentials::User { name, password }) => {
                     let text = BASE64_STANDARD.encode(format!("{name}:{password}"));
-                    return secret(&format!("Basic {text}")).map(Some);
+                    return sensitive_header(&format!("Basic {text}")).map(Some);
                 }
                 (Challenge::Password, Credentials::Anonymous | Credentials::Identity(_)) => {}
             }
@@ -320,31 +325,31 @@ impl Transport {
         &self,
         realm: &str,
         service: Option<&str>,
-        right: Right,
+        permission: Permission,
     ) -> Result<HeaderValue, RegistryError> {
-        let strange =
-            || RegistryError::Garbled("the registry names an invalid token server".to_owned());
-        let mut url = Url::parse(realm).map_err(|_| strange())?;
+        let invalid =
+            || RegistryError::Malformed("the registry names an invalid token server".to_owned());
+        let mut url = Url::parse(realm).map_err(|_| invalid())?;
         let client = self.client(&url)?;
-        let scope = format!("repository:{}:{}", self.repository, right.actions());
+        let scope = format!("repository:{}:{}", self.repository, permission.actions());
         let mut parameters = vec![("scope", scope.as_str())];
         parameters.extend(service.map(|service| ("service", service)));
-        let request = match self.login.who() {
+        let request = match self.login.credentials() {
             Credentials::Identity(token) => {
                 parameters.push(("grant_type", "refresh_token"));
                 parameters.push(("client_id", "configurator"));
                 parameters.push(("refresh_token", token));
-                let mut form = Url::parse("http://form/").map_err(|_| strange())?;
+                let mut form = Url::parse("http://form/").map_err(|_| invalid())?;
                 form.query_pairs_mut().extend_pairs(parameters);
                 let form = form.query().unwrap_or_default().to_owned();
                 let kind = HeaderValue::from_static("application/x-www-form-urlencoded");
                 let request = client.post(url).header(CONTENT_TYPE, kind);
                 request.body(form)
             }
-            who => {
+            credentials => {
                 url.query_pairs_mut().extend_pairs(parameters);
                 let request = client.get(url);
-                match who {
+                match credentials {
                     Credentials::User { name, password } => {
                         request.basic_auth(name, Some(password))
                     }
@@ -352,10 +357,12 @@ impl Transport {
                 }
             }
         };
-        let request = request.build().map_err(failed)?;
-        let answer = self.execute(&client, request, Some(self.silence)).await?;
-        let is_exchange = matches!(self.login.who(), Credentials::Identity(_));
-        match answer.status() {
+        let request = request.build().map_err(client_error)?;
+        let response = self
+            .execute(&client, request, Some(self.idle_timeout))
+            .await?;
+        let is_exchange = matches!(self.login.credentials(), Credentials::Identity(_));
+        match response.status() {
             status if status.is_success() => {}
             // A 400 means that the identity token has expired.
             StatusCode::BAD_REQUEST if is_exchange => return Err(RegistryError::Unauthorized),
@@ -365,29 +372,29 @@ impl Transport {
                         .to_owned(),
                 ));
             }
-            StatusCode::NOT_FOUND => return Err(strange()),
+            StatusCode::NOT_FOUND => return Err(invalid()),
             status if status.is_redirection() => {
-                return Err(RegistryError::Garbled(
+                return Err(RegistryError::Malformed(
                     "the registry's token server redirects, but the host does not send credentials to another server"
                         .to_owned(),
                 ));
             }
-            _ => return Err(refusal(answer).await),
+            _ => return Err(refusal(response).await),
         }
-        let text = read(answer, MAX_TOKEN).await?;
+        let text = read(response, MAX_TOKEN).await?;
         // Never show the response, because it may contain a token.
-        let garbled =
-            || RegistryError::Garbled("the registry's token server returned no token".to_owned());
-        let token: Token = serde_json::from_slice(&text).map_err(|_| garbled())?;
+        let malformed =
+            || RegistryError::Malformed("the registry's token server returned no token".to_owned());
+        let token: Token = serde_json::from_slice(&text).map_err(|_| malformed())?;
         let token = token.token.or(token.access_token);
         let token = token.filter(|token| !token.is_empty());
-        secret(&format!("Bearer {}", token.ok_or_else(garbled)?))
+        sensitive_header(&format!("Bearer {}", token.ok_or_else(malformed)?))
     }
 }
 
 /// Returns the target of a redirect that preserves the request's method and body, or `None` for any other response.
-fn redirect(method: &Method, answer: &Response) -> Result<Option<Url>, RegistryError> {
-    let is_followed = match answer.status() {
+fn redirect(method: &Method, response: &Response) -> Result<Option<Url>, RegistryError> {
+    let is_followed = match response.status() {
         StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,
         StatusCode::MOVED_PERMANENTLY | StatusCode::FOUND | StatusCode::SEE_OTHER => {
             matches!(*method, Method::GET | Method::HEAD)
@@ -397,19 +404,19 @@ fn redirect(method: &Method, answer: &Response) -> Result<Option<Url>, RegistryE
     if !is_followed {
         return Ok(None);
     }
-    let location = answer.headers().get(LOCATION);
+    let location = response.headers().get(LOCATION);
     let location = location.and_then(|location| location.to_str().ok());
-    let url = location.and_then(|location| answer.url().join(location).ok());
+    let url = location.and_then(|location| response.url().join(location).ok());
     url.map(Some).ok_or_else(|| {
-        RegistryError::Garbled("the registry redirects to an invalid URL".to_owned())
+        RegistryError::Malformed("the registry redirects to an invalid URL".to_owned())
     })
 }
 
 /// Returns a header value that is marked as sensitive.
-fn secret(text: &str) -> Result<HeaderValue, RegistryError> {
+fn sensitive_header(text: &str) -> Result<HeaderValue, RegistryError> {
     let value = HeaderValue::from_str(text);
     let mut value = value.map_err(|_| {
-        RegistryError::Garbled(
+        RegistryError::Malformed(
             "the registry's token server returned a token that is not valid in a header".to_owned(),
         )
     })?;
@@ -418,10 +425,10 @@ fn secret(text: &str) -> Result<HeaderValue, RegistryError> {
 }
 
 /// Reads a response body. Fails if it exceeds `limit` bytes.
-pub(super) async fn read(answer: Response, limit: usize) -> Result<Vec<u8>, RegistryError> {
-    match receive(answer, limit).await? {
+pub(super) async fn read(response: Response, limit: usize) -> Result<Vec<u8>, RegistryError> {
+    match receive(response, limit).await? {
         (body, true) => Ok(body),
-        (_, false) => Err(RegistryError::Garbled(format!(
+        (_, false) => Err(RegistryError::Malformed(format!(
             "the registry returned more than the {limit} bytes that are allowed"
         ))),
     }
@@ -429,32 +436,38 @@ pub(super) async fn read(answer: Response, limit: usize) -> Result<Vec<u8>, Regi
 
 /// Reads up to `limit` bytes of a response body. Also returns whether the body is complete.
 pub(super) async fn receive(
-    mut answer: Response,
+    mut response: Response,
     limit: usize,
 ) -> Result<(Vec<u8>, bool), RegistryError> {
     let mut body = Vec::new();
     loop {
-        let chunk = tokio::time::timeout(SILENCE, answer.chunk()).await;
-        let Some(chunk) = chunk.map_err(|_| silent())?.map_err(failed)? else {
+        let chunk = tokio::time::timeout(IDLE_TIMEOUT, response.chunk()).await;
+        let Some(chunk) = chunk
+            .map_err(|_| idle_timeout_error())?
+            .map_err(client_error)?
+        else {
             return Ok((body, true));
         };
-        let room = limit.saturating_sub(body.len());
-        if let Some(beyond) = chunk.get(..room)
-            && chunk.len() > room
+        let remaining = limit.saturating_sub(body.len());
+        if let Some(fitting) = chunk.get(..remaining)
+            && chunk.len() > remaining
         {
-            body.extend_from_slice(beyond);
+            body.extend_from_slice(fitting);
             return Ok((body, false));
         }
         body.extend_from_slice(&chunk);
     }
 }
 
-fn silent() -> RegistryError {
-    RegistryError::Unavailable(format!("it has sent nothing for {} s", SILENCE.as_secs()))
+fn idle_timeout_error() -> RegistryError {
+    RegistryError::Unavailable(format!(
+        "it has sent nothing for {} s",
+        IDLE_TIMEOUT.as_secs()
+    ))
 }
 
 /// Converts a client error without its URL. The message shows at most the host, which the module's name already contains.
-fn failed(error: reqwest::Error) -> RegistryError {
+fn client_error(error: reqwest::Error) -> RegistryError {
     let error = error.without_url();
     let mut text = error.to_string();
     let mut cause = std::error::Error::source(&error);
@@ -476,29 +489,29 @@ mod tests {
     use crate::network::Reach;
 
     #[test]
-    fn a_token_that_no_header_can_have_is_no_token() {
-        assert!(secret("Bearer a\nb").is_err());
-        assert!(format!("{:?}", secret("Bearer a")).contains("Sensitive"));
+    fn a_token_that_is_invalid_in_a_header_is_refused() {
+        assert!(sensitive_header("Bearer a\nb").is_err());
+        assert!(format!("{:?}", sensitive_header("Bearer a")).contains("Sensitive"));
     }
 
-    /// Starts a server that never responds to reads, and accepts an upload once `go_on` is notified.
-    async fn slow(go_on: Arc<Notify>) -> String {
+    /// Starts a server that never responds to reads, and accepts an upload once `proceed` is notified.
+    async fn slow_server(proceed: Arc<Notify>) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
-                let go_on = go_on.clone();
+                let proceed = proceed.clone();
                 tokio::spawn(async move {
-                    let mut asked = [0; 4096];
-                    let Ok(read @ 1..) = stream.read(&mut asked).await else {
+                    let mut buffer = [0; 4096];
+                    let Ok(read @ 1..) = stream.read(&mut buffer).await else {
                         return;
                     };
-                    if !asked[..read].starts_with(b"PUT") {
+                    if !buffer[..read].starts_with(b"PUT") {
                         return std::future::pending().await;
                     }
-                    go_on.notified().await;
-                    let answer = b"HTTP/1.1 201 Created\r\ncontent-length: 0\r\n\r\n";
-                    let _ = stream.write_all(answer).await;
+                    proceed.notified().await;
+                    let response = b"HTTP/1.1 201 Created\r\ncontent-length: 0\r\n\r\n";
+                    let _ = stream.write_all(response).await;
                 });
             }
         });
@@ -506,9 +519,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_upload_may_take_longer_than_a_question() {
-        let go_on = Arc::new(Notify::new());
-        let address = slow(go_on.clone()).await;
+    async fn an_upload_may_take_longer_than_a_read() {
+        let proceed = Arc::new(Notify::new());
+        let address = slow_server(proceed.clone()).await;
         let reference: Reference = format!("{address}/a:1").parse().unwrap();
         let options = RegistryOptions {
             reach: Reach::Public(vec![address.parse().unwrap()]),
@@ -517,19 +530,19 @@ mod tests {
         };
         let access = Arc::new(Access::new(&options));
         let mut transport = Transport::new(&reference, Login::anonymous(), access).unwrap();
-        transport.silence = Duration::from_millis(10);
-        transport.last_authorization = Mutex::new(Some((Right::Push, None)));
+        transport.idle_timeout = Duration::from_millis(10);
+        transport.last_authorization = Mutex::new(Some((Permission::Push, None)));
         let url = transport.url("blobs/uploads/").unwrap();
         let kind = HeaderValue::from_static("application/octet-stream");
         let put = transport.put(Method::PUT, url.clone(), "bytes".into(), kind);
         // The read starts after the upload. The server accepts the upload only after the read has timed out.
-        let ask = async {
-            let asked = transport.ask(Method::GET, url, HeaderMap::new()).await;
-            go_on.notify_one();
-            asked
+        let read_future = async {
+            let read_result = transport.request(Method::GET, url, HeaderMap::new()).await;
+            proceed.notify_one();
+            read_result
         };
-        let (put, asked) = futures::join!(put, ask);
-        assert!(matches!(asked, Err(RegistryError::Unavailable(_))));
+        let (put, read_result) = futures::join!(put, read_future);
+        assert!(matches!(read_result, Err(RegistryError::Unavailable(_))));
         assert_eq!(put.unwrap().status(), StatusCode::CREATED);
     }
 }

@@ -10,15 +10,15 @@ use configurator_core::result::{HttpResponse, ResultEntry};
 use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::super::{DEFAULT_RECORDINGS, VERSION};
+use super::super::{DEFAULT_RECORDINGS_SIZE, VERSION};
 use super::*;
 
 const SECRET: &str = "hunter22-and-more";
 
 type Handler = fn(&HandlerInput) -> HandlerOutput;
 
-fn taking(folder: &std::path::Path) -> RecordingInProgress<Handler> {
-    let recorder = Recorder::new(folder, DEFAULT_RECORDINGS).unwrap();
+fn in_progress(folder: &std::path::Path) -> RecordingInProgress<Handler> {
+    let recorder = Recorder::new(folder, DEFAULT_RECORDINGS_SIZE).unwrap();
     let recording = Recording {
         version: VERSION,
         configurator: ObjectRef::cluster_scoped("taken"),
@@ -64,12 +64,12 @@ fn input(object: &Value) -> HandlerInput {
     }
 }
 
-fn result(sink: SinkName, answer: &Value) -> RequestResult {
+fn result(sink: SinkName, response: &Value) -> RequestResult {
     RequestResult {
         request_name: "asked".into(),
         sink,
         is_declarative: false,
-        query_objects: vec![document(answer)],
+        query_objects: vec![document(response)],
         created: Timestamp::default(),
         finished: None,
         error: None,
@@ -79,21 +79,24 @@ fn result(sink: SinkName, answer: &Value) -> RequestResult {
 
 /// Makes a call, as a host does.
 fn call(
-    taking: &mut RecordingInProgress<Handler>,
+    in_progress: &mut RecordingInProgress<Handler>,
     handler: Handler,
     input: &HandlerInput,
     results: &[RequestResult],
 ) {
     let output = Ok(handler(input));
-    taking.call("root", &handler, None, &Arc::new(input.clone()), &output);
-    taking.results(results);
+    in_progress.add_call("root", &handler, None, &Arc::new(input.clone()), &output);
+    in_progress.results(results);
 }
 
 /// Finishes the recording and returns its stored form.
-fn kept_of(taking: RecordingInProgress<Handler>) -> Recording {
-    let mut ended = taking.clean("succeeded".into()).ok().unwrap();
-    while let Some(again) = ended.next_call() {
-        ended.made(again.number, Ok((again.module)(&again.input)));
+fn finish(in_progress: RecordingInProgress<Handler>) -> Recording {
+    let mut ended = in_progress
+        .replace_secrets("succeeded".into())
+        .ok()
+        .unwrap();
+    while let Some(repeat) = ended.next_call() {
+        ended.set_result(repeat.index, Ok((repeat.module)(&repeat.input)));
     }
     for call in &ended.recording.calls {
         assert!(!matches!(call.result, Err(CallFault::Host { .. })));
@@ -106,7 +109,7 @@ fn text_of(recording: &Recording) -> String {
 }
 
 /// A handler that passes its input through.
-fn passes(input: &HandlerInput) -> HandlerOutput {
+fn pass_through(input: &HandlerInput) -> HandlerOutput {
     let ResourceObject::One(watched) = &input.resource_object else {
         return HandlerOutput::default();
     };
@@ -121,16 +124,16 @@ fn passes(input: &HandlerInput) -> HandlerOutput {
 }
 
 /// A handler that writes an HTTP response to the secret store.
-fn stores(input: &HandlerInput) -> HandlerOutput {
-    let mut output = passes(input);
-    let answer = input
+fn store_response(input: &HandlerInput) -> HandlerOutput {
+    let mut output = pass_through(input);
+    let response = input
         .request_results
         .iter()
         .find_map(|(_, entry)| match entry {
             ResultEntry::One(result) => result.http_response.as_ref(),
             ResultEntry::Group(_) => None,
         });
-    let token = String::from_utf8(answer.unwrap().body.clone()).unwrap();
+    let token = String::from_utf8(response.unwrap().body.clone()).unwrap();
     let create = SecretRequest {
         name: "token".into(),
         verb: SecretVerb::Create,
@@ -152,7 +155,7 @@ fn stores(input: &HandlerInput) -> HandlerOutput {
 }
 
 /// A handler that creates a random secret.
-fn draws(input: &HandlerInput) -> HandlerOutput {
+fn generate_secret(input: &HandlerInput) -> HandlerOutput {
     let value = document(&format!("drawn-{}", input.context.seed).into());
     let create = SecretRequest {
         name: "drawn".into(),
@@ -172,7 +175,7 @@ fn draws(input: &HandlerInput) -> HandlerOutput {
 
 #[test]
 fn a_value_derived_from_a_secret_is_not_kept_in_later_plans() {
-    fn derives(input: &HandlerInput) -> HandlerOutput {
+    fn derive_header(input: &HandlerInput) -> HandlerOutput {
         let request = HttpRequest {
             method: "POST".into(),
             url: "https://api.example".into(),
@@ -187,16 +190,16 @@ fn a_value_derived_from_a_secret_is_not_kept_in_later_plans() {
         output
     }
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let (mut first, mut later) = (input(&json!({})), input(&json!({})));
     let read = result(SinkName::Secretstore, &json!({"value": SECRET}));
     first.request_results = vec![("asked".into(), ResultEntry::One(read))];
     first.plan = Some(PipelinePlan::default());
-    later.plan = Some(PipelinePlan::default().edited_by(derives(&first)));
-    call(&mut taking, derives, &first, &[]);
-    call(&mut taking, passes, &later, &[]);
-    call(&mut taking, passes, &later, &[]);
-    let text = text_of(&kept_of(taking));
+    later.plan = Some(PipelinePlan::default().edited_by(derive_header(&first)));
+    call(&mut in_progress, derive_header, &first, &[]);
+    call(&mut in_progress, pass_through, &later, &[]);
+    call(&mut in_progress, pass_through, &later, &[]);
+    let text = text_of(&finish(in_progress));
     assert!(!text.contains(&SECRET.to_uppercase()), "{text}");
     assert_eq!(text.matches("https://api.example").count(), 3);
 }
@@ -204,21 +207,21 @@ fn a_value_derived_from_a_secret_is_not_kept_in_later_plans() {
 #[test]
 fn a_secret_learned_later_is_replaced_in_earlier_calls() {
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let holder = json!({"kind": "ConfigMap", "data": {"copy": SECRET}});
     let read = result(SinkName::Kubernetes, &holder);
     call(
-        &mut taking,
-        passes,
+        &mut in_progress,
+        pass_through,
         &input(&holder),
         std::slice::from_ref(&read),
     );
-    let answer = json!({"name": "login", "version": 1, "value": {"password": SECRET}});
+    let secret = json!({"name": "login", "version": 1, "value": {"password": SECRET}});
     let mut second = input(&holder);
     second.request_results = vec![("asked".into(), ResultEntry::One(read))];
-    let answer = result(SinkName::Secretstore, &answer);
-    call(&mut taking, passes, &second, &[answer]);
-    let recording = kept_of(taking);
+    let secret = result(SinkName::Secretstore, &secret);
+    call(&mut in_progress, pass_through, &second, &[secret]);
+    let recording = finish(in_progress);
     let text = text_of(&recording);
     assert!(!text.contains(SECRET), "{text}");
     assert!(recording.calls.iter().all(|call| call.has_stand_ins));
@@ -229,14 +232,14 @@ fn a_secret_learned_later_is_replaced_in_earlier_calls() {
     assert!(seen.is_some());
     assert_eq!(seen, copy(&recording.calls[0].results[0].query_objects[0]));
     for call in &recording.calls {
-        assert_eq!(call.result, Ok(passes(&call.input)));
+        assert_eq!(call.result, Ok(pass_through(&call.input)));
     }
 }
 
 #[test]
 fn a_value_written_to_the_secret_store_is_replaced_in_all_calls() {
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let object = json!({"kind": "ConfigMap"});
     let response = RequestResult {
         query_objects: Vec::new(),
@@ -248,37 +251,40 @@ fn a_value_written_to_the_secret_store_is_replaced_in_all_calls() {
         ..result(SinkName::Http, &Value::Null)
     };
     call(
-        &mut taking,
-        passes,
+        &mut in_progress,
+        pass_through,
         &input(&object),
         std::slice::from_ref(&response),
     );
     let mut second = input(&object);
     second.request_results = vec![("asked".into(), ResultEntry::One(response))];
-    call(&mut taking, stores, &second, &[]);
+    call(&mut in_progress, store_response, &second, &[]);
     let mut third = input(&object);
     third.pass_through_args = vec![("token".into(), document(&SECRET.into()))];
-    call(&mut taking, passes, &third, &[]);
-    let recording = kept_of(taking);
+    call(&mut in_progress, pass_through, &third, &[]);
+    let recording = finish(in_progress);
     let text = text_of(&recording);
     assert!(!text.contains(SECRET), "{text}");
-    let made = recording.calls[1].result.as_ref().unwrap();
-    assert_eq!(made.requests.resource_requests.len(), 2);
+    let output = recording.calls[1].result.as_ref().unwrap();
+    assert_eq!(output.requests.resource_requests.len(), 2);
 }
 
 #[test]
 fn a_random_secret_is_regenerated_from_another_seed() {
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let first = input(&json!({"kind": "ConfigMap"}));
-    call(&mut taking, draws, &first, &[]);
-    let recording = kept_of(taking);
+    call(&mut in_progress, generate_secret, &first, &[]);
+    let recording = finish(in_progress);
     let text = text_of(&recording);
     assert!(!text.contains("drawn-77"), "{text}");
-    let [kept_call] = recording.calls.as_slice() else {
+    let [recorded_call] = recording.calls.as_slice() else {
         panic!("expected exactly one call")
     };
-    assert_eq!(kept_call.result, kept(Ok(draws(&kept_call.input))));
+    assert_eq!(
+        recorded_call.result,
+        recorded_form(Ok(generate_secret(&recorded_call.input)))
+    );
 }
 
 #[test]
@@ -287,18 +293,18 @@ fn secrets_are_replaced_in_base64_field_names_numbers_and_arguments() {
     use base64::engine::general_purpose::STANDARD;
 
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
-    taking.learn([&document(
+    let mut in_progress = in_progress(folder.path());
+    in_progress.learn([&document(
         &json!({"name": "login", "value": {"password": SECRET, "pin": 123_456_789}}),
     )]);
-    let coded = STANDARD.encode(SECRET);
+    let encoded = STANDARD.encode(SECRET);
     let object = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "made"}, "type": "Opaque",
-        "data": {"password": coded, "short": STANDARD.encode("4711")},
+        "data": {"password": encoded, "short": STANDARD.encode("4711")},
         SECRET: 123_456_789,
     });
     let mut first = input(&object);
-    first.pass_through_args = vec![("arg".into(), document(&json!([SECRET, coded])))];
+    first.pass_through_args = vec![("arg".into(), document(&json!([SECRET, encoded])))];
     first.context.parameters = document(&json!({"password": SECRET}));
     let body = RequestResult {
         http_response: Some(HttpResponse {
@@ -309,13 +315,19 @@ fn secrets_are_replaced_in_base64_field_names_numbers_and_arguments() {
         ..result(SinkName::Http, &object)
     };
     first.request_results = vec![("asked".into(), ResultEntry::One(body.clone()))];
-    call(&mut taking, passes, &first, &[body]);
-    let recording = kept_of(taking);
+    call(&mut in_progress, pass_through, &first, &[body]);
+    let recording = finish(in_progress);
     let text = text_of(&recording);
     let numbers = serde_json::to_string(SECRET.as_bytes()).unwrap();
     let numbers = numbers.trim_matches(['[', ']']);
     let short = STANDARD.encode("4711");
-    for secret in [SECRET, coded.as_str(), "123456789", short.as_str(), numbers] {
+    for secret in [
+        SECRET,
+        encoded.as_str(),
+        "123456789",
+        short.as_str(),
+        numbers,
+    ] {
         assert!(!text.contains(secret), "{secret} in {text}");
     }
 }
@@ -324,56 +336,59 @@ fn secrets_are_replaced_in_base64_field_names_numbers_and_arguments() {
 #[test]
 fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let user = json!({"name": "login", "value": {"username": "kubernetes"}});
-    taking.learn([&document(&user)]);
-    let asked = result(SinkName::Kubernetes, &json!({"owner": "kubernetes"}));
+    in_progress.learn([&document(&user)]);
+    let read = result(SinkName::Kubernetes, &json!({"owner": "kubernetes"}));
     let mut first = input(&json!({"kind": "ConfigMap"}));
-    first.request_results = vec![("asked".into(), ResultEntry::One(asked.clone()))];
-    call(&mut taking, passes, &first, &[asked]);
-    let recording = kept_of(taking);
-    let [kept_call] = recording.calls.as_slice() else {
+    first.request_results = vec![("asked".into(), ResultEntry::One(read.clone()))];
+    call(&mut in_progress, pass_through, &first, &[read]);
+    let recording = finish(in_progress);
+    let [recorded_call] = recording.calls.as_slice() else {
         panic!("expected exactly one call")
     };
-    assert_eq!(kept_call.results[0].sink, SinkName::Kubernetes);
+    assert_eq!(recorded_call.results[0].sink, SinkName::Kubernetes);
     assert!(
-        !kept_call.results[0].query_objects[0]
+        !recorded_call.results[0].query_objects[0]
             .as_str()
             .contains("kubernetes")
     );
-    assert!(kept_call.has_stand_ins);
+    assert!(recorded_call.has_stand_ins);
 }
 
 #[tokio::test]
 async fn a_run_with_a_name_that_holds_a_secret_is_not_recorded() {
     for (name, is_recorded) in [(SECRET, false), ("arg", true)] {
         let folder = tempfile::TempDir::new().unwrap();
-        let mut taking = taking(folder.path());
+        let mut in_progress = in_progress(folder.path());
         let login = json!({"name": "login", "value": SECRET});
-        taking.learn([&document(&login)]);
+        in_progress.learn([&document(&login)]);
         let mut first = input(&json!({"kind": "ConfigMap"}));
         first.pass_through_args = vec![(name.into(), Document::null())];
-        call(&mut taking, passes, &first, &[]);
-        let mut ended = taking.end("succeeded").await.unwrap();
-        while let Some(again) = ended.next_call() {
-            ended.made(again.number, Ok((again.module)(&again.input)));
+        call(&mut in_progress, pass_through, &first, &[]);
+        let mut ended = in_progress.end("succeeded").await.unwrap();
+        while let Some(repeat) = ended.next_call() {
+            ended.set_result(repeat.index, Ok((repeat.module)(&repeat.input)));
         }
-        ended.keep().await;
+        ended.save().await;
         assert_eq!(folder.path().join("taken").exists(), is_recorded, "{name}");
     }
 }
 
 #[test]
-fn a_call_without_secrets_is_kept_as_it_was() {
+fn a_call_without_secrets_is_recorded_unchanged() {
     let folder = tempfile::TempDir::new().unwrap();
-    let mut taking = taking(folder.path());
+    let mut in_progress = in_progress(folder.path());
     let first = input(&json!({"b": 1.50, "a": "{\"x\": 1}"}));
-    call(&mut taking, passes, &first, &[]);
-    let recording = kept_of(taking);
-    let [kept_call] = recording.calls.as_slice() else {
+    call(&mut in_progress, pass_through, &first, &[]);
+    let recording = finish(in_progress);
+    let [recorded_call] = recording.calls.as_slice() else {
         panic!("expected exactly one call")
     };
-    assert_eq!(kept_call.input, first);
-    assert!(!kept_call.has_stand_ins);
-    assert_eq!(kept_call.result.as_ref().unwrap().outcome, Outcome::Done);
+    assert_eq!(recorded_call.input, first);
+    assert!(!recorded_call.has_stand_ins);
+    assert_eq!(
+        recorded_call.result.as_ref().unwrap().outcome,
+        Outcome::Done
+    );
 }

@@ -27,10 +27,10 @@ use serde_json::json;
 
 use self::member::{member_spec, read_member};
 use self::page::Page;
-use self::pages::{PAGE, Pages};
+use self::pages::{PAGE_SIZE, Pages};
 use super::pre_terminate::PreTerminate;
 use crate::kubernetes_faults::fault_of;
-use crate::objects::Written;
+use crate::objects::WrittenObject;
 use crate::resource::object_set::{
     MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
 };
@@ -46,11 +46,11 @@ const FINALIZER: &str = "configurator.dev/object-set";
 /// The tooling identifier that the ApplySet specification requires.
 const TOOLING: &str = "configurator/v1";
 /// The number of characters of the owner's name that appear in the name of its `ObjectSet`.
-const SHOWN: usize = 40;
+const NAME_PREFIX_LENGTH: usize = 40;
 /// The number of hexadecimal digits that make the name of an `ObjectSet` unique.
-const DIGITS: usize = 16;
+const NAME_HASH_DIGITS: usize = 16;
 /// The namespace for the inventories of cluster-scoped owners. Their Events and Commands are there too.
-const NAMESPACE_OF_CLUSTER: &str = "default";
+const CLUSTER_NAMESPACE: &str = "default";
 /// The prefix of sequence numbers in the config store.
 const PREFIX: &str = "sets/";
 
@@ -66,7 +66,7 @@ pub(crate) struct InventoryStore {
 /// The stored form of an inventory, without its members.
 #[derive(Debug, Clone)]
 #[cfg_attr(test, derive(Default))]
-pub(crate) struct Stored {
+pub(crate) struct StoredInventory {
     /// The `ObjectSet`: the first page.
     pub(crate) object_set: ObjectRef,
     pub(crate) owner: SetOwner,
@@ -84,7 +84,7 @@ pub(crate) struct Stored {
     status: Option<ObjectSetStatus>,
 }
 
-impl Stored {
+impl StoredInventory {
     /// Returns whether the inventory exists.
     pub(crate) fn exists(&self) -> bool {
         let head = self.pages.first();
@@ -121,19 +121,19 @@ impl InventoryStore {
     /// Returns the name of an owner's `ObjectSet`, whether or not it exists.
     pub(crate) fn name_of(&self, owner: &SetOwner) -> ObjectRef {
         let digest = digest_of([self.configurator.uid.as_bytes(), owner.uid.as_bytes()]);
-        let digest = digest.get(..DIGITS).unwrap_or_default();
+        let digest = digest.get(..NAME_HASH_DIGITS).unwrap_or_default();
         // A name must not end with `-` or `.`. Truncating is safe because the digest follows.
-        let shown: String = owner.name.chars().take(SHOWN).collect();
+        let prefix: String = owner.name.chars().take(NAME_PREFIX_LENGTH).collect();
         // Some kinds allow characters in names that other kinds do not.
-        let shown = shown.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
-        let shown = shown.to_ascii_lowercase();
+        let prefix = prefix.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
+        let prefix = prefix.to_ascii_lowercase();
         let namespace = match owner.namespace.as_str() {
-            "" => NAMESPACE_OF_CLUSTER,
+            "" => CLUSTER_NAMESPACE,
             namespace => namespace,
         };
         ObjectRef {
             namespace: namespace.to_owned(),
-            name: format!("{}-{digest}", shown.trim_matches('-'))
+            name: format!("{}-{digest}", prefix.trim_matches('-'))
                 .trim_matches('-')
                 .to_owned(),
         }
@@ -149,7 +149,7 @@ impl InventoryStore {
         &self,
         owner: &SetOwner,
         is_new: bool,
-    ) -> Result<(Stored, Inventory), Fault> {
+    ) -> Result<(StoredInventory, Inventory), Fault> {
         let object_set = self.name_of(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
         let numbers: HashMap<String, u64> = numbers
@@ -161,7 +161,7 @@ impl InventoryStore {
             page.recorded = numbers.get(&page.sequence_key).copied().unwrap_or(0);
             page
         };
-        let mut stored = Stored {
+        let mut stored = StoredInventory {
             object_set: object_set.clone(),
             owner: owner.clone(),
             termination_policy: String::new(),
@@ -199,7 +199,7 @@ impl InventoryStore {
         stored.pages.push(head);
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
-            stored.distribution.keep(0, inventory.keys());
+            stored.distribution.track(0, inventory.keys());
         }
         for index in 1..usize::try_from(spec.pages).unwrap_or(1) {
             let mut page = page(index);
@@ -208,7 +208,7 @@ impl InventoryStore {
             let members = found.map(|found| found.spec.members).unwrap_or_default();
             let members: Vec<(MemberKey, Member)> = members.iter().map(read_member).collect();
             let keys = members.iter().map(|(key, _)| key);
-            stored.distribution.keep(index, keys);
+            stored.distribution.track(index, keys);
             inventory.extend(members);
         }
         Ok((stored, inventory))
@@ -237,7 +237,7 @@ impl InventoryStore {
     /// Fails if a request to a server fails, or if another writer has changed the inventory. The caller must then read it again.
     pub(crate) async fn save<'a>(
         &self,
-        stored: &mut Stored,
+        stored: &mut StoredInventory,
         members: impl Iterator<Item = (&'a MemberKey, &'a Member)>,
         status: Option<&ObjectSetStatus>,
         fences: &[Fence],
@@ -251,8 +251,8 @@ impl InventoryStore {
             return Err(Fault::new(FaultKind::ResourceGeneric, message));
         }
         members.sort_unstable_by_key(|(key, _)| *key);
-        if members.len() > PAGE && !stored.distribution.are_kept() {
-            self.keep_first_page(stored).await?;
+        if members.len() > PAGE_SIZE && !stored.distribution.is_tracked() {
+            self.track_first_page(stored).await?;
         }
         let kinds = kinds_of(&members);
         let namespaces = namespaces_of(&members, &stored.object_set.namespace);
@@ -262,9 +262,9 @@ impl InventoryStore {
             let page = self.page(&stored.object_set, &stored.owner, index);
             stored.pages.push(page);
         }
-        let number = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
+        let page_count = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
         // A status must not be ahead of a page.
-        let status = status.filter(|_| number == 1);
+        let status = status.filter(|_| page_count == 1);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
             let members = members.into_iter();
             let members: Vec<MemberSpec> = members
@@ -280,7 +280,7 @@ impl InventoryStore {
                 configurator: self.configurator.clone(),
                 termination_policy: stored.termination_policy.clone(),
                 version: if is_first { stored.version } else { 0 },
-                pages: if is_first { number } else { 0 },
+                pages: if is_first { page_count } else { 0 },
                 members,
                 pre_terminate,
                 sent,
@@ -305,7 +305,7 @@ impl InventoryStore {
     }
 
     /// Reads which members are on the first page, before a second page is added.
-    async fn keep_first_page(&self, stored: &mut Stored) -> Result<(), Fault> {
+    async fn track_first_page(&self, stored: &mut StoredInventory) -> Result<(), Fault> {
         let [head] = stored.pages.as_slice() else {
             return Ok(());
         };
@@ -315,12 +315,12 @@ impl InventoryStore {
         let mut read = head.clone();
         let found = self.read_page(&mut read).await?;
         if read.resource_version != head.resource_version {
-            return Err(head.overtaken());
+            return Err(head.conflict());
         }
         let members = found.map(|found| found.spec.members).unwrap_or_default();
         let members: Vec<(MemberKey, Member)> = members.iter().map(read_member).collect();
         let keys = members.iter().map(|(key, _)| key);
-        stored.distribution.keep(0, keys);
+        stored.distribution.track(0, keys);
         Ok(())
     }
 
@@ -328,7 +328,11 @@ impl InventoryStore {
     ///
     /// # Errors
     /// Fails if a request to a server fails.
-    pub(crate) async fn delete(&self, stored: &mut Stored, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn delete(
+        &self,
+        stored: &mut StoredInventory,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         for page in stored.pages.iter_mut().rev() {
             self.delete_page(page, fences).await?;
         }
@@ -347,8 +351,8 @@ impl InventoryStore {
             let mut page = self.page(&object_set, owner, pages.len());
             let name = &page.object_set;
             let found = self.api(&name.namespace).get_metadata_opt(&name.name).await;
-            let what = format!("the ObjectSet {name}");
-            let found = found.map_err(|error| fault_of(&what, false, &error))?;
+            let description = format!("the ObjectSet {name}");
+            let found = found.map_err(|error| fault_of(&description, false, &error))?;
             if found.is_none() && pages.len() >= numbers.len() {
                 break;
             }
@@ -370,7 +374,7 @@ impl InventoryStore {
     /// Fails if the API request fails.
     pub(crate) async fn publish(
         &self,
-        stored: &mut Stored,
+        stored: &mut StoredInventory,
         status: ObjectSetStatus,
     ) -> Result<(), Fault> {
         let Some(head) = stored.pages.first_mut() else {
@@ -386,9 +390,9 @@ impl InventoryStore {
             &PatchParams::default(),
             &Patch::Merge(&patch),
         );
-        let written = Written::by(&self.client, request).await;
-        let what = format!("the status of the ObjectSet {}", head.object_set);
-        let written = written.map_err(|error| fault_of(&what, true, &error))?;
+        let written = WrittenObject::send(&self.client, request).await;
+        let description = format!("the status of the ObjectSet {}", head.object_set);
+        let written = written.map_err(|error| fault_of(&description, true, &error))?;
         head.resource_version = written.resource_version;
         stored.status = Some(status);
         Ok(())
@@ -457,12 +461,12 @@ fn kinds_of(members: &[(&MemberKey, &Member)]) -> String {
 }
 
 /// Returns the namespaces of the members other than the `ObjectSet`'s own, in ApplySet format.
-fn namespaces_of(members: &[(&MemberKey, &Member)], own: &str) -> String {
+fn namespaces_of(members: &[(&MemberKey, &Member)], own_namespace: &str) -> String {
     let mut namespaces = BTreeSet::new();
     for (key, _) in members {
         if let MemberKey::Kubernetes { namespace, .. } = key
             && !namespace.is_empty()
-            && namespace != own
+            && namespace != own_namespace
         {
             namespaces.insert(namespace.as_str());
         }

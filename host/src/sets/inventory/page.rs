@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::InventoryStore;
 use crate::kubernetes_faults::fault_of;
-use crate::objects::{Written, hash};
+use crate::objects::{WrittenObject, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
 use crate::sinks::configstore::{Condition, Fence};
 
@@ -58,9 +58,9 @@ impl Page {
     }
 
     /// Returns the fault for a page that is not as a host left it.
-    pub(super) fn damaged(&self, why: &str) -> Fault {
+    pub(super) fn damaged(&self, problem: &str) -> Fault {
         let message = format!(
-            "the ObjectSet {} {why}, so its members can be neither written nor deleted; restore it as it was, or abandon the set with the annotation {} of its owner",
+            "the ObjectSet {} {problem}, so its members can be neither written nor deleted; restore it as it was, or abandon the set with the annotation {} of its owner",
             self.object_set,
             marks::ABANDON
         );
@@ -68,7 +68,7 @@ impl Page {
     }
 
     /// Returns the fault for a page that another writer has changed since it was read.
-    pub(super) fn overtaken(&self) -> Fault {
+    pub(super) fn conflict(&self) -> Fault {
         let message = format!(
             "another host has written the ObjectSet {} meanwhile; the host reads it again",
             self.object_set
@@ -85,8 +85,8 @@ impl InventoryStore {
     pub(super) async fn read_page(&self, page: &mut Page) -> Result<Option<ObjectSet>, Fault> {
         let name = &page.object_set;
         let found = self.api(&name.namespace).get_opt(&name.name).await;
-        let what = format!("the ObjectSet {name}");
-        let found = found.map_err(|error| fault_of(&what, false, &error))?;
+        let description = format!("the ObjectSet {name}");
+        let found = found.map_err(|error| fault_of(&description, false, &error))?;
         let Some(mut found) = found else {
             return match page.recorded {
                 0 => Ok(None),
@@ -100,14 +100,14 @@ impl InventoryStore {
             ..spec.clone()
         };
         let text = sealed_text(name, &unsealed)?;
-        if !key.is_seal(&[b"inventory", text.as_bytes()], &spec.seal) {
+        if !key.verify(&[b"inventory", text.as_bytes()], &spec.seal) {
             return Err(page.damaged("was changed by something other than a host"));
         }
         let recorded = page.recorded;
         let is_newest = spec.sequence == recorded || spec.sequence == recorded + 1;
         // Deleting an inventory removes the sequence number first.
-        let is_ending = recorded == 0 && spec.members.is_empty();
-        if !is_newest && !is_ending {
+        let is_being_deleted = recorded == 0 && spec.members.is_empty();
+        if !is_newest && !is_being_deleted {
             return Err(page.damaged(&format!(
                 "has the sequence number {}, but the config store has recorded {recorded}",
                 spec.sequence
@@ -156,17 +156,21 @@ impl InventoryStore {
             resource_version: page.resource_version.clone(),
             ..object.metadata
         };
-        let what = format!("the ObjectSet {}", page.object_set);
-        let object = serde_json::to_vec(&object)
-            .map_err(|error| Fault::new(FaultKind::ResourceGeneric, format!("{what}: {error}")))?;
+        let description = format!("the ObjectSet {}", page.object_set);
+        let object = serde_json::to_vec(&object).map_err(|error| {
+            Fault::new(
+                FaultKind::ResourceGeneric,
+                format!("{description}: {error}"),
+            )
+        })?;
         let requests = Request::new(self.api(&page.object_set.namespace).resource_url());
         let params = PostParams::default();
         let request = match &page.resource_version {
             None => requests.create(&params, object),
             Some(_) => requests.replace(name, &params, object),
         };
-        let written = Written::by(&self.client, request).await;
-        let written = written.map_err(|error| fault_of(&what, true, &error))?;
+        let written = WrittenObject::send(&self.client, request).await;
+        let written = written.map_err(|error| fault_of(&description, true, &error))?;
         page.resource_version = written.resource_version;
         page.uid = written.uid;
         page.content = content;
@@ -188,8 +192,8 @@ impl InventoryStore {
         }
         let api = self.api(&page.object_set.namespace);
         let name = &page.object_set.name;
-        let what = format!("the ObjectSet {}", page.object_set);
-        let gone =
+        let description = format!("the ObjectSet {}", page.object_set);
+        let is_not_found =
             |error: &kube::Error| matches!(error, kube::Error::Api(status) if status.code == 404);
         let patch = json!({"metadata": {
             "uid": page.uid,
@@ -201,8 +205,8 @@ impl InventoryStore {
             .await
         {
             Ok(_) => {}
-            Err(error) if gone(&error) => return Ok(()),
-            Err(error) => return Err(fault_of(&what, true, &error)),
+            Err(error) if is_not_found(&error) => return Ok(()),
+            Err(error) => return Err(fault_of(&description, true, &error)),
         }
         let params = DeleteParams {
             preconditions: Some(Preconditions {
@@ -213,8 +217,8 @@ impl InventoryStore {
         };
         match api.delete(name, &params).await {
             Ok(_) => {}
-            Err(error) if gone(&error) => {}
-            Err(error) => return Err(fault_of(&what, true, &error)),
+            Err(error) if is_not_found(&error) => {}
+            Err(error) => return Err(fault_of(&description, true, &error)),
         }
         page.resource_version = None;
         page.sequence = 0;
@@ -235,14 +239,14 @@ impl InventoryStore {
         let key = page.sequence_key.as_str();
         let condition = match page.recorded {
             0 => Condition::is_absent(key),
-            recorded => Condition::is(key, recorded.to_string()),
+            recorded => Condition::equals(key, recorded.to_string()),
         };
         let write = Write::Put(key.to_owned(), page.sequence.to_string());
         if !self.config.write_if(vec![write], &[condition], fences).await?
             // An earlier attempt may have succeeded although its response was lost.
             && self.read_recorded(key).await? != page.sequence
         {
-            return Err(page.overtaken());
+            return Err(page.conflict());
         }
         page.recorded = page.sequence;
         Ok(())

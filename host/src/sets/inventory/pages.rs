@@ -5,25 +5,26 @@ use std::collections::HashMap;
 use configurator_core::graph::member::MemberKey;
 
 /// The maximum number of members per page.
-pub(super) const PAGE: usize = 500;
+pub(super) const PAGE_SIZE: usize = 500;
 
 /// The page of each member. A member stays on its page, so that a change of one member writes one page.
 ///
 /// While one page suffices, the mapping is not tracked.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pages {
-    of: HashMap<MemberKey, usize>,
+    by_member: HashMap<MemberKey, usize>,
 }
 
 impl Pages {
     /// Returns whether the page of each member is tracked.
-    pub(super) fn are_kept(&self) -> bool {
-        !self.of.is_empty()
+    pub(super) fn is_tracked(&self) -> bool {
+        !self.by_member.is_empty()
     }
 
     /// Records the members of a page.
-    pub(super) fn keep<'a>(&mut self, page: usize, members: impl Iterator<Item = &'a MemberKey>) {
-        self.of.extend(members.map(|member| (member.clone(), page)));
+    pub(super) fn track<'a>(&mut self, page: usize, members: impl Iterator<Item = &'a MemberKey>) {
+        self.by_member
+            .extend(members.map(|member| (member.clone(), page)));
     }
 
     /// Assigns each new member to the first page that has room. Returns the members of each page, for at least `pages` pages.
@@ -34,19 +35,26 @@ impl Pages {
     ) -> Vec<Vec<(&'a MemberKey, M)>> {
         let mut distributed: Vec<Vec<(&MemberKey, M)>> = Vec::new();
         distributed.resize_with(pages.max(1), Vec::new);
-        if !self.are_kept() && members.len() <= PAGE && pages <= 1 {
+        if !self.is_tracked() && members.len() <= PAGE_SIZE && pages <= 1 {
             return vec![members];
         }
-        let mut without = Vec::new();
+        let mut unassigned = Vec::new();
         for (key, member) in members {
-            match self.of.get(key).and_then(|page| distributed.get_mut(*page)) {
+            match self
+                .by_member
+                .get(key)
+                .and_then(|page| distributed.get_mut(*page))
+            {
                 Some(page) => page.push((key, member)),
-                None => without.push((key, member)),
+                None => unassigned.push((key, member)),
             }
         }
         let mut page = 0;
-        for (key, member) in without {
-            while distributed.get(page).is_some_and(|page| page.len() >= PAGE) {
+        for (key, member) in unassigned {
+            while distributed
+                .get(page)
+                .is_some_and(|page| page.len() >= PAGE_SIZE)
+            {
                 page += 1;
             }
             if page == distributed.len() {
@@ -56,9 +64,9 @@ impl Pages {
                 found.push((key, member));
             }
         }
-        self.of.clear();
+        self.by_member.clear();
         for (page, members) in distributed.iter().enumerate() {
-            self.keep(page, members.iter().map(|(key, _)| *key));
+            self.track(page, members.iter().map(|(key, _)| *key));
         }
         distributed
     }
@@ -78,23 +86,23 @@ mod tests {
         names.map(key).collect()
     }
 
-    fn sizes(pages: &mut Pages, keys: &[MemberKey], number: usize) -> Vec<usize> {
+    fn sizes(pages: &mut Pages, keys: &[MemberKey], page_count: usize) -> Vec<usize> {
         let members = keys.iter().map(|key| (key, ())).collect();
-        let distributed = pages.distribute(members, number);
+        let distributed = pages.distribute(members, page_count);
         distributed.iter().map(Vec::len).collect()
     }
 
     #[test]
     fn one_page_is_enough_for_few_members() {
         let mut pages = Pages::default();
-        assert_eq!(sizes(&mut pages, &keys(0..PAGE), 1), [PAGE]);
-        assert!(!pages.are_kept());
+        assert_eq!(sizes(&mut pages, &keys(0..PAGE_SIZE), 1), [PAGE_SIZE]);
+        assert!(!pages.is_tracked());
     }
 
     #[test]
     fn members_stay_on_their_pages() {
         let mut pages = Pages::default();
-        pages.keep(0, keys(0..PAGE).iter());
+        pages.track(0, keys(0..PAGE_SIZE).iter());
         assert_eq!(sizes(&mut pages, &keys(0..1200), 1), [500, 500, 200]);
         // 100 members leave the first page and 150 are added. The new members fill the gaps first.
         let mut changed = keys(100..1200);

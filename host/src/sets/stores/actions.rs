@@ -12,8 +12,8 @@ use configurator_core::request::{ConfigOperation, ConfigVerb};
 use serde_json::{Value, json};
 
 use super::{StoreRequests, StoredMark, if_found};
-use crate::sets::actions::{Done, Entry, MemberActions, Prepared, PreparedStep};
-use crate::sets::seen::ReadFor;
+use crate::sets::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, PreparedStep};
+use crate::sets::snapshot::ReadSource;
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 
@@ -28,12 +28,12 @@ impl MemberActions<'_> {
     /// Executes an action for a member in a store. If the member has changed since it was last read, reads it instead.
     pub(in crate::sets) async fn attempt_in_store(
         self,
-        prepared: &Prepared,
-    ) -> Result<Done, Fault> {
+        prepared: &PreparedAction,
+    ) -> Result<ActionOutcome, Fault> {
         let Some(mut stored) = self.stores.mark(&prepared.key).await? else {
             return without_partition(prepared);
         };
-        let done = match &prepared.step {
+        let outcome = match &prepared.step {
             PreparedStep::Observe => Ok(None),
             PreparedStep::Create(entry) => self.create(prepared, entry, &mut stored).await,
             PreparedStep::Update { uid, .. } | PreparedStep::Delete { uid, .. }
@@ -63,8 +63,8 @@ impl MemberActions<'_> {
             }
             PreparedStep::Release => self.replace_mark(&mut stored, None).await,
         };
-        match done {
-            Ok(Some(done)) => return Ok(done),
+        match outcome {
+            Ok(Some(outcome)) => return Ok(outcome),
             Ok(None) => {}
             // Another writer has changed the member meanwhile.
             Err(fault) if fault.kind == FaultKind::ResourceConflict => {
@@ -75,15 +75,15 @@ impl MemberActions<'_> {
             }
             Err(fault) => return Err(fault),
         }
-        self.look_in_store(prepared, stored).await
+        self.observe_in_store(prepared, stored).await
     }
 
     /// Reads a member whose mark was already read.
-    async fn look_in_store(
+    async fn observe_in_store(
         self,
-        prepared: &Prepared,
+        prepared: &PreparedAction,
         mut stored: StoredMark,
-    ) -> Result<Done, Fault> {
+    ) -> Result<ActionOutcome, Fault> {
         let key = &prepared.key;
         let value = self.value(key).await?;
         if let (MemberKey::Secret { .. }, Some(value), Some(mark)) = (key, &value, stored.get())
@@ -94,30 +94,35 @@ impl MemberActions<'_> {
             self.put_mark(&mut stored, None).await?;
         }
         let object = self.stores.object(key, &stored, value).await?;
-        Ok(Done::Seen(object.map(Box::new), ReadFor::Look))
+        Ok(ActionOutcome::Observed(
+            object.map(Box::new),
+            ReadSource::Read,
+        ))
     }
 
     /// Reads the value of a member, in the format of the store's response. Returns `None` if it has no value.
     pub(in crate::sets) async fn value(self, key: &MemberKey) -> Result<Option<Value>, Fault> {
         let operation = StoreRequests { run: self.run }.get(key)?;
-        let answer = if_found(self.answer(key, &operation, Companion::default()).await)?;
-        let document = answer.and_then(|answer| answer.query_objects.into_iter().next());
+        let response = if_found(self.request(key, &operation, Companion::default()).await)?;
+        let document = response.and_then(|response| response.query_objects.into_iter().next());
         Ok(document.map(|document| document.to_value()))
     }
 
     /// Creates a member. Returns `None` if it already exists.
     async fn create(
         self,
-        prepared: &Prepared,
+        prepared: &PreparedAction,
         entry: &Entry,
         stored: &mut StoredMark,
-    ) -> Result<Option<Done>, Fault> {
+    ) -> Result<Option<ActionOutcome>, Fault> {
         let key = &prepared.key;
         if stored.get().is_some() || self.value(key).await?.is_some() {
             return Ok(None);
         }
         let written = self.write_member(key, entry, stored, None).await?;
-        self.shown(key, stored, written.value).await.map(Some)
+        self.written_outcome(key, stored, written.value)
+            .await
+            .map(Some)
     }
 
     async fn update(
@@ -126,26 +131,29 @@ impl MemberActions<'_> {
         entry: &Entry,
         is_drift: bool,
         stored: &mut StoredMark,
-    ) -> Result<Option<Done>, Fault> {
+    ) -> Result<Option<ActionOutcome>, Fault> {
         let before = self.value(key).await?;
         let written = self.write_member(key, entry, stored, before).await?;
-        let done = self.shown(key, stored, written.value).await?;
-        Ok(Some(match done {
-            Done::Seen(Some(object), _) if is_drift && written.is_changed => {
-                Done::Repaired(object, None)
+        let outcome = self.written_outcome(key, stored, written.value).await?;
+        Ok(Some(match outcome {
+            ActionOutcome::Observed(Some(object), _) if is_drift && written.is_changed => {
+                ActionOutcome::Repaired(object, None)
             }
-            done => done,
+            outcome => outcome,
         }))
     }
 
-    async fn shown(
+    async fn written_outcome(
         self,
         key: &MemberKey,
         stored: &StoredMark,
         value: Value,
-    ) -> Result<Done, Fault> {
+    ) -> Result<ActionOutcome, Fault> {
         let object = self.stores.object(key, stored, Some(value)).await?;
-        Ok(Done::Seen(object.map(Box::new), ReadFor::Write))
+        Ok(ActionOutcome::Observed(
+            object.map(Box::new),
+            ReadSource::Write,
+        ))
     }
 
     /// Writes a member and its mark. `before` is the current value in the store.
@@ -258,7 +266,7 @@ impl MemberActions<'_> {
                     if !is_claimed {
                         self.put_mark(stored, None).await?;
                     }
-                    return Err(overtaken(key));
+                    return Err(conflict(key));
                 }
                 written
             }
@@ -275,15 +283,19 @@ impl MemberActions<'_> {
         operation: &AuthorizedOperation,
         companion: Companion,
     ) -> Result<Written, Fault> {
-        let answer = self.answer(key, operation, companion).await?;
-        let value = answer.query_objects.into_iter().next();
+        let response = self.request(key, operation, companion).await?;
+        let value = response.query_objects.into_iter().next();
         Ok(Written {
             value: value.map(|value| value.to_value()).unwrap_or_default(),
-            is_changed: answer.changed,
+            is_changed: response.changed,
         })
     }
 
-    async fn delete(self, key: &MemberKey, stored: &mut StoredMark) -> Result<Option<Done>, Fault> {
+    async fn delete(
+        self,
+        key: &MemberKey,
+        stored: &mut StoredMark,
+    ) -> Result<Option<ActionOutcome>, Fault> {
         let operation = StoreRequests { run: self.run }.delete(key)?;
         match key {
             MemberKey::Config { .. } => {
@@ -292,11 +304,11 @@ impl MemberActions<'_> {
                     writes: vec![stored.write(None)],
                     needs_change: false,
                 };
-                self.answer(key, &operation, companion).await?;
+                self.request(key, &operation, companion).await?;
                 stored.set(None);
             }
             MemberKey::Secret { .. } | MemberKey::Kubernetes { .. } => {
-                self.answer(key, &operation, Companion::default()).await?;
+                self.request(key, &operation, Companion::default()).await?;
                 self.put_mark(stored, None).await?;
             }
         }
@@ -308,7 +320,7 @@ impl MemberActions<'_> {
         self,
         stored: &mut StoredMark,
         mark: Option<StoreMark>,
-    ) -> Result<Option<Done>, Fault> {
+    ) -> Result<Option<ActionOutcome>, Fault> {
         if stored.get().is_some() {
             self.put_mark(stored, mark).await?;
         }
@@ -328,7 +340,7 @@ impl MemberActions<'_> {
         let fences = Permit::fences_of(self.permit);
         let config = &self.stores.config;
         if !config.write_if(vec![write], &conditions, fences).await? {
-            return Err(overtaken(&stored.key));
+            return Err(conflict(&stored.key));
         }
         stored.set(mark);
         Ok(())
@@ -336,20 +348,20 @@ impl MemberActions<'_> {
 }
 
 /// Returns the outcome of an action for a member whose partition belongs to a missing namespace.
-fn without_partition(prepared: &Prepared) -> Result<Done, Fault> {
+fn without_partition(prepared: &PreparedAction) -> Result<ActionOutcome, Fault> {
     match &prepared.step {
         PreparedStep::Create(_) | PreparedStep::Update { .. } => Err(Fault::new(
             FaultKind::ResourceNotFound,
             format!("{}: there is no such namespace", prepared.key),
         )),
-        _ => Ok(Done::Seen(None, ReadFor::Look)),
+        _ => Ok(ActionOutcome::Observed(None, ReadSource::Read)),
     }
 }
 
-fn overtaken(what: &(impl Display + ?Sized)) -> Fault {
+fn conflict(subject: &(impl Display + ?Sized)) -> Fault {
     Fault::new(
         FaultKind::ResourceConflict,
-        format!("{what} was changed by others meanwhile"),
+        format!("{subject} was changed by others meanwhile"),
     )
 }
 

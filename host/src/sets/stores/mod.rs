@@ -65,7 +65,7 @@ impl StoredMark {
     fn is_unchanged(&self) -> Condition {
         match &self.mark {
             None => Condition::is_absent(self.key.as_str()),
-            Some((_, text)) => Condition::is(self.key.as_str(), text.as_str()),
+            Some((_, text)) => Condition::equals(self.key.as_str(), text.as_str()),
         }
     }
 
@@ -94,7 +94,7 @@ impl Stores {
                 let transaction = ConfigTransaction::new(operation.as_slice(), "");
                 let transaction = transaction.partition(mark.partition.clone());
                 let found = if_found(self.config.transact(transaction).await)?;
-                let document = found.and_then(|found| found.answers.into_iter().next());
+                let document = found.and_then(|found| found.responses.into_iter().next());
                 document.map(|document| document.to_value())
             }
             MemberKey::Secret { name, .. } => {
@@ -173,9 +173,9 @@ impl Stores {
 }
 
 /// Converts a not-found fault for an object, key or secret into `None`.
-pub(super) fn if_found<T>(answer: Result<T, Fault>) -> Result<Option<T>, Fault> {
-    match answer {
-        Ok(answer) => Ok(Some(answer)),
+pub(super) fn if_found<T>(response: Result<T, Fault>) -> Result<Option<T>, Fault> {
+    match response {
+        Ok(response) => Ok(Some(response)),
         Err(fault) if fault.kind == FaultKind::ResourceNotFound => Ok(None),
         Err(fault) => Err(fault),
     }

@@ -10,9 +10,9 @@ use crate::clock::SharedClock;
 use crate::sets::registry::{MemberObservation, PolledMember, Sets};
 
 /// The longest time between two reads of a member that is not ready.
-const UNREADY: Duration = Duration::from_secs(5);
+const UNREADY_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The maximum number of concurrent reads.
-const PARALLEL: usize = 8;
+const MAX_CONCURRENT_READS: usize = 8;
 
 /// Polls the members of sets that are not in a run. Reads each member every `interval`, and unready members more often. Yields the owners
 /// that need a run.
@@ -21,14 +21,14 @@ pub(crate) fn poll(
     clock: SharedClock,
     interval: Duration,
 ) -> impl Stream<Item = ObjectRef> {
-    let round = interval.min(UNREADY);
+    let round = interval.min(UNREADY_POLL_INTERVAL);
     let due = clock.now().after(interval);
     let rounds = stream::unfold(due, move |due| {
         let (sets, clock) = (sets.clone(), clock.clone());
         async move {
             clock.sleep(round).await;
             let is_due = clock.now() >= due;
-            let members = sets.polled(is_due);
+            let members = sets.members_to_poll(is_due);
             let next = if is_due {
                 clock.now().after(interval)
             } else {
@@ -43,14 +43,16 @@ pub(crate) fn poll(
 
 /// Reads members, and returns the owners of members that were changed externally.
 async fn owners(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) -> Vec<ObjectRef> {
-    let looks = members.into_iter().map(|member| look(sets, clock, member));
-    let looks = stream::iter(looks).buffer_unordered(PARALLEL);
-    looks.filter_map(std::future::ready).collect().await
+    let polls = members
+        .into_iter()
+        .map(|member| poll_member(sets, clock, member));
+    let polls = stream::iter(polls).buffer_unordered(MAX_CONCURRENT_READS);
+    polls.filter_map(std::future::ready).collect().await
 }
 
-async fn look(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Option<ObjectRef> {
+async fn poll_member(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Option<ObjectRef> {
     let PolledMember { set, key } = member;
-    let shown = match sets.stores.poll(&key).await {
+    let observation = match sets.stores.poll(&key).await {
         Ok(Some(object)) => MemberObservation::Object(Box::new(object)),
         Ok(None) => MemberObservation::Unselected,
         Err(fault) => {
@@ -59,5 +61,5 @@ async fn look(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Option<
             return None;
         }
     };
-    sets.show(&set, key, shown, clock.now())
+    sets.observe(&set, key, observation, clock.now())
 }

@@ -63,7 +63,10 @@ impl StoreRequests<'_> {
     }
 
     /// Returns the authorization result for each verb that an entry needs. Empty for a Kubernetes object.
-    pub(in crate::sets) fn asked(self, key: &MemberKey) -> Vec<(&'static str, Result<(), Fault>)> {
+    pub(in crate::sets) fn check_verbs(
+        self,
+        key: &MemberKey,
+    ) -> Vec<(&'static str, Result<(), Fault>)> {
         let check = |verb, operation| (verb, self.authorize(operation).map(drop));
         match key {
             MemberKey::Config { .. } => {
@@ -84,9 +87,9 @@ impl StoreRequests<'_> {
 
     /// Returns the namespace that a request for a member names, or `None` for the Configurator's own partition.
     pub(in crate::sets) fn partition(self, key: &MemberKey) -> Option<String> {
-        let own = &self.run.configurator().key.namespace;
+        let own_namespace = &self.run.configurator().key.namespace;
         let partition = key.partition()?;
-        (partition != own).then(|| partition.to_owned())
+        (partition != own_namespace).then(|| partition.to_owned())
     }
 
     fn config_at(self, key: &MemberKey, verb: ConfigVerb) -> Operation {

@@ -9,11 +9,11 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, ResourceExt as _};
 use tokio::sync::OnceCell;
 
-use super::{Condition, ConfigStore, ConfigTransaction, Fence, Transacted};
+use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome};
 use crate::objects;
 
 /// The namespace whose uid identifies a cluster. It is as old as the cluster and cannot be deleted.
-const CLUSTER: &str = "kube-system";
+const IDENTITY_NAMESPACE: &str = "kube-system";
 
 /// A config store that reads and writes nothing until it has confirmed that the store belongs to this cluster.
 pub struct ClaimedStore {
@@ -35,12 +35,12 @@ impl ClaimedStore {
     async fn store(&self) -> Result<&dyn ConfigStore, Fault> {
         let claiming = || async {
             let namespaces: Api<Namespace> = Api::all(self.client.clone());
-            let cluster = namespaces.get_metadata(CLUSTER).await.map_err(|error| {
+            let cluster = namespaces.get_metadata(IDENTITY_NAMESPACE).await.map_err(|error| {
                 Fault::new(
                     FaultKind::ConfigstoreUnavailable,
                     format!(
-                        "the config store: its owner cannot be checked, because the namespace {CLUSTER} cannot be read: {}",
-                        objects::explained(&error)
+                        "the config store: its owner cannot be checked, because the namespace {IDENTITY_NAMESPACE} cannot be read: {}",
+                        objects::describe_error(&error)
                     ),
                 )
             })?;
@@ -53,7 +53,7 @@ impl ClaimedStore {
 
 #[async_trait]
 impl ConfigStore for ClaimedStore {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let store = self.store().await?;
         store.transact(transaction).await
     }

@@ -10,7 +10,7 @@ use configurator_store::{
     OpenError, Read as _, Store, StoreError, StoreOptions, Transaction, WriteError,
 };
 
-use super::{Condition, ConfigStore, ConfigTransaction, Fence, Transacted};
+use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome};
 
 /// A config store in one file, or in memory.
 #[derive(Clone)]
@@ -24,25 +24,28 @@ impl EmbeddedConfigStore {
     /// # Errors
     /// Fails if the file is corrupt, locked by another process, or unreadable.
     pub fn open(path: &Path) -> Result<Self, OpenError> {
-        Ok(Self::on(Store::open(path, StoreOptions::default())?))
+        Ok(Self::from_store(Store::open(
+            path,
+            StoreOptions::default(),
+        )?))
     }
 
     /// Creates an in-memory store. Its data is lost when the last clone is dropped.
     #[must_use]
     pub fn memory() -> Self {
-        Self::on(Store::memory())
+        Self::from_store(Store::memory())
     }
 
     /// Creates a config store on an open store that holds no other data.
     #[must_use]
-    pub fn on(store: Store) -> Self {
+    pub fn from_store(store: Store) -> Self {
         Self { store }
     }
 }
 
 #[async_trait]
 impl ConfigStore for EmbeddedConfigStore {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let reads = transaction.reads()?;
         // Most runs change nothing. Detect that with a read, without entering the write queue.
         let stored = self
@@ -52,8 +55,8 @@ impl ConfigStore for EmbeddedConfigStore {
             .map_err(|error| unavailable(&error))?;
         let plan = transaction.plan(&stored)?;
         if plan.writes.is_empty() {
-            return Ok(Transacted {
-                answers: plan.answers,
+            return Ok(TransactionOutcome {
+                responses: plan.responses,
                 changed: false,
             });
         }
@@ -61,9 +64,9 @@ impl ConfigStore for EmbeddedConfigStore {
             let found = look_up(stored, &reads).map_err(|error| unavailable(&error))?;
             let plan = transaction.plan(&found)?;
             let changed = !plan.writes.is_empty();
-            carry_out(stored, plan.writes).map_err(|error| unavailable(&error))?;
-            Ok(Transacted {
-                answers: plan.answers,
+            apply_writes(stored, plan.writes).map_err(|error| unavailable(&error))?;
+            Ok(TransactionOutcome {
+                responses: plan.responses,
                 changed,
             })
         };
@@ -107,11 +110,11 @@ impl ConfigStore for EmbeddedConfigStore {
                 .collect();
             let stored = look_up(transaction, &reads).map_err(|error| unavailable(&error))?;
             Fence::check(&fences, &stored)?;
-            let is_right = conditions.iter().all(|condition| condition.holds(&stored));
-            if is_right {
-                carry_out(transaction, writes).map_err(|error| unavailable(&error))?;
+            let conditions_hold = conditions.iter().all(|condition| condition.holds(&stored));
+            if conditions_hold {
+                apply_writes(transaction, writes).map_err(|error| unavailable(&error))?;
             }
-            Ok(is_right)
+            Ok(conditions_hold)
         };
         self.store.write(transaction).await.map_err(fault_of)
     }
@@ -155,7 +158,7 @@ fn look_up(
     Ok(stored)
 }
 
-fn carry_out(transaction: &mut Transaction<'_>, writes: Vec<Write>) -> Result<(), StoreError> {
+fn apply_writes(transaction: &mut Transaction<'_>, writes: Vec<Write>) -> Result<(), StoreError> {
     for write in writes {
         match write {
             Write::Put(key, value) => transaction.put(key, value),

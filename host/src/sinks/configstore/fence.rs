@@ -81,12 +81,12 @@ impl Fence {
         store: &dyn ConfigStore,
         current: &CurrentFence,
     ) -> Result<bool, Fault> {
-        let stands = match &current.value {
-            Some(value) => Condition::is(self.key.as_str(), value.as_str()),
+        let is_unchanged = match &current.value {
+            Some(value) => Condition::equals(self.key.as_str(), value.as_str()),
             None => Condition::is_absent(self.key.as_str()),
         };
         let write = Write::Put(self.key.clone(), self.value());
-        if store.write_if(vec![write], &[stands], &[]).await? {
+        if store.write_if(vec![write], &[is_unchanged], &[]).await? {
             return Ok(true);
         }
         // An earlier attempt may have succeeded although its response was lost.
@@ -118,14 +118,14 @@ impl Fence {
     /// # Errors
     /// Fails with `ConfigstoreUnavailable` if another host has taken over.
     pub fn check(fences: &[Self], stored: &BTreeMap<String, String>) -> Result<(), Fault> {
-        let stands = |fence: &&Self| stored.get(&fence.key) != Some(&fence.value());
-        match fences.iter().find(stands) {
+        let is_superseded = |fence: &&Self| stored.get(&fence.key) != Some(&fence.value());
+        match fences.iter().find(is_superseded) {
             None => Ok(()),
-            Some(fence) => Err(fence.fallen(stored)),
+            Some(fence) => Err(fence.superseded_fault(stored)),
         }
     }
 
-    fn fallen(&self, stored: &BTreeMap<String, String>) -> Fault {
+    fn superseded_fault(&self, stored: &BTreeMap<String, String>) -> Fault {
         let found = stored.get(&self.key).map_or("nobody", String::as_str);
         Fault::new(
             FaultKind::ConfigstoreUnavailable,

@@ -19,7 +19,7 @@ const PREFIXES: [&str; 10] = [
 /// Returns whether a key is reserved for the host. Requests cannot read or write such keys.
 #[must_use]
 pub fn is_host_key(key: &str) -> bool {
-    let key = partition::within(key);
+    let key = partition::strip_partition(key);
     PREFIXES.iter().any(|prefix| key.starts_with(prefix))
 }
 
@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_partitions_have_keys_of_the_host_too() {
+    fn host_keys_are_reserved_in_every_partition() {
         for key in [
             "sets/a",
             "members/config/basic/a",

@@ -16,7 +16,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::{Read, Write};
 use configurator_core::request::{Operation, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 
 pub(crate) use self::claimed::ClaimedStore;
 pub use self::embedded::EmbeddedConfigStore;
@@ -36,7 +36,7 @@ use super::{Scope, Sink, misrouted};
 #[async_trait]
 pub trait ConfigStore: Send + Sync + 'static {
     /// Executes the operations.
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault>;
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault>;
 
     /// Returns every key that starts with `prefix`, in order, with its value.
     async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault>;
@@ -82,7 +82,7 @@ pub trait ConfigStore: Send + Sync + 'static {
 /// A store that is chosen at run time.
 #[async_trait]
 impl ConfigStore for Arc<dyn ConfigStore> {
-    async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
+    async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         (**self).transact(transaction).await
     }
 
@@ -132,7 +132,7 @@ pub struct Condition {
 impl Condition {
     /// Requires that the key has this value.
     #[must_use]
-    pub fn is(key: impl Into<String>, value: impl Into<String>) -> Self {
+    pub fn equals(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self {
             key: key.into(),
             value: Some(value.into()),
@@ -179,9 +179,9 @@ pub(crate) async fn segments_below(
 
 /// The outcome of a transaction.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Transacted {
+pub struct TransactionOutcome {
     /// One document for each operation, in order.
-    pub answers: Vec<Document>,
+    pub responses: Vec<Document>,
     /// True if anything was written.
     pub changed: bool,
 }
@@ -217,12 +217,12 @@ impl Sink for ConfigstoreSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Config(request) = operation.operation() else {
             return Err(misrouted(operation, SinkName::Configstore));
         };
         let timeout = scope.timeout.unwrap_or(self.timeout);
-        let transacting = async {
+        let execution = async {
             let named = request.partition.as_deref();
             let partition = partition(&*self.partitions, named, &scope.partition).await?;
             let transaction = ConfigTransaction::new(&request.operations, operation.namespace())
@@ -231,7 +231,7 @@ impl Sink for ConfigstoreSink {
                 .companion(&scope.companion);
             self.store.as_ref().transact(transaction).await
         };
-        let transacted = tokio::time::timeout(timeout, transacting)
+        let outcome = tokio::time::timeout(timeout, execution)
             .await
             .unwrap_or_else(|_| {
                 Err(Fault::new(
@@ -239,9 +239,9 @@ impl Sink for ConfigstoreSink {
                     format!("the config store: no answer within {timeout:?}"),
                 ))
             })?;
-        Ok(Answer {
-            query_objects: transacted.answers,
-            changed: transacted.changed,
+        Ok(SinkResponse {
+            query_objects: outcome.responses,
+            changed: outcome.changed,
             http_response: None,
         })
     }

@@ -33,18 +33,18 @@ pub struct Companion {
 
 impl Companion {
     fn check(&self, stored: &BTreeMap<String, String>, is_changed: bool) -> Result<(), Fault> {
-        let broken = self
+        let violated = self
             .conditions
             .iter()
             .find(|condition| !condition.holds(stored));
-        let why = match broken {
+        let reason = match violated {
             Some(condition) => format!("{} was changed by others meanwhile", condition.key()),
             None if self.needs_change && !is_changed => "it is there already".to_owned(),
             None => return Ok(()),
         };
         Err(Fault::new(
             FaultKind::ResourceConflict,
-            format!("the config store: nothing was written, because {why}"),
+            format!("the config store: nothing was written, because {reason}"),
         ))
     }
 
@@ -53,13 +53,13 @@ impl Companion {
         &'c self,
         stored: &'c BTreeMap<String, String>,
     ) -> impl Iterator<Item = Write> + 'c {
-        let is_there = |write: &&Write| match write {
+        let is_stored = |write: &&Write| match write {
             Write::Put(key, value) => stored.get(key) == Some(value),
             Write::Delete(_) | Write::DeletePrefix(_) => false,
         };
         self.writes
             .iter()
-            .filter(move |write| !is_there(write))
+            .filter(move |write| !is_stored(write))
             .cloned()
     }
 }
@@ -145,8 +145,8 @@ impl ConfigTransaction {
     /// Fails if a fence does not hold or an operation fails. Fails with [`FaultKind::ResourceConflict`] if a condition does not hold.
     pub fn plan(&self, stored: &BTreeMap<String, String>) -> Result<ConfigPlan, Fault> {
         Fence::check(&self.fences, stored)?;
-        let own = self.partition.stored(stored);
-        let plan = layers::plan(&self.operations, &self.default_namespace, &own)?;
+        let in_partition = self.partition.stored(stored);
+        let plan = layers::plan(&self.operations, &self.default_namespace, &in_partition)?;
         self.companion.check(stored, !plan.writes.is_empty())?;
         let writes = plan.writes.into_iter();
         let writes = writes.map(|write| self.partition.write(write));

@@ -12,8 +12,8 @@ use kube::client::Body;
 use serde::{Deserialize, Serialize};
 
 use super::{KubernetesSink, generic, text};
-use crate::answers::AnswerReservation;
 use crate::kubernetes_faults::classify;
+use crate::response_budget::ResponseReservation;
 
 /// The resource names that a group and version serves, such as `pods` and `pods/status`.
 type Names = Arc<BTreeSet<String>>;
@@ -46,9 +46,11 @@ pub(super) async fn find_kind(
     call: &KubernetesCall,
     owner: Owner,
 ) -> Result<Document, Fault> {
-    let resources = ask(sink, call, call.url(), owner).await?;
-    let is_wanted = |one: &&Resource| one.kind == call.request().kind && !one.name.contains('/');
-    let resource = resources.iter().find(is_wanted).ok_or_else(|| {
+    let resources = discover(sink, call, call.url(), owner).await?;
+    let matches = |candidate: &&Resource| {
+        candidate.kind == call.request().kind && !candidate.name.contains('/')
+    };
+    let resource = resources.iter().find(matches).ok_or_else(|| {
         let message = format!("{call}: the server does not serve it");
         Fault::new(FaultKind::ResourceNotFound, message)
     })?;
@@ -74,11 +76,11 @@ impl Subresources {
         if known.is_some_and(|names| names.contains(&name)) {
             return Ok(());
         }
-        let resources = ask(sink, call, &path, owner).await?.into_iter();
+        let resources = discover(sink, call, &path, owner).await?.into_iter();
         let names: Names = Arc::new(resources.map(|resource| resource.name).collect());
-        let has = names.contains(&name);
+        let exists = names.contains(&name);
         self.lock().insert(path, names);
-        match has {
+        match exists {
             true => Ok(()),
             false => Err(Fault::new(
                 FaultKind::UnsupportedResourceOperation,
@@ -92,32 +94,37 @@ impl Subresources {
     }
 }
 
-async fn ask(
+async fn discover(
     sink: &KubernetesSink,
     call: &KubernetesCall,
     path: &str,
     owner: Owner,
 ) -> Result<Vec<Resource>, Fault> {
-    let what = format!("{call}: get {path}");
+    let description = format!("{call}: get {path}");
     let outgoing = Request::get(path)
         .body(Body::empty())
-        .map_err(|error| generic(format!("{what}: {error}")))?;
-    let room = AnswerReservation::default();
-    let (parts, body) = sink.exchange(&what, outgoing, &room, 0).await?;
+        .map_err(|error| generic(format!("{description}: {error}")))?;
+    let reservation = ResponseReservation::default();
+    let (parts, body) = sink
+        .exchange(&description, outgoing, &reservation, 0)
+        .await?;
     if !parts.status.is_success() {
         let status_body = sink.read_status(body, owner).await;
         return Err(classify(
-            &what,
+            &description,
             false,
             parts.status,
             &parts.headers,
             &status_body,
         ));
     }
-    let unread = what.clone();
-    let read = sink.read(&what, body, owner, move |body| {
-        let list: ResourceList = serde_json::from_str(&text(body)?)
-            .map_err(|error| generic(format!("{unread}: the answer cannot be read: {error}")))?;
+    let error_context = description.clone();
+    let read = sink.read(&description, body, owner, move |body| {
+        let list: ResourceList = serde_json::from_str(&text(body)?).map_err(|error| {
+            generic(format!(
+                "{error_context}: the answer cannot be read: {error}"
+            ))
+        })?;
         Ok(list.resources)
     });
     read.await

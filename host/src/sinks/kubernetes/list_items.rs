@@ -3,10 +3,10 @@
 //! `serde_json` can also read a list from a stream, but needs five times the CPU time.
 
 use bytes::{Buf, Bytes};
-use configurator_background::rest::pause_if_due;
+use configurator_background::pause::pause_if_due;
 use memchr::memchr2;
 
-use super::pieces::NotText;
+use super::pieces::NotUtf8;
 
 /// The name of the field that holds the items, as it appears in the text.
 const FIELD: &[u8] = b"\"items\"";
@@ -15,12 +15,12 @@ const ITEMS_DEPTH: usize = 2;
 
 /// The reason why a text is not a valid list.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum NotList {
+pub(super) enum ListError {
     #[error(transparent)]
-    NotText(#[from] NotText),
+    NotText(#[from] NotUtf8),
     /// A comma with nothing before or after it. Holds the index of the missing item.
     #[error("item {0} is empty")]
-    NoItem(usize),
+    EmptyItem(usize),
 }
 
 /// Reads the items of a list that arrives in parts.
@@ -31,13 +31,13 @@ pub(super) struct ListItems<P> {
     /// The unread remainder of the current part.
     part: Bytes,
     /// The text without the items: `{"metadata":{},"items":[]}`.
-    around: Vec<u8>,
-    /// The offset in `around` of the last string at the level of the list's fields.
+    envelope: Vec<u8>,
+    /// The offset in `envelope` of the last string at the level of the list's fields.
     field_start: usize,
     /// The item that is being read.
     item: Vec<u8>,
     /// The number of items before the current one.
-    before: usize,
+    items_read: usize,
     is_in_items: bool,
     /// The number of open brackets.
     depth: usize,
@@ -59,10 +59,10 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         Self {
             parts,
             part: Bytes::new(),
-            around: Vec::new(),
+            envelope: Vec::new(),
             field_start: 0,
             item: Vec::new(),
-            before: 0,
+            items_read: 0,
             is_in_items: false,
             depth: 0,
             string: InString::Outside,
@@ -70,16 +70,16 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
     }
 
     /// Returns the text of the next item, or `None` at the end of the list. May pause between parts.
-    pub(super) fn next(&mut self) -> Result<Option<&str>, NotList> {
+    pub(super) fn next(&mut self) -> Result<Option<&str>, ListError> {
         self.item.clear();
         loop {
-            let run = self.run();
+            let run = self.scan_to_delimiter();
             let run = self.part.split_to(run);
             self.text().extend_from_slice(&run);
             if self.part.has_remaining() {
                 let byte = self.part.get_u8();
                 if self.consume_delimiter(byte)? {
-                    self.before += 1;
+                    self.items_read += 1;
                     return Ok(Some(text(&self.item)?));
                 }
             } else if let Some(part) = self.parts.next() {
@@ -92,22 +92,22 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
     }
 
     /// Returns the text without the items that were read.
-    pub(super) fn around(&self) -> Result<&str, NotText> {
-        text(&self.around)
+    pub(super) fn envelope(&self) -> Result<&str, NotUtf8> {
+        text(&self.envelope)
     }
 
     /// Returns the buffer that is currently being filled.
     fn text(&mut self) -> &mut Vec<u8> {
         match self.is_in_items {
             true => &mut self.item,
-            false => &mut self.around,
+            false => &mut self.envelope,
         }
     }
 
     /// Returns the number of bytes before the next delimiter: a bracket, comma or opening quote outside an item.
-    fn run(&mut self) -> usize {
-        let mut at = 0;
-        while let Some(rest) = self.part.get(at..)
+    fn scan_to_delimiter(&mut self) -> usize {
+        let mut offset = 0;
+        while let Some(rest) = self.part.get(offset..)
             && let Some(&byte) = rest.first()
         {
             match self.string {
@@ -115,7 +115,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 InString::Inside => match memchr2(b'"', b'\\', rest) {
                     None => return self.part.len(),
                     Some(skipped) => {
-                        at += skipped;
+                        offset += skipped;
                         self.string = match rest.get(skipped) {
                             Some(b'"') => InString::Outside,
                             _ => InString::Escaped,
@@ -124,7 +124,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 },
                 InString::Outside => match byte {
                     b'"' | b'{' | b'[' | b'}' | b']' | b',' if self.depth <= ITEMS_DEPTH => {
-                        return at;
+                        return offset;
                     }
                     b'"' => self.string = InString::Inside,
                     b'{' | b'[' => self.depth += 1,
@@ -132,38 +132,39 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                     _ => {}
                 },
             }
-            at += 1;
+            offset += 1;
         }
-        at
+        offset
     }
 
     /// Consumes a delimiter, and returns whether it ends an item.
-    fn consume_delimiter(&mut self, delimiter: u8) -> Result<bool, NotList> {
+    fn consume_delimiter(&mut self, delimiter: u8) -> Result<bool, ListError> {
         let is_between = self.is_in_items && self.depth == ITEMS_DEPTH;
-        let is_begun = !self.item.trim_ascii().is_empty();
+        let has_content = !self.item.trim_ascii().is_empty();
         match delimiter {
             b',' if is_between => {
-                return match is_begun {
+                return match has_content {
                     true => Ok(true),
-                    false => Err(NotList::NoItem(self.before)),
+                    false => Err(ListError::EmptyItem(self.items_read)),
                 };
             }
             b'}' | b']' => {
                 self.depth = self.depth.saturating_sub(1);
                 if is_between {
                     self.is_in_items = false;
-                    self.around.push(delimiter);
-                    return match is_begun || self.before == 0 {
-                        true => Ok(is_begun),
-                        false => Err(NotList::NoItem(self.before)),
+                    self.envelope.push(delimiter);
+                    return match has_content || self.items_read == 0 {
+                        true => Ok(has_content),
+                        false => Err(ListError::EmptyItem(self.items_read)),
                     };
                 }
             }
             b'{' | b'[' => {
-                let is_items = delimiter == b'[' && self.depth + 1 == ITEMS_DEPTH && self.is_field();
+                let is_items =
+                    delimiter == b'[' && self.depth + 1 == ITEMS_DEPTH && self.is_items_field();
                 self.depth += 1;
                 if is_items {
-                    self.around.push(delimiter);
+                    self.envelope.push(delimiter);
                     self.is_in_items = true;
                     return Ok(false);
                 }
@@ -171,7 +172,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             b'"' => {
                 self.string = InString::Inside;
                 if !self.is_in_items && self.depth + 1 == ITEMS_DEPTH {
-                    self.field_start = self.around.len();
+                    self.field_start = self.envelope.len();
                 }
             }
             _ => {}
@@ -181,15 +182,15 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
     }
 
     /// Returns whether the value that starts here belongs to the field `items`.
-    fn is_field(&self) -> bool {
-        let name = self.around.get(self.field_start..).unwrap_or_default();
+    fn is_items_field(&self) -> bool {
+        let name = self.envelope.get(self.field_start..).unwrap_or_default();
         let colon = name.strip_prefix(FIELD);
         colon.is_some_and(|colon| colon.trim_ascii() == b":")
     }
 }
 
-fn text(bytes: &[u8]) -> Result<&str, NotText> {
-    str::from_utf8(bytes.trim_ascii()).map_err(|_| NotText)
+fn text(bytes: &[u8]) -> Result<&str, NotUtf8> {
+    str::from_utf8(bytes.trim_ascii()).map_err(|_| NotUtf8)
 }
 
 #[cfg(test)]
@@ -204,14 +205,14 @@ mod tests {
     #[track_caller]
     fn check(list: impl AsRef<[u8]>, expected: Expect) {
         let list = list.as_ref();
-        let whole = read(&[list]);
+        let unsplit = read(&[list]);
         for cut in 0..=list.len() {
-            for other in cut..=list.len() {
-                let parts = [&list[..cut], &list[cut..other], &list[other..]];
-                assert_eq!(read(&parts), whole, "{cut} {other}");
+            for second_cut in cut..=list.len() {
+                let parts = [&list[..cut], &list[cut..second_cut], &list[second_cut..]];
+                assert_eq!(read(&parts), unsplit, "{cut} {second_cut}");
             }
         }
-        expected.assert_eq(&whole);
+        expected.assert_eq(&unsplit);
     }
 
     fn read(parts: &[&[u8]]) -> String {
@@ -221,14 +222,14 @@ mod tests {
         loop {
             match items.next() {
                 Ok(Some(item)) => writeln!(read, "{item}").unwrap(),
-                Ok(None) => break read + items.around().unwrap_or("not UTF-8"),
+                Ok(None) => break read + items.envelope().unwrap_or("not UTF-8"),
                 Err(error) => break read + &error.to_string(),
             }
         }
     }
 
     #[test]
-    fn items_are_taken_out() {
+    fn items_are_extracted() {
         check(
             r#"{"kind":"L","items":[{"a":"}],{\"€"},{"b":[1,{}]} , {}],"metadata":{}}"#,
             expect![[r#"
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn other_arrays_stay() {
+    fn other_arrays_are_left_in_place() {
         for other in [
             r#"{"metadata":{"items":[1,2]},"other":[3],"items":{"items":[4]}}"#,
             r#"{"items":"items","a":["items"]}"#,
@@ -261,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_list_is_not_made_one() {
+    fn malformed_lists_are_not_repaired() {
         check(
             r#"{"items":[1,,2]}"#,
             expect![[r#"

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use configurator_background::rest::pause_if_due;
+use configurator_background::pause::pause_if_due;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::{KubernetesRequest, api_version};
@@ -48,8 +48,9 @@ pub(super) fn read_page(
         objects.push(object);
         pause_if_due();
     }
-    let around = items.around().map_err(|error| unreadable(&error))?;
-    let Page { metadata, .. } = serde_json::from_str(around).map_err(|error| unreadable(&error))?;
+    let envelope = items.envelope().map_err(|error| unreadable(&error))?;
+    let Page { metadata, .. } =
+        serde_json::from_str(envelope).map_err(|error| unreadable(&error))?;
     let token = metadata.and_then(|metadata| metadata.token);
     Ok((objects, token.filter(|token| !token.is_empty())))
 }
@@ -137,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_page_is_refused() {
+    fn a_malformed_page_is_refused() {
         check(
             "",
             expect![

@@ -4,10 +4,10 @@ use std::iter;
 use std::str::from_utf8;
 
 use bytes::Bytes;
-use configurator_background::rest::pause_if_due;
+use configurator_background::pause::pause_if_due;
 
 /// The size of the parts in which a response is read, in bytes.
-const PART: usize = 256 << 10;
+const PART_SIZE: usize = 256 << 10;
 
 /// The pieces of a body, in order.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ pub(super) struct Pieces {
 /// The error for a response that is not UTF-8.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it is not UTF-8")]
-pub(super) struct NotText;
+pub(super) struct NotUtf8;
 
 impl Pieces {
     /// Adds a piece to the end.
@@ -37,41 +37,41 @@ impl Pieces {
     pub(super) fn into_parts(self) -> impl Iterator<Item = Bytes> {
         self.pieces.into_iter().flat_map(|mut piece| {
             iter::from_fn(move || {
-                let part = piece.split_to(piece.len().min(PART));
+                let part = piece.split_to(piece.len().min(PART_SIZE));
                 (!part.is_empty()).then_some(part)
             })
         })
     }
 
     /// Returns the body as a string. May pause between parts.
-    pub(super) fn into_text(self) -> Result<String, NotText> {
+    pub(super) fn into_text(self) -> Result<String, NotUtf8> {
         let mut text = String::with_capacity(self.size);
         // The first bytes of a character that ends in the next part.
-        let mut begun = Vec::new();
+        let mut partial = Vec::new();
         for part in self.into_parts() {
-            let whole;
-            let part = match begun.is_empty() {
+            let joined;
+            let part = match partial.is_empty() {
                 true => &part[..],
                 false => {
-                    whole = [&begun[..], &part].concat();
-                    &whole
+                    joined = [&partial[..], &part].concat();
+                    &joined
                 }
             };
             let valid = match from_utf8(part) {
                 Ok(valid) => valid,
-                Err(error) if error.error_len().is_some() => return Err(NotText),
+                Err(error) if error.error_len().is_some() => return Err(NotUtf8),
                 Err(error) => {
                     let (valid, _) = part.split_at(error.valid_up_to());
-                    from_utf8(valid).map_err(|_| NotText)?
+                    from_utf8(valid).map_err(|_| NotUtf8)?
                 }
             };
             text.push_str(valid);
-            begun = part.get(valid.len()..).unwrap_or_default().to_vec();
+            partial = part.get(valid.len()..).unwrap_or_default().to_vec();
             pause_if_due();
         }
-        match begun.is_empty() {
+        match partial.is_empty() {
             true => Ok(text),
-            false => Err(NotText),
+            false => Err(NotUtf8),
         }
     }
 }
@@ -81,27 +81,27 @@ mod tests {
     use super::*;
 
     /// Reads a text split at every possible position.
-    fn check(bytes: &[u8], expected: Result<&str, NotText>) {
+    fn check(bytes: &[u8], expected: Result<&str, NotUtf8>) {
         for cut in 0..=bytes.len() {
-            for other in cut..=bytes.len() {
-                let pieces = [&bytes[..cut], &bytes[cut..other], &bytes[other..]];
+            for second_cut in cut..=bytes.len() {
+                let pieces = [&bytes[..cut], &bytes[cut..second_cut], &bytes[second_cut..]];
                 let mut body = Pieces::default();
                 for piece in pieces {
                     body.push(Bytes::copy_from_slice(piece));
                 }
                 assert_eq!(body.size(), bytes.len());
                 let text = body.into_text();
-                assert_eq!(text.as_deref(), expected.as_deref(), "{cut} {other}");
+                assert_eq!(text.as_deref(), expected.as_deref(), "{cut} {second_cut}");
             }
         }
     }
 
     #[test]
-    fn characters_may_be_cut() {
+    fn a_character_may_span_pieces() {
         check("a€ä🦀".as_bytes(), Ok("a€ä🦀"));
         check(b"", Ok(""));
-        check(b"a\xe2\x82", Err(NotText));
-        check(b"a\xffb", Err(NotText));
-        check(b"\xe2\x82a", Err(NotText));
+        check(b"a\xe2\x82", Err(NotUtf8));
+        check(b"a\xffb", Err(NotUtf8));
+        check(b"\xe2\x82a", Err(NotUtf8));
     }
 }

@@ -6,7 +6,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 use http::{Request, StatusCode, header};
 use kube::client::Body;
@@ -16,11 +16,11 @@ use super::discovery::find_kind;
 use super::page::read_page;
 use super::pieces::Pieces;
 use super::versions::version_of;
-use super::{KubernetesSink, MAX_ANSWER, document, generic};
-use crate::answers::AnswerReservation;
+use super::{KubernetesSink, MAX_RESPONSE_SIZE, document, generic};
 use crate::identification::identify;
 use crate::impersonation::impersonate;
 use crate::kubernetes_faults::{classify, is_mismatch};
+use crate::response_budget::ResponseReservation;
 
 /// The reason that a server reports for an object that already exists.
 const ALREADY_EXISTS: &str = "AlreadyExists";
@@ -35,7 +35,7 @@ pub(super) struct Sender<'a> {
     /// True if the handler may see the object's content.
     pub(super) may_read: bool,
     /// The memory reservation for the response.
-    pub(super) room: &'a AnswerReservation,
+    pub(super) reservation: &'a ResponseReservation,
     /// The owner of work in the background.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
@@ -60,7 +60,7 @@ impl From<Fault> for Refusal {
 
 impl Sender<'_> {
     /// Sends the call, plus any requests that its verb needs before or after it.
-    pub(super) async fn send_all(&self) -> Result<Answer, Fault> {
+    pub(super) async fn send_all(&self) -> Result<SinkResponse, Fault> {
         if let Some(subresource) = &self.request().subresource {
             let subresources = &self.sink.subresources;
             subresources
@@ -68,9 +68,9 @@ impl Sender<'_> {
                 .await?;
         }
         match self.request().verb {
-            KubernetesVerb::Get if self.request().is_discovery() => Ok(Answer {
+            KubernetesVerb::Get if self.request().is_discovery() => Ok(SinkResponse {
                 query_objects: vec![find_kind(self.sink, self.call, self.owner).await?],
-                ..Answer::default()
+                ..SinkResponse::default()
             }),
             KubernetesVerb::Get => self.get().await,
             KubernetesVerb::List => self.list().await,
@@ -85,11 +85,11 @@ impl Sender<'_> {
         self.call.request()
     }
 
-    async fn get(&self) -> Result<Answer, Fault> {
+    async fn get(&self) -> Result<SinkResponse, Fault> {
         let body = self.receive(&self.call.object_url(), 0).await?;
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: vec![self.read(body, document).await?],
-            ..Answer::default()
+            ..SinkResponse::default()
         })
     }
 
@@ -102,7 +102,7 @@ impl Sender<'_> {
         self.sink.read(self.call, body, self.owner, read).await
     }
 
-    async fn list(&self) -> Result<Answer, Fault> {
+    async fn list(&self) -> Result<SinkResponse, Fault> {
         let plural = &self.request().plural;
         let mut objects = Vec::new();
         let mut token: Option<String> = None;
@@ -125,9 +125,9 @@ impl Sender<'_> {
                 page => page?,
             };
             size += page.size();
-            if size > MAX_ANSWER {
+            if size > MAX_RESPONSE_SIZE {
                 return Err(generic(format!(
-                    "the list of {plural} has more than {MAX_ANSWER} bytes; use a selector"
+                    "the list of {plural} has more than {MAX_RESPONSE_SIZE} bytes; use a selector"
                 )));
             }
             let request = self.request().clone();
@@ -136,16 +136,16 @@ impl Sender<'_> {
             objects.extend(items);
             token = next;
             if token.is_none() {
-                return Ok(Answer {
+                return Ok(SinkResponse {
                     query_objects: objects,
-                    ..Answer::default()
+                    ..SinkResponse::default()
                 });
             }
         }
     }
 
     /// Creates an object. Without read permission, this skips the existence check and relies on the server to report an existing object.
-    async fn create(&self) -> Result<Answer, Fault> {
+    async fn create(&self) -> Result<SinkResponse, Fault> {
         let keeps_existing = self.request().precheck_exist && self.request().subresource.is_none();
         if keeps_existing && self.may_read {
             match self.get().await {
@@ -154,7 +154,7 @@ impl Sender<'_> {
             }
         }
         match self.send().await {
-            Ok(body) => self.written(body).await,
+            Ok(body) => self.write_response(body).await,
             Err(refusal) if keeps_existing && refusal.reason == ALREADY_EXISTS => {
                 match self.may_read {
                     true => self.get().await,
@@ -166,41 +166,41 @@ impl Sender<'_> {
     }
 
     /// Returns the result for an existing object, using only the identity that the request contained.
-    fn existing(&self) -> Result<Answer, Fault> {
+    fn existing(&self) -> Result<SinkResponse, Fault> {
         let request = self.request();
-        let given = |text: &str| (!text.is_empty()).then(|| Value::from(text));
+        let non_empty = |text: &str| (!text.is_empty()).then(|| Value::from(text));
         let fields = |pairs: [(&str, Option<Value>); 2]| -> Map<String, Value> {
-            let given = pairs.into_iter();
-            given
+            let non_empty = pairs.into_iter();
+            non_empty
                 .filter_map(|(name, value)| Some((name.to_owned(), value?)))
                 .collect()
         };
         let mut object = fields([
             (
                 "apiVersion",
-                given(&api_version(&request.group, &request.version)),
+                non_empty(&api_version(&request.group, &request.version)),
             ),
-            ("kind", given(&request.kind)),
+            ("kind", non_empty(&request.kind)),
         ]);
         let metadata = fields([
-            ("name", given(&request.name)),
-            ("namespace", given(&request.namespace)),
+            ("name", non_empty(&request.name)),
+            ("namespace", non_empty(&request.namespace)),
         ]);
         object.insert("metadata".to_owned(), metadata.into());
         let object = Document::of(&object).map_err(|error| generic(error.to_string()))?;
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: vec![object],
-            ..Answer::default()
+            ..SinkResponse::default()
         })
     }
 
-    async fn change(&self) -> Result<Answer, Fault> {
+    async fn change(&self) -> Result<SinkResponse, Fault> {
         let body = self.send().await.map_err(|refusal| refusal.fault)?;
-        self.written(body).await
+        self.write_response(body).await
     }
 
     /// Applies an object. An apply with a resource version also requires the object's uid, so that it cannot create a new object.
-    async fn apply(&self) -> Result<Answer, Fault> {
+    async fn apply(&self) -> Result<SinkResponse, Fault> {
         if !self.call.reads_uid() {
             return self.change().await;
         }
@@ -220,45 +220,45 @@ impl Sender<'_> {
             .call
             .with_uid_precondition(uid.unwrap_or_default())
             .map_err(generic)?;
-        let held = Sender {
+        let pinned_sender = Sender {
             call: &pinned,
             ..*self
         };
-        held.change().await
+        pinned_sender.change().await
     }
 
-    async fn delete(&self) -> Result<Answer, Fault> {
+    async fn delete(&self) -> Result<SinkResponse, Fault> {
         match self.send().await {
-            Ok(body) => Ok(Answer {
+            Ok(body) => Ok(SinkResponse {
                 query_objects: vec![self.read(body, document).await?],
                 changed: true,
-                ..Answer::default()
+                ..SinkResponse::default()
             }),
             Err(refusal) if refusal.fault.kind == FaultKind::ResourceNotFound => {
-                Ok(Answer::default())
+                Ok(SinkResponse::default())
             }
             Err(refusal) => Err(refusal.fault),
         }
     }
 
-    async fn written(&self, body: Pieces) -> Result<Answer, Fault> {
+    async fn write_response(&self, body: Pieces) -> Result<SinkResponse, Fault> {
         let read = self.read(body, |body| {
             let object = document(body)?;
             let version = version_of(object.as_str());
             Ok((object, version))
         });
         let (object, version) = read.await?;
-        Ok(Answer {
+        Ok(SinkResponse {
             query_objects: vec![object],
             changed: self.sink.versions.is_new(self.request(), version),
-            ..Answer::default()
+            ..SinkResponse::default()
         })
     }
 
-    /// Fetches this path. `held` is the size of the earlier pages, in bytes.
-    async fn receive(&self, url: &str, held: usize) -> Result<Pieces, Fault> {
+    /// Fetches this path. `already_read` is the size of the earlier pages, in bytes.
+    async fn receive(&self, url: &str, already_read: usize) -> Result<Pieces, Fault> {
         let outgoing = Request::get(url).body(Body::empty());
-        let received = self.exchange(outgoing, false, held).await;
+        let received = self.exchange(outgoing, false, already_read).await;
         received.map_err(|refusal| refusal.fault)
     }
 
@@ -278,29 +278,31 @@ impl Sender<'_> {
         &self,
         outgoing: http::Result<Request<Body>>,
         is_mutating: bool,
-        held: usize,
+        already_read: usize,
     ) -> Result<Pieces, Refusal> {
-        let what = self.call.to_string();
-        let mut outgoing = outgoing.map_err(|error| generic(format!("{what}: {error}")))?;
+        let description = self.call.to_string();
+        let mut outgoing = outgoing.map_err(|error| generic(format!("{description}: {error}")))?;
         outgoing.headers_mut().insert(
             header::ACCEPT,
             header::HeaderValue::from_static("application/json"),
         );
         if let Some(account) = self.service_account {
             impersonate(outgoing.headers_mut(), account)
-                .map_err(|error| generic(format!("{what}: {error}")))?;
+                .map_err(|error| generic(format!("{description}: {error}")))?;
         }
         if let Some(configurator) = self.configurator {
             identify(outgoing.headers_mut(), configurator);
         }
-        let exchange = self.sink.exchange(&what, outgoing, self.room, held);
+        let exchange = self
+            .sink
+            .exchange(&description, outgoing, self.reservation, already_read);
         let (parts, body) = exchange.await?;
         if parts.status.is_success() {
             return Ok(body);
         }
         let status_body = self.sink.read_status(body, self.owner).await;
         let mut fault = classify(
-            &what,
+            &description,
             is_mutating,
             parts.status,
             &parts.headers,
@@ -311,12 +313,12 @@ impl Sender<'_> {
         }
         if is_mutating
             && !self.may_read
-            && is_about_object(self.request().verb, parts.status)
-            && !status_body.is_before_reading()
+            && may_reveal_content(self.request().verb, parts.status)
+            && !status_body.was_refused_before_reading()
         {
             fault.message = match status_body.reason.as_str() {
-                "" => format!("{what}: {}; {WITHHELD}", parts.status),
-                reason => format!("{what}: {} ({reason}); {WITHHELD}", parts.status),
+                "" => format!("{description}: {}; {WITHHELD}", parts.status),
+                reason => format!("{description}: {} ({reason}); {WITHHELD}", parts.status),
             };
         }
         Err(Refusal {
@@ -327,7 +329,7 @@ impl Sender<'_> {
 }
 
 /// Returns whether the error response to a change may reveal stored content. For a `create`, only a conflict can.
-fn is_about_object(verb: KubernetesVerb, status: StatusCode) -> bool {
+fn may_reveal_content(verb: KubernetesVerb, status: StatusCode) -> bool {
     match verb {
         KubernetesVerb::Create => status == StatusCode::CONFLICT,
         _ => !matches!(status, StatusCode::UNAUTHORIZED | StatusCode::NOT_FOUND),

@@ -8,7 +8,7 @@ use configurator_core::request::KubernetesRequest;
 use serde::Deserialize;
 
 /// The maximum number of objects whose last version is cached.
-const REMEMBERED: usize = 65_536;
+const MAX_CACHED: usize = 65_536;
 
 /// The version of each object in the last response about it.
 #[derive(Default)]
@@ -26,7 +26,7 @@ impl Versions {
         let Ok(mut versions) = self.0.lock() else {
             return true;
         };
-        if versions.len() >= REMEMBERED {
+        if versions.len() >= MAX_CACHED {
             versions.clear();
         }
         versions.insert(key, version) != Some(version)

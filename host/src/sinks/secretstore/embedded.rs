@@ -9,7 +9,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_store::{OpenError, Store, StoreError, StoreOptions, Transaction, WriteError};
 use serde::{Deserialize, Serialize};
 
-use super::{SealingKey, Secret, SecretStore, generic, other_version};
+use super::{SealingKey, Secret, SecretStore, generic, version_conflict};
 use crate::cipher::Cipher;
 
 /// A secret store in one file, or in memory. Values are sealed with XChaCha20-Poly1305. Names are not secret, but a sealed value opens only
@@ -76,15 +76,15 @@ impl EmbeddedSecretStore {
     /// # Errors
     /// Fails if the file is corrupt, locked by another process, unreadable, or sealed with another key.
     pub async fn open(path: &Path, key: &SealingKey) -> Result<Self, OpenSecretsError> {
-        Self::on(Store::open(path, StoreOptions::default())?, key).await
+        Self::from_store(Store::open(path, StoreOptions::default())?, key).await
     }
 
     /// Creates a secret store on an open store that holds no other data.
     ///
     /// # Errors
     /// Fails if the store cannot be read or written, or was sealed with another key.
-    pub async fn on(store: Store, key: &SealingKey) -> Result<Self, OpenSecretsError> {
-        let this = Self::over(store, key);
+    pub async fn from_store(store: Store, key: &SealingKey) -> Result<Self, OpenSecretsError> {
+        let this = Self::unchecked(store, key);
         match this.store.get(CHECK_KEY.as_bytes())? {
             Some(sealed) => {
                 let sealed = String::from_utf8_lossy(&sealed);
@@ -114,10 +114,10 @@ impl EmbeddedSecretStore {
     /// Creates an in-memory store. Its data is lost when the last clone is dropped.
     #[must_use]
     pub fn memory(key: &SealingKey) -> Self {
-        Self::over(Store::memory(), key)
+        Self::unchecked(Store::memory(), key)
     }
 
-    fn over(store: Store, key: &SealingKey) -> Self {
+    fn unchecked(store: Store, key: &SealingKey) -> Self {
         Self {
             store,
             cipher: Cipher::new(&key.0),
@@ -227,7 +227,7 @@ impl SecretStore for EmbeddedSecretStore {
             if stored_version != version {
                 return match stored {
                     Some(secret) if secret.value == value => Ok((secret, false)),
-                    _ => Err(other_version(&name, version, stored_version)),
+                    _ => Err(version_conflict(&name, version, stored_version)),
                 };
             }
             let version = highest_deleted(transaction)?.max(stored_version) + 1;

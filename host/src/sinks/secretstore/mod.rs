@@ -15,7 +15,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::partition::Partition;
 use configurator_core::request::{Operation, SecretRequest, SecretVerb, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -36,7 +36,7 @@ const MAX_VALUE: usize = 1 << 20;
 
 /// Returns whether a secret belongs to the host itself. No request can reach it.
 pub fn is_host_secret(name: &str) -> bool {
-    configurator_core::partition::within(name).starts_with("configurator.dev/")
+    configurator_core::partition::strip_partition(name).starts_with("configurator.dev/")
 }
 
 /// A secret as it is stored.
@@ -174,7 +174,11 @@ impl SecretstoreSink {
         Self { partitions, ..self }
     }
 
-    async fn run(&self, partition: &Partition, request: &SecretRequest) -> Result<Answer, Fault> {
+    async fn run(
+        &self,
+        partition: &Partition,
+        request: &SecretRequest,
+    ) -> Result<SinkResponse, Fault> {
         let name = request.name.as_str();
         let stored = partition.secret(name);
         if name.len() > MAX_NAME {
@@ -191,26 +195,26 @@ impl SecretstoreSink {
                         format!("the secret store has no {name:?}"),
                     )
                 })?;
-                answer(name, &secret, false)
+                to_response(name, &secret, false)
             }
             SecretVerb::Create => {
                 // The store checks whether the secret exists. Checking here too would cost a second request.
                 let value = self.value(request)?;
                 let (secret, changed) = self.store.as_ref().create(&stored, value).await?;
-                answer(name, &secret, changed)
+                to_response(name, &secret, changed)
             }
             SecretVerb::Update => {
                 let value = self.value(request)?;
                 let version = request.version.unwrap_or_default();
                 let updating = self.store.as_ref().update(&stored, version, value);
                 let (secret, changed) = updating.await?;
-                answer(name, &secret, changed)
+                to_response(name, &secret, changed)
             }
             SecretVerb::Delete => {
                 let changed = self.store.as_ref().delete(&stored).await?;
-                Ok(Answer {
+                Ok(SinkResponse {
                     changed,
-                    ..Answer::default()
+                    ..SinkResponse::default()
                 })
             }
         }
@@ -236,7 +240,7 @@ impl Sink for SecretstoreSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Operation::Secret(request) = operation.operation() else {
             return Err(misrouted(operation, SinkName::Secretstore));
         };
@@ -261,7 +265,7 @@ impl Sink for SecretstoreSink {
     }
 }
 
-fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
+fn to_response(name: &str, secret: &Secret, changed: bool) -> Result<SinkResponse, Fault> {
     #[derive(Serialize)]
     struct View<'a> {
         name: &'a str,
@@ -277,7 +281,7 @@ fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
     })
     .map_err(|error| generic(error.to_string()))?;
     let document = Document::parse(text).map_err(|error| generic(error.to_string()))?;
-    Ok(Answer {
+    Ok(SinkResponse {
         query_objects: vec![document],
         changed,
         http_response: None,
@@ -285,14 +289,14 @@ fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
 }
 
 /// Returns the fault for an update whose version differs from the stored one. Version `0` means that the secret does not exist.
-pub fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
+pub fn version_conflict(name: &str, expected: u64, stored: u64) -> Fault {
     let stored = match stored {
         0 => "the secret store has no such secret".to_owned(),
         version => format!("the secret store has version {version}"),
     };
     Fault::new(
         FaultKind::ResourceConflict,
-        format!("the secret {name:?} was to be updated from version {wanted}, and {stored}"),
+        format!("the secret {name:?} was to be updated from version {expected}, and {stored}"),
     )
 }
 

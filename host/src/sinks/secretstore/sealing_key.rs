@@ -83,7 +83,7 @@ impl SealingKey {
             source,
         };
         if !path.try_exists().map_err(io)? {
-            make(path, random::<32>()?, sync).map_err(io)?;
+            create_key_file(path, random::<32>()?, sync).map_err(io)?;
         }
         if fs::metadata(path).map_err(io)?.mode() & 0o077 != 0 {
             return Err(KeyError::Exposed {
@@ -105,7 +105,7 @@ impl SealingKey {
 
 /// Creates the key file atomically, and never overwrites a key that another process has just created. Once this returns, the file survives a
 /// power loss. Losing the file would lose all data sealed with the key.
-fn make(
+fn create_key_file(
     path: &Path,
     key: [u8; 32],
     sync: impl Fn(&fs::File) -> std::io::Result<()>,
@@ -117,17 +117,17 @@ fn make(
         .take_while(|folder| !folder.exists())
         .collect();
     fs::create_dir_all(folder)?;
-    let aside = path.with_extension(format!("{}.new", std::process::id()));
+    let temporary = path.with_extension(format!("{}.new", std::process::id()));
     let mut file = fs::OpenOptions::new()
         .write(true)
         .create(true)
         .truncate(true)
         .mode(0o600)
-        .open(&aside)?;
+        .open(&temporary)?;
     file.write_all(STANDARD.encode(key).as_bytes())?;
     sync(&file)?;
-    let linked = fs::hard_link(&aside, path);
-    fs::remove_file(&aside)?;
+    let linked = fs::hard_link(&temporary, path);
+    fs::remove_file(&temporary)?;
     if let Err(error) = linked
         && error.kind() != std::io::ErrorKind::AlreadyExists
     {
@@ -168,29 +168,29 @@ mod tests {
 
     #[test]
     fn a_new_key_and_every_new_folder_are_synced() {
-        let place = tempfile::tempdir().unwrap();
-        let place = place.path().canonicalize().unwrap();
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path().canonicalize().unwrap();
         let synced = RefCell::new(Vec::new());
         let sync = |file: &fs::File| {
-            synced.borrow_mut().push(path_of(file, &place));
+            synced.borrow_mut().push(path_of(file, &root));
             file.sync_all()
         };
-        let path = place.join("a/b/secret.key");
-        let made = SealingKey::from_file_with(&path, sync).unwrap();
+        let path = root.join("a/b/secret.key");
+        let created = SealingKey::from_file_with(&path, sync).unwrap();
         assert_eq!(
             synced.take(),
             ["a/b/secret.PID.new", "a/b", "a", ""],
             "the file, its folder, and the parent of each new folder must be synced"
         );
         let read = SealingKey::from_file_with(&path, sync).unwrap();
-        assert_eq!(read.0, made.0);
+        assert_eq!(read.0, created.0);
         assert!(synced.take().is_empty());
     }
 
     #[test]
-    fn a_key_that_may_be_lost_is_not_used() {
-        let place = tempfile::tempdir().unwrap();
-        let path = place.path().join("secret.key");
+    fn a_key_that_cannot_be_synced_is_not_used() {
+        let root = tempfile::tempdir().unwrap();
+        let path = root.path().join("secret.key");
         let sync = |file: &fs::File| match file.metadata()?.is_dir() {
             true => Err(io::Error::other("the disk is gone")),
             false => file.sync_all(),

@@ -65,14 +65,16 @@ impl Counters {
             let (client, counters) = (client.clone(), counters.clone());
             async move {
                 let info = RequestInfo::of_http(&request);
-                let answer = client.send(request).await;
+                let response = client.send(request).await;
                 if let Some(info) = info {
                     counters.count(
                         info,
-                        answer.as_ref().map_or(0, |answer| answer.status().as_u16()),
+                        response
+                            .as_ref()
+                            .map_or(0, |response| response.status().as_u16()),
                     );
                 }
-                answer
+                response
             }
         });
         Client::new(send, namespace)

@@ -4,14 +4,14 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::SinkName;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use kube::Client;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::fault_table::{FaultRequest, FaultTable, Rule};
 use super::faulty_api::CONTROL_PATH;
-use super::request::{answer, body_of, configurator_of, extension_request};
+use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
 use crate::kubernetes_faults::classify_error;
 use crate::sinks::{Scope, Sink};
@@ -30,9 +30,9 @@ struct Body {
 }
 
 impl FaultExtension {
-    async fn forward(&self, order: &FaultRequest) -> Result<u32, Fault> {
-        let request =
-            http::Request::put(CONTROL_PATH).body(serde_json::to_vec(order).map_err(refusal)?);
+    async fn forward(&self, fault_request: &FaultRequest) -> Result<u32, Fault> {
+        let request = http::Request::put(CONTROL_PATH)
+            .body(serde_json::to_vec(fault_request).map_err(refusal)?);
         self.api.request(request.map_err(refusal)?).await.map_err(|error| match error {
             kube::Error::Api(status) if status.code == 422 => refusal(&status.message),
             kube::Error::Api(status) if matches!(status.code, 403..=405) => {
@@ -49,7 +49,7 @@ impl Sink for FaultExtension {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let request = extension_request(operation)?;
         let target = configurator_of(request);
         check_namespace(&target.namespace, scope)?;
@@ -58,7 +58,7 @@ impl Sink for FaultExtension {
             return Err(Fault::new(FaultKind::ResourcePermission, message));
         }
         let Body { id, rule } = body_of(request)?;
-        let order = FaultRequest {
+        let fault_request = FaultRequest {
             configurator: target.to_string(),
             // The prefix keeps two test controllers from clearing each other's faults.
             id: format!("{}/{id}", scope.configurator),
@@ -73,11 +73,11 @@ impl Sink for FaultExtension {
                 }
             },
         };
-        let hits = match order.rule.target {
-            SinkName::Kubernetes => self.forward(&order).await?,
-            _ => self.table.execute(order).map_err(refusal)?,
+        let hits = match fault_request.rule.target {
+            SinkName::Kubernetes => self.forward(&fault_request).await?,
+            _ => self.table.execute(fault_request).map_err(refusal)?,
         };
-        answer(&json!({"hits": hits}))
+        to_response(&json!({"hits": hits}))
     }
 
     async fn probe(&self) -> Result<(), Fault> {

@@ -76,17 +76,17 @@ pub(super) enum Effect {
 /// The faults by Configurator, oldest first. Clones share them.
 #[derive(Clone, Default)]
 pub(super) struct FaultTable {
-    faults: Arc<Mutex<BTreeMap<String, Vec<Injected>>>>,
+    faults: Arc<Mutex<BTreeMap<String, Vec<InjectedFault>>>>,
     /// A channel that is notified when a `watch-cut` is injected.
     pub(super) watch_cuts: watch::Sender<()>,
     restart: Option<Arc<Notify>>,
 }
 
-struct Injected {
+struct InjectedFault {
     id: String,
     rule: Rule,
-    since: Instant,
-    until: Instant,
+    injected_at: Instant,
+    expires_at: Instant,
     /// The number of matching requests that passed unaffected. `hits` counts the affected ones.
     passed: u32,
     hits: u32,
@@ -94,30 +94,30 @@ struct Injected {
 
 impl Filter {
     fn matches(&self, request: &RequestInfo) -> bool {
-        let fits = |pattern: &Option<String>, text| {
+        let matches_pattern = |pattern: &Option<String>, text| {
             pattern.as_ref().is_none_or(|p| glob::matches(p, text))
         };
         let is_kind = |kind: &String| {
             let plural = ApiResource::from_gvk(&GroupVersionKind::gvk("", "", kind)).plural;
             request.resource.split('/').next() == Some(&plural)
         };
-        fits(&self.verb, &request.verb)
-            && fits(&self.resource, &request.resource)
-            && fits(&self.namespace, &request.namespace)
-            && fits(&self.name, &request.name)
+        matches_pattern(&self.verb, &request.verb)
+            && matches_pattern(&self.resource, &request.resource)
+            && matches_pattern(&self.namespace, &request.namespace)
+            && matches_pattern(&self.name, &request.name)
             && self.kind.as_ref().is_none_or(is_kind)
     }
 }
 
-impl Injected {
-    fn awaits(&self, request: &RequestInfo, now: Instant) -> bool {
+impl InjectedFault {
+    fn applies_to(&self, request: &RequestInfo, now: Instant) -> bool {
         let Rule {
             target,
             filter,
             times,
             ..
         } = &self.rule;
-        now < self.until
+        now < self.expires_at
             && (*times == 0 || self.hits < *times)
             && *target == request.target
             && filter.as_ref().is_none_or(|filter| filter.matches(request))
@@ -134,40 +134,40 @@ impl FaultTable {
     }
 
     /// Injects, renews or clears a fault, and returns its number of hits. Repeating an injection only renews the lease.
-    pub(super) fn execute(&self, order: FaultRequest) -> Result<u32, String> {
+    pub(super) fn execute(&self, request: FaultRequest) -> Result<u32, String> {
         let FaultRequest {
             configurator,
             id,
             rule,
             clears,
-        } = order;
+        } = request;
         if rule.effect == Effect::RestartHost && self.restart.is_none() {
             return Err("restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded".to_owned());
         }
         let (mut all, now) = (lock(&self.faults), Instant::now());
         all.retain(|_, faults| {
-            faults.retain(|fault| now < fault.until + RETENTION);
+            faults.retain(|fault| now < fault.expires_at + RETENTION);
             !faults.is_empty()
         });
         let namespace = |key: &'_ str| {
             key.split_once('/')
                 .map(|(namespace, _)| namespace.to_owned())
         };
-        let neighbours = all
+        let neighbors = all
             .iter()
             .filter(|(key, _)| namespace(key) == namespace(&configurator));
-        let is_full = neighbours.map(|(_, faults)| faults.len()).sum::<usize>() >= MAX_FAULTS;
+        let is_full = neighbors.map(|(_, faults)| faults.len()).sum::<usize>() >= MAX_FAULTS;
         let faults = all.entry(configurator).or_default();
-        let until = |since: Instant, rule: &Rule| {
+        let expires_at = |injected_at: Instant, rule: &Rule| {
             let end = rule
                 .duration_seconds
-                .map(|seconds| since + Duration::from_secs(seconds.into()));
+                .map(|seconds| injected_at + Duration::from_secs(seconds.into()));
             end.unwrap_or(now + LEASE)
                 .min(if clears { now } else { now + LEASE })
         };
-        if let Some(known) = faults.iter_mut().find(|fault| fault.id == id) {
-            known.until = until(known.since, &known.rule);
-            return Ok(known.hits);
+        if let Some(existing) = faults.iter_mut().find(|fault| fault.id == id) {
+            existing.expires_at = expires_at(existing.injected_at, &existing.rule);
+            return Ok(existing.hits);
         }
         if clears {
             return Ok(0);
@@ -184,11 +184,11 @@ impl FaultTable {
             times: if restarts { 1 } else { rule.times },
             ..rule
         };
-        faults.push(Injected {
+        faults.push(InjectedFault {
             id,
-            until: until(now, &rule),
+            expires_at: expires_at(now, &rule),
             rule,
-            since: now,
+            injected_at: now,
             passed: 0,
             hits: restarts.into(),
         });
@@ -200,17 +200,17 @@ impl FaultTable {
         Ok(restarts.into())
     }
 
-    /// Returns the effect to apply to a request. Only faults whose effect satisfies `possible` count the request.
+    /// Returns the effect to apply to a request. Only faults whose effect satisfies `is_possible` count the request.
     pub(super) fn hit(
         &self,
         request: &RequestInfo,
-        possible: impl Fn(Effect) -> bool,
+        is_possible: impl Fn(Effect) -> bool,
     ) -> Option<Effect> {
         let (mut all, now) = (lock(&self.faults), Instant::now());
         let faults = all.get_mut(&request.configurator)?.iter_mut();
         let mut effect = None;
         for fault in
-            faults.filter(|fault| possible(fault.rule.effect) && fault.awaits(request, now))
+            faults.filter(|fault| is_possible(fault.rule.effect) && fault.applies_to(request, now))
         {
             if fault.passed < fault.rule.after {
                 fault.passed += 1;

@@ -21,22 +21,22 @@ use crate::objects::text;
 /// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";
 /// The maximum total size of cached responses, in bytes. When the limit is reached, the cache is cleared.
-const MAX_EARLIER: usize = 16 << 20;
+const MAX_CACHED_BYTES: usize = 16 << 20;
 /// The bytes charged for each cached response, in addition to its URL and body.
 const OVERHEAD: usize = 1 << 10;
 
-type Answer = Response<UnsyncBoxBody<Bytes, BoxError>>;
+type BoxedResponse = Response<UnsyncBoxBody<Bytes, BoxError>>;
 
 struct FaultyApi {
     api: Client,
     table: FaultTable,
-    earlier: Mutex<EarlierAnswers>,
+    cached: Mutex<ResponseCache>,
 }
 
 /// The last response to each read, by Configurator and URL. `stale-read` replays it.
 #[derive(Default)]
-struct EarlierAnswers {
-    answers: HashMap<(String, String), (StatusCode, HeaderMap, Bytes)>,
+struct ResponseCache {
+    responses: HashMap<(String, String), (StatusCode, HeaderMap, Bytes)>,
     size: usize,
 }
 
@@ -46,7 +46,7 @@ pub(super) fn wrap(api: Client, table: FaultTable) -> Client {
     let layer = Arc::new(FaultyApi {
         api,
         table,
-        earlier: Mutex::default(),
+        cached: Mutex::default(),
     });
     Client::new(
         tower::service_fn(move |request| layer.clone().send(request).boxed()),
@@ -55,7 +55,7 @@ pub(super) fn wrap(api: Client, table: FaultTable) -> Client {
 }
 
 impl FaultyApi {
-    async fn send(self: Arc<Self>, mut request: Request<Body>) -> Result<Answer, BoxError> {
+    async fn send(self: Arc<Self>, mut request: Request<Body>) -> Result<BoxedResponse, BoxError> {
         if request.uri().path() == CONTROL_PATH {
             return self.control(request).await;
         }
@@ -71,16 +71,16 @@ impl FaultyApi {
         }
         let is_read = matches!(&*info.verb, "get" | "list");
         let key = (info.configurator.clone(), request.uri().to_string());
-        let earlier = is_read
-            .then(|| lock(&self.earlier).answers.get(&key).cloned())
+        let cached = is_read
+            .then(|| lock(&self.cached).responses.get(&key).cloned())
             .flatten();
         let effect = self.table.hit(&info, |effect| match effect {
             Effect::WatchCut => false,
-            Effect::StaleRead => earlier.is_some(),
+            Effect::StaleRead => cached.is_some(),
             _ => true,
         });
         let injected = "a test has injected this fault";
-        match (effect, earlier) {
+        match (effect, cached) {
             (Some(Effect::Conflict), _) => failure(StatusCode::CONFLICT, "Conflict", injected),
             (Some(Effect::Throttle), _) => {
                 failure(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", injected)
@@ -102,7 +102,7 @@ impl FaultyApi {
                 std::future::pending().await
             }
             (Some(Effect::StaleRead), Some((status, headers, body))) => {
-                Ok(whole(status, headers, body))
+                Ok(full_response(status, headers, body))
             }
             _ if is_read => self.read(request, key).await,
             _ if info.verb == "watch" => self.watch(request, info).await,
@@ -110,11 +110,11 @@ impl FaultyApi {
         }
     }
 
-    async fn control(&self, request: Request<Body>) -> Result<Answer, BoxError> {
-        let order = serde_json::from_slice(&request.into_body().collect_bytes().await?);
-        let order = order.map_err(|error| error.to_string());
-        match order.and_then(|order| self.table.execute(order)) {
-            Ok(hits) => Ok(whole(
+    async fn control(&self, request: Request<Body>) -> Result<BoxedResponse, BoxError> {
+        let fault_request = serde_json::from_slice(&request.into_body().collect_bytes().await?);
+        let fault_request = fault_request.map_err(|error| error.to_string());
+        match fault_request.and_then(|fault_request| self.table.execute(fault_request)) {
+            Ok(hits) => Ok(full_response(
                 StatusCode::OK,
                 HeaderMap::new(),
                 hits.to_string().into(),
@@ -123,9 +123,9 @@ impl FaultyApi {
         }
     }
 
-    async fn forward(&self, request: Request<Body>) -> Result<Answer, BoxError> {
-        let answer = self.api.send(request).await?;
-        Ok(answer.map(|body| body.map_err(BoxError::from).boxed_unsync()))
+    async fn forward(&self, request: Request<Body>) -> Result<BoxedResponse, BoxError> {
+        let response = self.api.send(request).await?;
+        Ok(response.map(|body| body.map_err(BoxError::from).boxed_unsync()))
     }
 
     /// Forwards a read and caches its response.
@@ -133,28 +133,33 @@ impl FaultyApi {
         &self,
         request: Request<Body>,
         key: (String, String),
-    ) -> Result<Answer, BoxError> {
+    ) -> Result<BoxedResponse, BoxError> {
         let (head, body) = self.api.send(request).await?.into_parts();
         let body = body.collect_bytes().await?;
         let size = key.1.len() + body.len() + OVERHEAD;
-        if size <= MAX_EARLIER && (head.status.is_success() || head.status == StatusCode::NOT_FOUND)
+        if size <= MAX_CACHED_BYTES
+            && (head.status.is_success() || head.status == StatusCode::NOT_FOUND)
         {
-            let mut earlier = lock(&self.earlier);
-            if earlier.size + size > MAX_EARLIER {
-                *earlier = EarlierAnswers::default();
+            let mut cached = lock(&self.cached);
+            if cached.size + size > MAX_CACHED_BYTES {
+                *cached = ResponseCache::default();
             }
             let url = key.1.len();
-            let replaced = earlier
-                .answers
+            let replaced = cached
+                .responses
                 .insert(key, (head.status, head.headers.clone(), body.clone()));
-            earlier.size =
-                earlier.size + size - replaced.map_or(0, |(_, _, old)| url + old.len() + OVERHEAD);
+            cached.size =
+                cached.size + size - replaced.map_or(0, |(_, _, old)| url + old.len() + OVERHEAD);
         }
-        Ok(whole(head.status, head.headers, body))
+        Ok(full_response(head.status, head.headers, body))
     }
 
     /// Forwards a watch, and breaks it when a `watch-cut` hits it.
-    async fn watch(&self, request: Request<Body>, info: RequestInfo) -> Result<Answer, BoxError> {
+    async fn watch(
+        &self,
+        request: Request<Body>,
+        info: RequestInfo,
+    ) -> Result<BoxedResponse, BoxError> {
         let (table, mut cuts) = (self.table.clone(), self.table.watch_cuts.subscribe());
         let cut = async move {
             while table
@@ -183,13 +188,13 @@ impl FaultyApi {
     }
 }
 
-fn whole(status: StatusCode, headers: HeaderMap, body: Bytes) -> Answer {
-    let mut answer = Response::new(Full::new(body).map_err(BoxError::from).boxed_unsync());
-    (*answer.status_mut(), *answer.headers_mut()) = (status, headers);
-    answer
+fn full_response(status: StatusCode, headers: HeaderMap, body: Bytes) -> BoxedResponse {
+    let mut response = Response::new(Full::new(body).map_err(BoxError::from).boxed_unsync());
+    (*response.status_mut(), *response.headers_mut()) = (status, headers);
+    response
 }
 
-fn failure(code: StatusCode, reason: &str, message: &str) -> Result<Answer, BoxError> {
+fn failure(code: StatusCode, reason: &str, message: &str) -> Result<BoxedResponse, BoxError> {
     let status = json!({
         "apiVersion": "v1", "kind": "Status", "status": "Failure", "code": code.as_u16(), "reason": reason, "message": message,
     });
@@ -197,5 +202,5 @@ fn failure(code: StatusCode, reason: &str, message: &str) -> Result<Answer, BoxE
     if code == StatusCode::TOO_MANY_REQUESTS {
         headers.insert(header::RETRY_AFTER, RETRY_AFTER.as_secs().into());
     }
-    Ok(whole(code, headers, status.to_string().into()))
+    Ok(full_response(code, headers, status.to_string().into()))
 }

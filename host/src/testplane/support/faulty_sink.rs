@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::SinkName;
-use configurator_core::result::{Answer, HttpResponse};
+use configurator_core::result::{HttpResponse, SinkResponse};
 
 use super::counters::Counters;
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
@@ -33,7 +33,7 @@ impl FaultySink {
         operation: &AuthorizedOperation,
         scope: &Scope,
         info: &RequestInfo,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let send = self.inner.execute(operation, scope);
         let Some(faults) = &self.faults else {
             return send.await;
@@ -65,13 +65,13 @@ impl Sink for FaultySink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let Some(info) = RequestInfo::of_operation(operation, scope) else {
             return self.inner.execute(operation, scope).await;
         };
-        let answer = self.send(operation, scope, &info).await;
-        let status = match &answer {
-            Ok(answer) => answer
+        let result = self.send(operation, scope, &info).await;
+        let status = match &result {
+            Ok(result) => result
                 .http_response
                 .as_ref()
                 .map_or(200, |response| response.status),
@@ -80,7 +80,7 @@ impl Sink for FaultySink {
             Err(fault) => fault.status.unwrap_or_default(),
         };
         self.counters.count(info, status);
-        answer
+        result
     }
 
     async fn probe(&self) -> Result<(), Fault> {
@@ -99,7 +99,7 @@ fn unavailable(target: SinkName) -> Fault {
 }
 
 /// Fails a request as the real server would. A handler sees a status code from an HTTP endpoint, and a fault from a store.
-fn refuse(target: SinkName, status: u16) -> Result<Answer, Fault> {
+fn refuse(target: SinkName, status: u16) -> Result<SinkResponse, Fault> {
     let retry_after = (status == 429).then_some(RETRY_AFTER);
     if target == SinkName::Http {
         let headers = Vec::from_iter(
@@ -110,9 +110,9 @@ fn refuse(target: SinkName, status: u16) -> Result<Answer, Fault> {
             headers,
             body: Vec::new(),
         };
-        return Ok(Answer {
+        return Ok(SinkResponse {
             http_response: Some(response),
-            ..Answer::default()
+            ..SinkResponse::default()
         });
     }
     let mut fault = unavailable(target)

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use kube::Client;
 use rustix::time::{ClockId, clock_gettime};
 use serde::Serialize;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::counters::{Counters, RequestClass};
 use super::ready_watch::ReadyWatches;
-use super::request::{answer, body_of, configurator_of, extension_request};
+use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
 use crate::clock::SharedClock;
 use crate::metrics::Metrics;
@@ -52,7 +52,7 @@ impl Measurements {
         *lock(&self.metrics) = Some(metrics);
     }
 
-    fn of(&self, configurator: &ObjectRef) -> Value {
+    fn measure(&self, configurator: &ObjectRef) -> Value {
         let depth = lock(&self.metrics)
             .as_ref()
             .and_then(|metrics| metrics.queue_depth(configurator));
@@ -84,17 +84,17 @@ impl Sink for Measurements {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let request = extension_request(operation)?;
         match request.verb.as_str() {
             "get" => {
                 let configurator = configurator_of(request);
                 check_namespace(&configurator.namespace, scope)?;
-                answer(&self.of(&configurator))
+                to_response(&self.measure(&configurator))
             }
             "watch" => {
                 check_namespace(&request.target, scope)?;
-                answer(
+                to_response(
                     &self
                         .watches
                         .poll(&request.target, body_of(request)?, scope)

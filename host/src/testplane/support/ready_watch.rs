@@ -126,7 +126,7 @@ impl ReadyWatches {
                 Some(Err(error)) => {
                     return Err(refusal(format!(
                         "cannot watch the load: {}",
-                        objects::explained(&error)
+                        objects::describe_error(&error)
                     )));
                 }
             }
@@ -176,7 +176,7 @@ impl ReadyWatches {
         let resource = ApiResource::from_gvk_with_plural(&kind, &poll.plural);
         let client = acting_as(&self.client, scope.service_account.as_ref());
         let config = watcher::Config::default().labels(&format!("{LABEL}={}", poll.load));
-        Ok(watcher(objects::of(client, &resource, namespace), config).boxed())
+        Ok(watcher(objects::api_for(client, &resource, namespace), config).boxed())
     }
 }
 
@@ -188,7 +188,7 @@ async fn follow(
     logs: &Mutex<HashMap<(ObjectRef, String), Log>>,
     key: &(ObjectRef, String),
 ) -> Option<()> {
-    let mut noted = HashMap::new();
+    let mut ready_revisions = HashMap::new();
     loop {
         let expiry = lock(logs)
             .get(key)
@@ -201,7 +201,7 @@ async fn follow(
         let object = match change?.ok()? {
             Event::Apply(object) => object,
             Event::Delete(object) => {
-                noted.remove(&object.name_any());
+                ready_revisions.remove(&object.name_any());
                 continue;
             }
             Event::Init | Event::InitApply(_) | Event::InitDone => return None,
@@ -211,14 +211,15 @@ async fn follow(
             .get(REVISION)
             .and_then(|number| number.parse().ok());
         let name = object.name_any();
-        if let Some(revision) = revision.filter(|revision| noted.get(&name) != Some(revision))
+        if let Some(revision) =
+            revision.filter(|revision| ready_revisions.get(&name) != Some(revision))
             && matches!(ready_when.health(&json!(object), false), Health::Ready)
         {
-            noted.insert(name.clone(), revision);
+            ready_revisions.insert(name.clone(), revision);
             let mut logs = lock(logs);
             let log = logs
                 .get_mut(key)
-                .filter(|log| log.events.len().max(noted.len()) < MAX_EVENTS)?;
+                .filter(|log| log.events.len().max(ready_revisions.len()) < MAX_EVENTS)?;
             log.events.push_back(ReadyEvent {
                 name,
                 revision,

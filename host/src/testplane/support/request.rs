@@ -6,7 +6,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::layers::key_of;
 use configurator_core::request::{ExtensionRequest, ObjectRef, Operation, SinkName};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use http::{Method, Request, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -118,9 +118,9 @@ pub(super) fn body_of<T: DeserializeOwned>(request: &ExtensionRequest) -> Result
         .map_err(|error| refusal(format!("invalid body: {error}")))
 }
 
-pub(super) fn answer(document: &impl Serialize) -> Result<Answer, Fault> {
-    Ok(Answer {
+pub(super) fn to_response(document: &impl Serialize) -> Result<SinkResponse, Fault> {
+    Ok(SinkResponse {
         query_objects: vec![Document::of(document).map_err(refusal)?],
-        ..Answer::default()
+        ..SinkResponse::default()
     })
 }

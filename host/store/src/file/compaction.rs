@@ -6,26 +6,26 @@ use super::Shared;
 use super::failure::{Failure, guarded};
 
 /// The minimum length in bytes of a file that is compacted.
-const SHORTEST: u64 = 4 << 20;
+const MIN_FILE_BYTES: u64 = 4 << 20;
 
 impl Shared {
     /// Returns whether enough data was removed to justify scanning the file for free space.
     pub(super) fn may_be_worth_compacting(&self, removed: u64) -> bool {
         let length = self.length.get();
-        self.free_percent < 100 && length >= SHORTEST && removed >= length / 4
+        self.free_percent < 100 && length >= MIN_FILE_BYTES && removed >= length / 4
     }
 
-    /// Compacts the file if more than the allowed percentage is free and at most `most_used` bytes are in use. Writers wait during the call,
+    /// Compacts the file if more than the allowed percentage is free and at most `max_used_bytes` bytes are in use. Writers wait during the call,
     /// and readers wait during the compaction itself. Returns false if an active reader prevents compaction. The function never waits for
     /// readers.
     ///
     /// A failure is logged and closes the file, which is reopened later. Data that was already written is unaffected.
-    pub(super) fn compact_if_worth(&self, most_used: u64) -> bool {
+    pub(super) fn compact_if_needed(&self, max_used_bytes: u64) -> bool {
         // Checking for readers first usually avoids scanning the file.
         if matches!(self.database.try_write(), Err(TryLockError::WouldBlock)) {
             return false;
         }
-        let compacted = match self.is_worth_compacting(most_used) {
+        let compacted = match self.is_worth_compacting(max_used_bytes) {
             Ok(false) => return true,
             Ok(true) => self.compact(),
             Err(failure) => Err(failure),
@@ -39,7 +39,7 @@ impl Shared {
     }
 
     /// Scans the file to decide whether to compact it. Does not block readers.
-    fn is_worth_compacting(&self, most_used: u64) -> Result<bool, Failure> {
+    fn is_worth_compacting(&self, max_used_bytes: u64) -> Result<bool, Failure> {
         let slot = self.database.read().unwrap_or_else(PoisonError::into_inner);
         let Some(database) = slot.as_ref() else {
             return Ok(false);
@@ -63,7 +63,7 @@ impl Shared {
         })?;
         let free = length.saturating_sub(used);
         let allowed = length / 100 * u64::from(self.free_percent);
-        Ok(free > allowed && used <= most_used)
+        Ok(free > allowed && used <= max_used_bytes)
     }
 
     /// Compacts the file. Returns false if a reader is active.

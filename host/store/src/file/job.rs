@@ -14,35 +14,35 @@ pub(super) trait Job: Send {
     fn run(&mut self, base: &dyn Read, revision: u64) -> Changes;
 
     /// Reports the outcome to the caller, unless the caller has already been notified. Runs the callback if the transaction was written.
-    fn finish(self: Box<Self>, ended: Result<(), StoreError>);
+    fn finish(self: Box<Self>, outcome: Result<(), StoreError>);
 
     /// Reports to the caller that the outcome is unknown. The job must still be finished later.
-    fn leave_open(&mut self, error: StoreError);
+    fn report_unknown(&mut self, error: StoreError);
 }
 
-pub(super) struct Call<T, E, F, G> {
+pub(super) struct TransactionJob<T, E, F, G> {
     change: Option<F>,
     then: G,
     result: Option<Result<T, WriteError<E>>>,
-    answer: Option<oneshot::Sender<Result<T, WriteError<E>>>>,
+    sender: Option<oneshot::Sender<Result<T, WriteError<E>>>>,
 }
 
-impl<T, E, F, G> Call<T, E, F, G> {
+impl<T, E, F, G> TransactionJob<T, E, F, G> {
     pub(super) fn new(change: F, then: G) -> (Self, oneshot::Receiver<Result<T, WriteError<E>>>) {
-        let (answer, receiver) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         (
             Self {
                 change: Some(change),
                 then,
                 result: None,
-                answer: Some(answer),
+                sender: Some(sender),
             },
             receiver,
         )
     }
 }
 
-impl<T, E, F, G> Job for Call<T, E, F, G>
+impl<T, E, F, G> Job for TransactionJob<T, E, F, G>
 where
     T: Send,
     E: Send,
@@ -73,8 +73,8 @@ where
         }
     }
 
-    fn finish(mut self: Box<Self>, ended: Result<(), StoreError>) {
-        let result = match (self.result, ended) {
+    fn finish(mut self: Box<Self>, outcome: Result<(), StoreError>) {
+        let result = match (self.result, outcome) {
             // The error also replaces a refusal, which may depend on what an earlier transaction of the group wrote.
             (_, Err(error)) => Err(WriteError::Store(error)),
             (Some(Ok(value)), Ok(())) => {
@@ -84,23 +84,23 @@ where
             (Some(Err(refusal)), Ok(())) => Err(refusal),
             (None, Ok(())) => Err(WriteError::Store(StoreError::Closed)),
         };
-        if let Some(answer) = self.answer.take() {
+        if let Some(sender) = self.sender.take() {
             // The caller may have dropped the future.
-            let _ = answer.send(result);
+            let _ = sender.send(result);
         }
     }
 
-    fn leave_open(&mut self, error: StoreError) {
-        if let Some(answer) = self.answer.take() {
-            let _ = answer.send(Err(WriteError::Store(error)));
+    fn report_unknown(&mut self, error: StoreError) {
+        if let Some(sender) = self.sender.take() {
+            let _ = sender.send(Err(WriteError::Store(error)));
         }
     }
 }
 
 /// Finishes all transactions of a group, in order.
-pub(super) fn finish_all(group: Vec<Box<dyn Job>>, ended: &Result<(), StoreError>) {
+pub(super) fn finish_all(group: Vec<Box<dyn Job>>, outcome: &Result<(), StoreError>) {
     for job in group {
         // A callback that panics affects only its own caller.
-        let _ = catch_unwind(AssertUnwindSafe(|| job.finish(ended.clone())));
+        let _ = catch_unwind(AssertUnwindSafe(|| job.finish(outcome.clone())));
     }
 }

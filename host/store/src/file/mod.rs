@@ -17,11 +17,11 @@ use redb::{Database, ReadableDatabase, TableDefinition};
 use tokio::sync::mpsc;
 
 use self::failure::{Failure, guarded};
-use self::job::{Call, Job, finish_all};
-use self::snapshot::{Located, Snapshot};
+use self::job::{Job, TransactionJob, finish_all};
+use self::snapshot::{Snapshot, WithPath};
 pub(crate) use self::storage::Opener;
 use self::storage::{Length, Storage, Unsynced, drop_cached_pages, open_file};
-use self::writer::{Failed, Writer};
+use self::writer::{GroupFailure, Writer};
 use crate::{OpenError, Read, StoreError, StoreOptions, Transaction, WriteError};
 
 const ENTRIES: TableDefinition<'static, &'static [u8], &'static [u8]> =
@@ -60,9 +60,9 @@ impl File {
             cache_bytes: options.cache_bytes,
             free_percent: options.free_percent.min(100),
             database: RwLock::new(Some(database)),
-            open_group: Mutex::new(None),
+            unresolved_group: Mutex::new(None),
         });
-        shared.compact_if_worth(u64::MAX);
+        shared.compact_if_needed(u64::MAX);
         let (queue, jobs) = mpsc::channel(options.queue_length.max(1));
         let writer = Writer {
             shared: Arc::clone(&shared),
@@ -89,15 +89,15 @@ impl File {
         &self.shared.path
     }
 
-    pub(crate) fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
+    pub(crate) fn read<T>(&self, inspect: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
         self.shared.with_database(|database| {
             let snapshot = guarded(|| Snapshot::take(database))
                 .map_err(|failure| failure.into_store_error(&self.shared.path))?;
-            let snapshot = Located {
+            let snapshot = WithPath {
                 path: &self.shared.path,
                 inner: snapshot,
             };
-            Ok(look(&snapshot))
+            Ok(inspect(&snapshot))
         })
     }
 
@@ -110,16 +110,16 @@ impl File {
         T: Send + 'static,
         E: Send + 'static,
     {
-        let (call, answer) = Call::new(change, then);
+        let (job, receiver) = TransactionJob::new(change, then);
         let queue = self
             .queue
             .as_ref()
             .ok_or(WriteError::Store(StoreError::Closed))?;
         queue
-            .send(Box::new(call))
+            .send(Box::new(job))
             .await
             .map_err(|_| WriteError::Store(StoreError::Closed))?;
-        answer
+        receiver
             .await
             .unwrap_or(Err(WriteError::Store(StoreError::Closed)))
     }
@@ -132,15 +132,15 @@ impl File {
         T: Send + 'static,
         E: Send + 'static,
     {
-        let (call, answer) = Call::new(change, |_: &T| ());
+        let (job, receiver) = TransactionJob::new(change, |_: &T| ());
         let queue = self
             .queue
             .as_ref()
             .ok_or(WriteError::Store(StoreError::Closed))?;
         queue
-            .blocking_send(Box::new(call))
+            .blocking_send(Box::new(job))
             .map_err(|_| WriteError::Store(StoreError::Closed))?;
-        answer
+        receiver
             .blocking_recv()
             .unwrap_or(Err(WriteError::Store(StoreError::Closed)))
     }
@@ -169,7 +169,7 @@ struct Shared {
     /// The database, or `None` between a failure and the next successful open. Readers hold the read lock, so the database cannot be closed
     /// while they use it.
     database: RwLock<Option<Database>>,
-    open_group: Mutex<Option<UnresolvedGroup>>,
+    unresolved_group: Mutex<Option<UnresolvedGroup>>,
 }
 
 /// A group whose commit failed. It is kept until the reopened file shows whether it was written.
@@ -213,21 +213,21 @@ impl Shared {
             self.cache_bytes,
         )
         .map_err(|failure| failure.into_store_error(&self.path))?;
-        if let Some(group) = self.open_group().take() {
-            let ended = if revision >= group.revision {
+        if let Some(group) = self.unresolved_group().take() {
+            let outcome = if revision >= group.revision {
                 Ok(())
             } else {
                 Err(group.error)
             };
-            finish_all(group.jobs, &ended);
+            finish_all(group.jobs, &outcome);
         }
         *slot = Some(database);
         Ok(())
     }
 
     /// Finishes a failed group. This happens immediately if the outcome is certain, and otherwise when the file can be reopened.
-    fn recover(&self, jobs: Vec<Box<dyn Job>>, failed: Failed) {
-        let Failed { error, committing } = failed;
+    fn recover(&self, jobs: Vec<Box<dyn Job>>, failure: GroupFailure) {
+        let GroupFailure { error, committing } = failure;
         tracing::error!(jobs = jobs.len(), "transactions failed: {error}");
         match committing {
             None => {
@@ -242,16 +242,16 @@ impl Shared {
         }
         if let Err(error) = self.reopen() {
             tracing::error!("the store stays closed until the next call: {error}");
-            if let Some(group) = self.open_group().as_mut() {
+            if let Some(group) = self.unresolved_group().as_mut() {
                 for job in &mut group.jobs {
-                    job.leave_open(group.error.clone().into_unknown());
+                    job.report_unknown(group.error.clone().into_unknown());
                 }
             }
         }
     }
 
-    fn open_group(&self) -> MutexGuard<'_, Option<UnresolvedGroup>> {
-        self.open_group
+    fn unresolved_group(&self) -> MutexGuard<'_, Option<UnresolvedGroup>> {
+        self.unresolved_group
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
     }
@@ -265,7 +265,7 @@ impl Shared {
             .unwrap_or_else(PoisonError::into_inner);
         *slot = None;
         if group.is_some() {
-            *self.open_group() = group;
+            *self.unresolved_group() = group;
         }
     }
 }
@@ -280,23 +280,23 @@ fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     if path.try_exists().map_err(io)? {
         return drop_cached_pages(path).map_err(io);
     }
-    let aside = path.with_extension(format!("{}.new", std::process::id()));
+    let temporary = path.with_extension(format!("{}.new", std::process::id()));
     // An earlier process may have left a temporary file behind.
-    match fs::remove_file(&aside) {
+    match fs::remove_file(&temporary) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(io(error)),
         Ok(()) | Err(_) => {}
     }
-    let file = aside.clone();
+    let file = temporary.clone();
     let opener = move || open_file(&file);
-    let made = open_database(
+    let created = open_database(
         &opener,
         &Unsynced::default(),
         &Length::default(),
         cache_bytes,
     );
-    drop(made.map_err(|failure| failure.into_open_error(path))?);
-    let linked = fs::hard_link(&aside, path);
-    fs::remove_file(&aside).map_err(io)?;
+    drop(created.map_err(|failure| failure.into_open_error(path))?);
+    let linked = fs::hard_link(&temporary, path);
+    fs::remove_file(&temporary).map_err(io)?;
     match linked {
         // `AlreadyExists` means that another process created the file first.
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(io(error)),
@@ -317,7 +317,7 @@ fn open_database(
             .set_cache_size(cache_bytes)
             .create_with_backend(storage)
             .map_err(redb::Error::from)?;
-        let present = {
+        let stored_revision = {
             let read = database.begin_read().map_err(redb::Error::from)?;
             match read.open_table(COUNTERS) {
                 Ok(counters) => Some(
@@ -330,7 +330,7 @@ fn open_database(
                 Err(error) => return Err(redb::Error::from(error)),
             }
         };
-        if let Some(revision) = present {
+        if let Some(revision) = stored_revision {
             return Ok((database, revision));
         }
         let write = database.begin_write().map_err(redb::Error::from)?;

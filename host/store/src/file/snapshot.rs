@@ -30,12 +30,12 @@ impl Snapshot {
 }
 
 /// A readable state, with the file path for its error messages.
-pub(super) struct Located<'a, T> {
+pub(super) struct WithPath<'a, T> {
     pub(super) path: &'a Path,
     pub(super) inner: T,
 }
 
-impl Read for Located<'_, Snapshot> {
+impl Read for WithPath<'_, Snapshot> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         get(self.path, &self.inner.entries, key)
     }
@@ -56,7 +56,7 @@ impl Read for Located<'_, Snapshot> {
 
 type WriteTable<'txn> = redb::Table<'txn, &'static [u8], &'static [u8]>;
 
-impl Read for Located<'_, (&WriteTable<'_>, u64)> {
+impl Read for WithPath<'_, (&WriteTable<'_>, u64)> {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         get(self.path, self.inner.0, key)
     }

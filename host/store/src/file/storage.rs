@@ -67,28 +67,28 @@ impl Length {
 }
 
 impl Unsynced {
-    fn parts(&self) -> MutexGuard<'_, BTreeMap<u64, usize>> {
+    fn ranges(&self) -> MutexGuard<'_, BTreeMap<u64, usize>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn add(&self, offset: u64, length: usize) {
-        let mut parts = self.parts();
-        let longest = parts.entry(offset).or_default();
+        let mut ranges = self.ranges();
+        let longest = ranges.entry(offset).or_default();
         *longest = length.max(*longest);
     }
 
     /// Rewrites and syncs the ranges, so that all readable data is durable.
-    fn write_again(&self, backend: &dyn StorageBackend) -> io::Result<()> {
-        let mut parts = self.parts();
+    fn rewrite(&self, backend: &dyn StorageBackend) -> io::Result<()> {
+        let mut ranges = self.ranges();
         let end = backend.len()?;
-        for (&offset, &length) in parts.iter() {
-            let left = usize::try_from(end.saturating_sub(offset)).unwrap_or(usize::MAX);
-            let mut bytes = vec![0; length.min(left)];
+        for (&offset, &length) in ranges.iter() {
+            let remaining = usize::try_from(end.saturating_sub(offset)).unwrap_or(usize::MAX);
+            let mut bytes = vec![0; length.min(remaining)];
             backend.read(offset, &mut bytes)?;
             backend.write(offset, &bytes)?;
         }
         backend.sync_data()?;
-        parts.clear();
+        ranges.clear();
         Ok(())
     }
 }
@@ -105,7 +105,7 @@ impl Storage {
     /// Opens the storage. Afterward, all readable data is durable.
     pub(super) fn open(opener: &Opener, unsynced: &Unsynced, length: &Length) -> io::Result<Self> {
         let backend = opener()?;
-        unsynced.write_again(&*backend)?;
+        unsynced.rewrite(&*backend)?;
         Ok(Self {
             backend,
             unsynced: unsynced.clone(),
@@ -132,9 +132,9 @@ impl StorageBackend for Storage {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let mut parts = self.unsynced.parts();
+        let mut ranges = self.unsynced.ranges();
         self.backend.sync_data()?;
-        parts.clear();
+        ranges.clear();
         Ok(())
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use futures::future::join_all;
 
-use crate::testing::{Disk, Fault, Hold, SeededRng};
+use crate::testing::{Disk, Fault, SeededRng, WriterBlocker};
 use crate::{Read as _, Store, StoreError, StoreOptions, WriteError};
 
 type Published = Arc<Mutex<Vec<u64>>>;
@@ -47,7 +47,7 @@ fn a_full_disk_fails_the_write_and_nothing_else() {
 }
 
 #[test]
-fn a_panicking_transaction_leaves_no_trace() {
+fn a_panicking_transaction_writes_nothing() {
     let file = Disk::default().store().unwrap();
     let error = file
         .write_blocking::<(), String>(|tx| {
@@ -88,24 +88,28 @@ async fn publish(
 }
 
 /// Injects a fault into a group of three writes, repairs the disk, and then cuts the power.
-async fn meet(after: u64, fault: Fault) -> bool {
+async fn check_fault(after: u64, fault: Fault) -> bool {
     let disk = Disk::default();
     let store = disk.store().unwrap();
     let published = Published::default();
     publish(&store, &published, "a", false).await.unwrap();
 
-    let at = disk.fail(after, fault);
-    let hold = Hold::start(&store);
+    let fault_index = disk.fail(after, fault);
+    let hold = WriterBlocker::start(&store);
     let writes = [("b", false), ("b", true), ("c", true)]
         .map(|(key, only_new)| publish(&store, &published, key, only_new));
     let (results, ()) = tokio::join!(join_all(writes), async { drop(hold) });
-    let has_met = disk.operations() > at;
+    let was_injected = disk.operations() > fault_index;
     disk.repair();
 
     let revision = store.revision().unwrap();
-    let every = |last| (1..=last).collect::<Vec<u64>>();
+    let revisions_up_to = |last| (1..=last).collect::<Vec<u64>>();
     let context = format!("{fault:?} after {after}: {results:?}");
-    assert_eq!(*published.lock().unwrap(), every(revision), "{context}");
+    assert_eq!(
+        *published.lock().unwrap(),
+        revisions_up_to(revision),
+        "{context}"
+    );
     for (key, result) in ["b", "b", "c"].into_iter().zip(&results) {
         let found = store.get(key.as_bytes()).unwrap();
         match result {
@@ -116,14 +120,18 @@ async fn meet(after: u64, fault: Fault) -> bool {
         }
     }
     let last = publish(&store, &published, "d", false).await.unwrap();
-    assert_eq!(*published.lock().unwrap(), every(last), "{context}");
+    assert_eq!(
+        *published.lock().unwrap(),
+        revisions_up_to(last),
+        "{context}"
+    );
 
     let acknowledged = store.range(b"", 10).unwrap();
     disk.power_loss(&mut SeededRng::new(after));
     drop(store);
     let store = disk.store().unwrap();
     assert_eq!(store.range(b"", 10).unwrap(), acknowledged, "{context}");
-    has_met
+    was_injected
 }
 
 /// Whichever operation fails, an error means that nothing was written, unless it reports an unknown outcome. Every written transaction is
@@ -137,7 +145,7 @@ async fn an_error_means_that_nothing_was_written() {
         Fault::Permanent,
     ] {
         let mut positions = 0;
-        while meet(positions, fault).await {
+        while check_fault(positions, fault).await {
             positions += 1;
         }
         assert!(positions > 5, "{fault:?}: {positions}");
@@ -147,31 +155,31 @@ async fn an_error_means_that_nothing_was_written() {
 /// A process has a failed sync and is killed before it rewrites the lost data. The next process must not build on data that is readable but
 /// not on the disk. The store must open after a power loss at any point.
 #[test]
-fn what_a_failed_sync_of_an_earlier_process_left_is_not_built_upon() {
+fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
     let mut positions = 0;
     loop {
         let disk = Disk::default();
         let store = disk.store().unwrap();
         put(&store, "a", vec![1; 3_000]).unwrap();
-        let at = disk.fail(positions, Fault::Forgotten);
+        let fault_index = disk.fail(positions, Fault::Forgotten);
         // The process cannot reopen the file.
         disk.fail(positions + 1, Fault::Permanent);
         let written = put(&store, "b", vec![2; 3_000]).is_ok();
-        if disk.operations() <= at {
+        if disk.operations() <= fault_index {
             break;
         }
         positions += 1;
         disk.kill();
         drop(store);
-        for more in 0.. {
+        for power_off_after in 0.. {
             let disk = disk.copy();
             let store = disk.store().unwrap();
-            let off = disk.fail(more, Fault::PowerOff);
+            let power_off_index = disk.fail(power_off_after, Fault::PowerOff);
             let acknowledged = put(&store, "c", vec![3; 3_000]).is_ok();
-            let is_last = disk.operations() <= off;
-            disk.power_loss(&mut SeededRng::new(more));
+            let is_last = disk.operations() <= power_off_index;
+            disk.power_loss(&mut SeededRng::new(power_off_after));
             drop(store);
-            let context = format!("sync {positions}, power off after {more}");
+            let context = format!("sync {positions}, power off after {power_off_after}");
             let store = disk.store().expect(&context);
             assert_eq!(value(&store, "a").unwrap(), Some(3_000), "{context}");
             assert!(
@@ -198,9 +206,9 @@ async fn an_outcome_that_was_unknown_is_published_later() {
         let disk = Disk::default();
         let store = disk.store().unwrap();
         let published = Published::default();
-        let at = disk.fail(after, Fault::Permanent);
+        let fault_index = disk.fail(after, Fault::Permanent);
         let result = publish(&store, &published, "a", false).await;
-        if disk.operations() <= at {
+        if disk.operations() <= fault_index {
             break;
         }
         let is_unknown = matches!(result, Err(WriteError::Store(StoreError::Unknown { .. })));
@@ -209,16 +217,16 @@ async fn an_outcome_that_was_unknown_is_published_later() {
         assert_eq!(*published.lock().unwrap(), []);
 
         disk.repair();
-        let is_there = store.get(b"a").unwrap().is_some();
-        assert!(is_unknown || !is_there, "{after}: {result:?}");
-        let expected = if is_there { vec![1] } else { vec![] };
+        let exists = store.get(b"a").unwrap().is_some();
+        assert!(is_unknown || !exists, "{after}: {result:?}");
+        let expected = if exists { vec![1] } else { vec![] };
         assert_eq!(*published.lock().unwrap(), expected, "{after}: {result:?}");
     }
     assert!(unknown > 0);
 }
 
 /// A file of 20 MB in which all but 50 of 200 values have been deleted in one transaction, and nothing else written since.
-fn sparse(disk: &Disk) -> Store {
+fn sparse_store(disk: &Disk) -> Store {
     let store = disk.store().unwrap();
     for key in 0..200 {
         store
@@ -238,7 +246,7 @@ fn sparse(disk: &Disk) -> Store {
 }
 
 /// Runs one more iteration of the writer, with an empty transaction.
-fn turn(store: &Store) {
+fn run_writer_once(store: &Store) {
     store.write_blocking(|_| Ok::<_, ()>(())).unwrap();
 }
 
@@ -248,15 +256,15 @@ fn wait_for_compaction(store: &Store, disk: &Disk) {
         if disk.file_length() < 8_000_000 {
             return;
         }
-        turn(store);
+        run_writer_once(store);
     }
     panic!("the file still has {} bytes", disk.file_length());
 }
 
 #[test]
-fn a_file_that_is_mostly_free_is_compacted_when_the_writer_has_time() {
+fn a_mostly_free_file_is_compacted_when_the_writer_is_idle() {
     let disk = Disk::default();
-    let store = sparse(&disk);
+    let store = sparse_store(&disk);
     wait_for_compaction(&store, &disk);
     assert_eq!(store.range(b"", 1000).unwrap().len(), 50);
     disk.power_loss(&mut SeededRng::new(1));
@@ -271,7 +279,7 @@ fn compaction_does_not_wait_for_readers() {
     store
         .read(|_| {
             put(&store, "big", vec![]).unwrap();
-            turn(&store);
+            run_writer_once(&store);
             assert!(disk.file_length() > 20_000_000);
         })
         .unwrap();
@@ -289,7 +297,7 @@ fn a_file_too_large_to_compact_while_open_is_compacted_when_it_is_opened() {
     put(&store, "kept", vec![7; 2_000_000]).unwrap();
     put(&store, "big", vec![7; 20_000_000]).unwrap();
     put(&store, "big", vec![]).unwrap();
-    turn(&store);
+    run_writer_once(&store);
     disk.kill();
     drop(store);
     assert!(disk.file_length() > 20_000_000);
@@ -320,9 +328,9 @@ fn a_compaction_that_fails_loses_nothing() {
     for after in 0.. {
         let fault = [Fault::PowerOff, Fault::Forgotten, Fault::Permanent][after as usize % 3];
         let disk = Disk::with_image(image.clone());
-        let at = disk.fail(after, fault);
+        let fault_index = disk.fail(after, fault);
         let opened = disk.store();
-        if disk.operations() <= at {
+        if disk.operations() <= fault_index {
             assert!(disk.file_length() < 2_000_000, "{}", disk.file_length());
             assert!(after > 10, "{after}");
             break;
@@ -359,19 +367,19 @@ fn flipped_bits_are_an_error_at_worst() {
             put(&file, key, vec![7; 3000]).unwrap();
         }
     }
-    let sound = disk.image();
+    let intact = disk.image();
     // The database is mostly empty space, so flip bits only in the parts that hold data.
-    let used: Vec<usize> = (0..sound.len())
+    let used: Vec<usize> = (0..intact.len())
         .step_by(64)
-        .filter(|&at| {
-            sound[at..(at + 64).min(sound.len())]
+        .filter(|&offset| {
+            intact[offset..(offset + 64).min(intact.len())]
                 .iter()
                 .any(|&byte| byte != 0 && byte != 7)
         })
         .collect();
-    for at in used.into_iter().step_by(29) {
-        let mut bytes = sound.clone();
-        for byte in &mut bytes[at..(at + 16).min(sound.len())] {
+    for offset in used.into_iter().step_by(29) {
+        let mut bytes = intact.clone();
+        for byte in &mut bytes[offset..(offset + 16).min(intact.len())] {
             *byte ^= 0xa5;
         }
         if let Ok(file) = Disk::with_image(bytes).store() {
@@ -384,15 +392,15 @@ fn flipped_bits_are_an_error_at_worst() {
 }
 
 #[test]
-fn a_write_that_failed_is_answered_though_a_reader_opens_the_file_again() {
+fn a_failed_write_returns_even_if_a_reader_reopens_the_file() {
     const WRITES: u64 = 2_000;
     let disk = Disk::default();
     let store = disk.store().unwrap();
-    let is_over = AtomicBool::new(false);
+    let is_finished = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
-                while !is_over.load(Ordering::Relaxed) {
+                while !is_finished.load(Ordering::Relaxed) {
                     // The read may fail whenever the disk does.
                     let _ = value(&store, "a");
                 }
@@ -403,7 +411,7 @@ fn a_write_that_failed_is_answered_though_a_reader_opens_the_file_again() {
             let _ = put(&store, "a", vec![1; 10]);
             disk.repair();
         }
-        is_over.store(true, Ordering::Relaxed);
+        is_finished.store(true, Ordering::Relaxed);
     });
     assert_eq!(value(&store, "a").unwrap(), Some(10));
 }

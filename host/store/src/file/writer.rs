@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 
 use super::failure::guarded;
 use super::job::{Job, finish_all};
-use super::snapshot::Located;
+use super::snapshot::WithPath;
 use super::{COUNTERS, ENTRIES, REVISION, Shared};
 use crate::StoreError;
 
@@ -36,11 +36,11 @@ impl Writer {
                     self.removed += removed;
                     finish_all(group, &Ok(()));
                 }
-                Err(failed) => self.shared.recover(group, failed),
+                Err(failure) => self.shared.recover(group, failure),
             }
             if self.jobs.is_empty()
                 && self.shared.may_be_worth_compacting(self.removed)
-                && self.shared.compact_if_worth(self.compact_open_bytes)
+                && self.shared.compact_if_needed(self.compact_open_bytes)
             {
                 self.removed = 0;
             }
@@ -49,7 +49,7 @@ impl Writer {
     }
 
     /// Runs the group in one redb transaction. Returns how many bytes it replaced or removed.
-    fn commit(&self, group: &mut [Box<dyn Job>]) -> Result<u64, Failed> {
+    fn commit(&self, group: &mut [Box<dyn Job>]) -> Result<u64, GroupFailure> {
         let path = &self.shared.path;
         let mut committing = None;
         let committed = self.shared.with_database(|database| {
@@ -65,7 +65,7 @@ impl Writer {
                     let mut entries = write.open_table(ENTRIES)?;
                     for job in group.iter_mut() {
                         let changes = job.run(
-                            &Located {
+                            &WithPath {
                                 path,
                                 inner: (&entries, revision),
                             },
@@ -97,12 +97,12 @@ impl Writer {
             })
             .map_err(|failure| failure.into_store_error(path))
         });
-        committed.map_err(|error| Failed { error, committing })
+        committed.map_err(|error| GroupFailure { error, committing })
     }
 }
 
 /// The failure of a group, which is not known to have been written.
-pub(super) struct Failed {
+pub(super) struct GroupFailure {
     pub(super) error: StoreError,
     /// Set if the commit itself failed. If the file has this revision, the group was written despite the error.
     pub(super) committing: Option<u64>,

@@ -1,7 +1,7 @@
 /* Batches. */
 #include "conformance.h"
 
-/* Of each object: a request, a status and an Event. */
+/* Returns a request, a status and an Event for each object. */
 const cfgr_error *batch(const cfgr_input *input, cfgr_output *output) {
     static const char *const events[] = {"added", "modified", "deleted", "resync"};
     for (size_t i = 0; i < input->object_count; i++) {

@@ -1,4 +1,4 @@
-/* What every SDK must be able to say and read: the table of the handlers. The reference is the same module in Rust. */
+/* The handler table of the SDK conformance module. The reference is the same module in Rust. */
 #include "conformance.h"
 
 CFGR_MODULE(

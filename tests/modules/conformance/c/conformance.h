@@ -13,7 +13,7 @@ cfgr_handle statuses, error, panic, outcome, log_lines, clock_of_language, chanc
 cfgr_handle desired, plan, plan_reads, extension;
 cfgr_handle batch, either;
 
-/* A text of the parameters. Fatal where it is missing. */
+/* Returns a string parameter. A missing parameter is a fatal error. */
 CFGR_MUST_USE const cfgr_error *parameter(const cfgr_input *input, const char *name, const char **text);
 
 #endif

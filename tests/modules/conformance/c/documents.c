@@ -1,7 +1,7 @@
-/* Documents: read, made and handed on. */
+/* Handlers that read, create and pass on documents. */
 #include "conformance.h"
 
-/* The value, made anew of what it holds. A number keeps its digits. */
+/* Rebuilds the value from its contents. A number keeps its digits. */
 static cfgr_json made_anew(cfgr_json value) {
     cfgr_items items = {0};
     cfgr_members members = {0};
@@ -45,7 +45,7 @@ const cfgr_error *numbers(const cfgr_input *input, cfgr_output *output) {
     return NULL;
 }
 
-/* The code point at the start of a text, and how many bytes it has. */
+/* Returns the first code point of a string, and its length in bytes. */
 static uint32_t point(const char *text, size_t *size) {
     unsigned char first = (unsigned char)*text;
     *size = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
@@ -105,7 +105,7 @@ const cfgr_error *large(const cfgr_input *input, cfgr_output *output) {
     return NULL;
 }
 
-/* Puts the argument `raw` into documents, as it stands. */
+/* Puts the argument `raw` into documents, unchanged. */
 const cfgr_error *nested_json(const cfgr_input *input, cfgr_output *output) {
     cfgr_json raw = cfgr_raw(cfgr_input_find_argument(input, "raw"));
     cfgr_output_pass(output, "object", CFGR_OBJECT({"a", raw}));

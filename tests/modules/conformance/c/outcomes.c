@@ -1,4 +1,4 @@
-/* How a call ends, and what it says beside its requests. */
+/* The outcomes of a call, and its output other than requests. */
 #include <time.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-/* What a handler is given beside its object. */
+/* The inputs of a handler other than its object. */
 #include "conformance.h"
 
 /* The kind in the contract's spelling. */
@@ -57,7 +57,7 @@ static cfgr_json told_response(const cfgr_http_response *response) {
         {"body", cfgr_string(response->body)});
 }
 
-/* What a result says. */
+/* Summarizes a result. */
 static cfgr_json told(const cfgr_result *result) {
     cfgr_json objects;
     if (cfgr_result_objects(result, &objects) != NULL) {

@@ -1,4 +1,4 @@
-/* What requests can have whatever they ask for. */
+/* Options that apply to every request. */
 #include "conformance.h"
 
 const cfgr_error *http(const cfgr_input *input, cfgr_output *output) {

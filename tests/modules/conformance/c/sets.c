@@ -1,4 +1,4 @@
-/* What an owner is to have, and the plan of a pipeline. */
+/* Sets of an owner, and the plan of a pipeline. */
 #include "conformance.h"
 
 static cfgr_json map(const char *name) {
@@ -121,7 +121,7 @@ static cfgr_json labelled(cfgr_json object) {
     return with_member(object, "metadata", with_member(metadata, "labels", labels));
 }
 
-/* Copies what the plan's set says besides its entries. */
+/* Copies all fields of the plan's set except its entries. */
 static void plan_set(const cfgr_desired_set *set, cfgr_output *output) {
     cfgr_output_desired_with(output, set->options);
     for (size_t i = 0; i < set->pre_terminate.count; i++) {
@@ -142,7 +142,7 @@ static const cfgr_error *plan_entry(cfgr_desired_entry entry, cfgr_output *outpu
     return NULL;
 }
 
-/* Passes on what is planned, gives each object a label, and removes what is called `old`. */
+/* Passes on the plan, labels each object, and removes everything named `old`. */
 const cfgr_error *plan(const cfgr_input *input, cfgr_output *output) {
     if (input->plan == NULL) {
         cfgr_output_pass(output, "is-planned", cfgr_bool(false));

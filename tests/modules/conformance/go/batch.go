@@ -5,7 +5,7 @@ import (
 	"configurator.dev/sdk/configstore"
 )
 
-// Of each object: a request, a status and an Event.
+// Returns a request, a status and an Event for each object.
 func batch(input *configurator.Input) (*configurator.Output, error) {
 	output := configurator.NewOutput()
 	for _, watched := range input.Objects {

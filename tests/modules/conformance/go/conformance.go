@@ -1,4 +1,4 @@
-// Package conformance is what every SDK must be able to say and read, in Go. What each handler does is in the folder above.
+// Package conformance is the SDK conformance module in Go. The README in the parent folder describes the handlers.
 package conformance
 
 import (
@@ -70,7 +70,7 @@ func init() {
 	)
 }
 
-// A text of the parameters.
+// Returns a string parameter.
 func parameter(input *configurator.Input, name string) (string, error) {
 	found := input.Context.Parameters.At(name)
 	if found.Kind() != configurator.KindText {

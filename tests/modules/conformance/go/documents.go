@@ -49,7 +49,7 @@ func unicode(input *configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput(request).Pass("points", points), nil
 }
 
-// As many levels as the parameter `levels` says: arrays in arrays, the innermost empty.
+// Nests arrays to the depth of the parameter `levels`. The innermost array is empty.
 func deep(input *configurator.Input) (*configurator.Output, error) {
 	nested := list{}
 	for range input.Context.Parameters.At("levels").Int() - 1 {
@@ -58,7 +58,7 @@ func deep(input *configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("nested", nested), nil
 }
 
-// As many items as the parameter `items` says.
+// Creates the number of items that the parameter `items` specifies.
 func large(input *configurator.Input) (*configurator.Output, error) {
 	items := list{}
 	for i := range int(input.Context.Parameters.At("items").Int()) {
@@ -69,7 +69,7 @@ func large(input *configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("items", items), nil
 }
 
-// Puts the argument `raw` into documents, as it stands.
+// Puts the argument `raw` into documents, unchanged.
 func nestedJSON(input *configurator.Input) (*configurator.Output, error) {
 	raw := input.ArgJSON("raw")
 	return configurator.NewOutput().

@@ -81,12 +81,12 @@ func lines(*configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput(), nil
 }
 
-// Milliseconds since 1970 by the clock of the language.
+// Milliseconds since 1970 from the language's clock.
 func clock(*configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("milliseconds", time.Now().UnixMilli()), nil
 }
 
-// Three numbers that splitmix64 makes of the seed, as texts.
+// Returns three numbers that splitmix64 derives from the seed, as strings.
 func chance(input *configurator.Input) (*configurator.Output, error) {
 	state := input.Context.Seed
 	numbers := []string{}
@@ -100,7 +100,7 @@ func chance(input *configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("numbers", numbers), nil
 }
 
-// A number by the generator of the language.
+// A number from the language's random generator.
 func random(*configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("number", strconv.FormatUint(rand.Uint64(), 10)), nil
 }

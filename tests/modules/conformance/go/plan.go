@@ -6,7 +6,7 @@ import (
 	"configurator.dev/sdk/kubernetes"
 )
 
-// Tells what is planned, gives each object a label, and removes what is called `old`.
+// Passes on the plan, labels each object, and removes everything named `old`.
 func plan(input *configurator.Input) (*configurator.Output, error) {
 	output := configurator.NewOutput()
 	if input.Plan == nil {

@@ -6,7 +6,7 @@ import (
 	configurator "configurator.dev/sdk"
 )
 
-// What a result says.
+// Summarizes a result.
 func told(result *configurator.RequestResult) object {
 	objects := []configurator.JSON{}
 	if answered, err := result.Objects(); err == nil {
@@ -33,7 +33,7 @@ func told(result *configurator.RequestResult) object {
 		}
 	}
 	if response := result.HTTPResponse; response != nil {
-		// Names of headers are in lower case, so that there is none of this one.
+		// Header names are in lower case, so this lookup finds nothing.
 		var kind any
 		if found := response.Header("Content-Type"); found != "" {
 			kind = found
@@ -43,7 +43,7 @@ func told(result *configurator.RequestResult) object {
 	return told
 }
 
-// Tells of each result, in order; of `wanted`, which must be there, whether it was found; of `absent`, that it is not there.
+// Reports each result in order, whether the required result `wanted` was found, and that `absent` is missing.
 func results(input *configurator.Input) (*configurator.Output, error) {
 	all := list{}
 	for _, entry := range input.Results {
@@ -138,7 +138,7 @@ func readResult(result *configurator.RequestResult, how string) (read any, err e
 	}
 }
 
-// Reads an argument and hands it on beside another, untouched.
+// Reads one argument, and passes on another unchanged.
 func arguments(input *configurator.Input) (*configurator.Output, error) {
 	var count uint64
 	if err := input.Arg("count", &count); err != nil {
@@ -172,7 +172,7 @@ func context(input *configurator.Input) (*configurator.Output, error) {
 	}}, nil
 }
 
-// Adds one to its notes; tells of its last failure, of the answer to `ask`, and of the step that the parameter `step` names.
+// Increments its counter. Reports its last failure, the result of `ask`, and the step that the parameter `step` names.
 func state(input *configurator.Input) (*configurator.Output, error) {
 	var notes struct{ Count uint64 }
 	if _, err := input.Notes(&notes); err != nil {

@@ -58,7 +58,7 @@ struct ScriptedEntry {
     #[serde(default)]
     timeout_ms: Option<u64>,
     #[serde(default)]
-    on_existing: Option<Existing>,
+    on_existing: Option<ExistingPolicy>,
     #[serde(default)]
     force: bool,
     #[serde(default)]
@@ -66,7 +66,7 @@ struct ScriptedEntry {
     #[serde(default)]
     ignore: Vec<String>,
     #[serde(default)]
-    on_delete: Option<Fate>,
+    on_delete: Option<DeletePolicy>,
 }
 
 #[derive(Deserialize)]
@@ -79,14 +79,14 @@ enum Policy {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Existing {
+enum ExistingPolicy {
     Adopt,
     CreateOnly,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Fate {
+enum DeletePolicy {
     Retain,
     OnlyUnderWipeOut,
 }
@@ -115,8 +115,8 @@ impl Copies {
 }
 
 impl ScriptedSet {
-    pub(crate) fn made(self, input: &Input) -> Result<DesiredSet, HandlerError> {
-        let entries = self.entries.into_iter().map(ScriptedEntry::made);
+    pub(crate) fn build(self, input: &Input) -> Result<DesiredSet, HandlerError> {
+        let entries = self.entries.into_iter().map(ScriptedEntry::build);
         let mut set = DesiredSet::new().with_entries(entries);
         if self.allow_empty {
             set = set.allow_empty();
@@ -146,7 +146,7 @@ impl ScriptedSet {
             set = set.terminate(&terminate);
         }
         for request in self.pre_terminate {
-            set = set.pre_terminate(crate::made(request, input)?);
+            set = set.pre_terminate(crate::build_request(request, input)?);
         }
         Ok(set)
     }
@@ -166,7 +166,7 @@ fn texts(group: &[String]) -> Vec<&str> {
 }
 
 impl ScriptedEntry {
-    fn made(self) -> DesiredEntry {
+    fn build(self) -> DesiredEntry {
         let mut entry = match (self.object, self.secret, self.config) {
             (_, Some(name), _) => {
                 let mut content = Secret::new(name).content();
@@ -205,8 +205,8 @@ impl ScriptedEntry {
             entry = entry.timeout(Duration::from_millis(timeout));
         }
         match self.on_existing {
-            Some(Existing::Adopt) => entry = entry.on_existing(OnExisting::Adopt),
-            Some(Existing::CreateOnly) => entry = entry.on_existing(OnExisting::CreateOnly),
+            Some(ExistingPolicy::Adopt) => entry = entry.on_existing(OnExisting::Adopt),
+            Some(ExistingPolicy::CreateOnly) => entry = entry.on_existing(OnExisting::CreateOnly),
             None => {}
         }
         if self.force {
@@ -219,8 +219,8 @@ impl ScriptedEntry {
             entry = entry.ignore_path(path);
         }
         match self.on_delete {
-            Some(Fate::Retain) => entry.on_delete(OnDelete::Retain),
-            Some(Fate::OnlyUnderWipeOut) => entry.on_delete(OnDelete::OnlyUnderWipeOut),
+            Some(DeletePolicy::Retain) => entry.on_delete(OnDelete::Retain),
+            Some(DeletePolicy::OnlyUnderWipeOut) => entry.on_delete(OnDelete::OnlyUnderWipeOut),
             None => entry,
         }
     }

@@ -46,7 +46,7 @@ struct Script {
     /// The number of steps to compute first.
     compute: u64,
     fail: Option<Failure>,
-    misbehave: Option<Misbehaviour>,
+    misbehave: Option<Misbehavior>,
     again: bool,
     again_after_ms: Option<u64>,
     wait: Option<Wait>,
@@ -122,7 +122,7 @@ enum ScriptedOperation {
     /// Lists the ConfigMaps of a namespace.
     ListConfigMaps(String),
     /// Sends any request to Kubernetes.
-    Ask(Box<Asked>),
+    Ask(Box<KubernetesSpec>),
     /// Writes a plain key.
     Put { key: String, value: String },
     /// Removes a plain key.
@@ -155,7 +155,7 @@ enum ScriptedOperation {
 /// A fully specified Kubernetes request.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct Asked {
+struct KubernetesSpec {
     verb: String,
     #[serde(default)]
     group: String,
@@ -196,7 +196,7 @@ struct Failure {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Misbehaviour {
+enum Misbehavior {
     Panic,
     Loop,
     Recurse,
@@ -213,7 +213,7 @@ enum Misbehaviour {
 fn root(input: &Input) -> Result<Output, HandlerError> {
     let parameters: Value = input.parameters()?;
     match script_of(&parameters, input) {
-        Some(script) => play(script, input),
+        Some(script) => run_script(script, input),
         None => Ok(Output::new()),
     }
 }
@@ -222,25 +222,25 @@ fn root(input: &Input) -> Result<Output, HandlerError> {
 fn remedy(input: &Input) -> Result<Output, HandlerError> {
     let parameters: Value = input.parameters()?;
     match parameters.get("remedy") {
-        Some(script) => play(script, input),
+        Some(script) => run_script(script, input),
         None => Ok(Output::new()),
     }
 }
 
-fn play(script: &Value, input: &Input) -> Result<Output, HandlerError> {
+fn run_script(script: &Value, input: &Input) -> Result<Output, HandlerError> {
     let keys = keys(input)?;
-    let mut filled = filled_in(for_names(script, &keys).clone(), &words(input)?);
-    multiply(&mut filled, &keys);
+    let mut filled = substitute(select_by_name(script, &keys).clone(), &placeholders(input)?);
+    expand_requests(&mut filled, &keys);
     let mut script: Script = serde_json::from_value(filled)?;
     let has_failed = |entry: &ResultEntry| match entry {
         ResultEntry::One(result) => result.error.is_some(),
         ResultEntry::Group(results) => results.iter().any(|result| result.error.is_some()),
     };
     let results = &input.request_results;
-    if let Some(other) = script.if_error.take()
+    if let Some(fallback) = script.if_error.take()
         && results.iter().any(|(_, entry)| has_failed(entry))
     {
-        script = *other;
+        script = *fallback;
     }
     let mut sum = 0_u64;
     for step in 0..script.compute {
@@ -249,8 +249,8 @@ fn play(script: &Value, input: &Input) -> Result<Output, HandlerError> {
     if let Some(line) = &script.log {
         log::warn(line);
     }
-    if let Some(misbehaviour) = &script.misbehave {
-        return Ok(misbehave(misbehaviour));
+    if let Some(misbehavior) = &script.misbehave {
+        return Ok(misbehave(misbehavior));
     }
     if let Some(failure) = &script.fail
         && (failure.attempts.is_empty() || failure.attempts.contains(&input.context.attempt))
@@ -284,39 +284,40 @@ fn play(script: &Value, input: &Input) -> Result<Output, HandlerError> {
         output = output.event(EventType::Normal, "Scripted", message);
     }
     for request in std::mem::take(&mut script.requests) {
-        output.push(made(request, input)?);
+        output.push(build_request(request, input)?);
     }
     for read in std::mem::take(&mut script.reads) {
-        output = output.read(made(read, input)?);
+        output = output.read(build_request(read, input)?);
     }
     output.remove_from_plan = std::mem::take(&mut script.remove_from_plan);
     if script.stop {
         output = output.stop();
     }
-    turned(output, script, input)
+    add_output_fields(output, script, input)
 }
 
 /// Returns the script under `ifNamed` whose prefix matches an object's name, or else the script itself.
-fn for_names<'s>(script: &'s Value, keys: &[ObjectRef]) -> &'s Value {
-    let others = script.get("ifNamed").and_then(Value::as_object);
-    let mut others = others.into_iter().flatten();
+fn select_by_name<'s>(script: &'s Value, keys: &[ObjectRef]) -> &'s Value {
+    let overrides = script.get("ifNamed").and_then(Value::as_object);
+    let mut overrides = overrides.into_iter().flatten();
     let is_named = |prefix: &str| keys.iter().any(|key| key.name.starts_with(prefix));
-    let other = others.find(|(prefix, _)| is_named(prefix));
-    other.map_or(script, |(_, other)| other)
+    let selected = overrides.find(|(prefix, _)| is_named(prefix));
+    selected.map_or(script, |(_, selected)| selected)
 }
 
 /// Expands a request into several. `forEach` creates one per object and replaces `{object}` in its strings with the object's name. `repeat`
 /// creates the given number and replaces `{number}` with the index.
-fn multiply(script: &mut Value, keys: &[ObjectRef]) {
+fn expand_requests(script: &mut Value, keys: &[ObjectRef]) {
     let Some(Value::Array(requests)) = script.get_mut("requests") else {
         return;
     };
-    let made = std::mem::take(requests)
+    let expanded = std::mem::take(requests)
         .into_iter()
         .flat_map(|mut request| {
             let mut take = |name: &str| request.as_object_mut()?.remove(name);
             let (is_for_each, repeat) = (take("forEach").is_some(), take("repeat"));
-            let words: Vec<(&str, String)> = match repeat.and_then(|number| number.as_u64()) {
+            let placeholders: Vec<(&str, String)> = match repeat.and_then(|number| number.as_u64())
+            {
                 Some(number) => (0..number)
                     .map(|number| ("{number}", number.to_string()))
                     .collect(),
@@ -326,12 +327,12 @@ fn multiply(script: &mut Value, keys: &[ObjectRef]) {
                     .collect(),
                 None => return vec![request],
             };
-            let made = words
+            let expanded = placeholders
                 .into_iter()
-                .map(|word| filled_in(request.clone(), &[word]));
-            made.collect()
+                .map(|placeholder| substitute(request.clone(), &[placeholder]));
+            expanded.collect()
         });
-    *requests = made.collect();
+    *requests = expanded.collect();
 }
 
 /// Returns the script of the node, or else the script of the phase.
@@ -340,12 +341,16 @@ fn script_of<'p>(parameters: &'p Value, input: &Input) -> Option<&'p Value> {
         let entry = usize::try_from(input.context.entry).unwrap_or(usize::MAX);
         return scripts.get(entry.saturating_sub(1)).or(scripts.last());
     }
-    let own = parameters.get("script");
-    own.or_else(|| parameters.get(&input.context.phase))
+    let node_script = parameters.get("script");
+    node_script.or_else(|| parameters.get(&input.context.phase))
 }
 
 /// Adds the output fields for machines, the pass-through arguments and the desired set.
-fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, HandlerError> {
+fn add_output_fields(
+    mut output: Output,
+    script: Script,
+    input: &Input,
+) -> Result<Output, HandlerError> {
     if script.again {
         output = output.again();
     }
@@ -353,7 +358,7 @@ fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, H
         output = output.again_after(Duration::from_millis(after));
     }
     if let Some(wait) = script.wait {
-        let [_, namespace] = own_name(input)?;
+        let [_, namespace] = name_and_namespace(input)?;
         let object = |name| ObjectKey {
             group: String::new(),
             version: "v1".into(),
@@ -373,8 +378,8 @@ fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, H
     if let Some(data) = script.data {
         output = output.data(data);
     }
-    if let Some(left) = script.output {
-        output = output.output(left);
+    if let Some(step_output) = script.output {
+        output = output.output(step_output);
     }
     if let Some(details) = script.details {
         output = output.details(details);
@@ -386,7 +391,7 @@ fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, H
         output = output.pass(name, value)?;
     }
     if let Some(set) = script.desired {
-        output = output.desired(set.made(input)?);
+        output = output.desired(set.build(input)?);
     }
     if let Some(copies) = script.desired_copies {
         output = output.desired(copies.to_set(input)?);
@@ -396,13 +401,13 @@ fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, H
         let text = object.pointer(&pointer).and_then(Value::as_str);
         if let Some(text) = text {
             let set: ScriptedSet = serde_json::from_str(text)?;
-            output = output.desired(set.made(input)?);
+            output = output.desired(set.build(input)?);
         }
     }
     Ok(output)
 }
 
-fn made(scripted: ScriptedRequest, input: &Input) -> Result<Request, HandlerError> {
+fn build_request(scripted: ScriptedRequest, input: &Input) -> Result<Request, HandlerError> {
     let mut request = Request::new(scripted.name, operation(scripted.operation, input)?);
     request.is_declarative = scripted.declarative;
     request.group_by = scripted.group_by;
@@ -432,20 +437,24 @@ fn made(scripted: ScriptedRequest, input: &Input) -> Result<Request, HandlerErro
 
 fn operation(scripted: ScriptedOperation, input: &Input) -> Result<Operation, HandlerError> {
     const CONFIG_MAP: Resource = configurator_sdk::kubernetes::CONFIG_MAP;
-    let [name, namespace] = own_name(input)?;
+    let [name, namespace] = name_and_namespace(input)?;
     Ok(match scripted {
         ScriptedOperation::Apply(body) => {
             let text = |pointer: &str| {
                 let found = body.pointer(pointer).and_then(Value::as_str);
                 found.unwrap_or_default().to_owned()
             };
-            let at = (text("/metadata/namespace"), text("/metadata/name"));
-            resource_of(&text("/kind"))?.apply(at, &body).into()
+            let location = (text("/metadata/namespace"), text("/metadata/name"));
+            resource_of(&text("/kind"))?.apply(location, &body).into()
         }
-        ScriptedOperation::DeleteConfigMap(other) => CONFIG_MAP.delete((namespace, other)).into(),
-        ScriptedOperation::GetConfigMap(other) => CONFIG_MAP.get((namespace, other)).into(),
+        ScriptedOperation::DeleteConfigMap(config_map) => {
+            CONFIG_MAP.delete((namespace, config_map)).into()
+        }
+        ScriptedOperation::GetConfigMap(config_map) => {
+            CONFIG_MAP.get((namespace, config_map)).into()
+        }
         ScriptedOperation::ListConfigMaps(namespace) => CONFIG_MAP.list(namespace).into(),
-        ScriptedOperation::Ask(asked) => ask(*asked)?,
+        ScriptedOperation::Ask(spec) => kubernetes_operation(*spec)?,
         ScriptedOperation::Put { key, value } => Basic::new(key).put(value).into(),
         ScriptedOperation::Remove(key) => Basic::new(key).delete().into(),
         ScriptedOperation::AppConf { key, value } => AppConf::new(name, key)
@@ -479,37 +488,37 @@ fn operation(scripted: ScriptedOperation, input: &Input) -> Result<Operation, Ha
     })
 }
 
-fn ask(asked: Asked) -> Result<Operation, HandlerError> {
-    fn of<V>(request: Kubernetes<V>, subresource: Option<String>) -> Operation {
+fn kubernetes_operation(spec: KubernetesSpec) -> Result<Operation, HandlerError> {
+    fn with_subresource<V>(request: Kubernetes<V>, subresource: Option<String>) -> Operation {
         match subresource {
             Some(name) => request.subresource(name).into(),
             None => request.into(),
         }
     }
-    let Asked {
+    let KubernetesSpec {
         verb,
         namespace,
         name,
         subresource,
         body,
         ..
-    } = asked;
+    } = spec;
     // Leaking is fine, because a test sends few requests.
     let resource = Resource::new(
-        asked.group.leak(),
-        asked.version.leak(),
-        asked.plural.leak(),
-        asked.kind.leak(),
+        spec.group.leak(),
+        spec.version.leak(),
+        spec.plural.leak(),
+        spec.kind.leak(),
     );
-    let at = (namespace.clone(), name);
+    let target = (namespace.clone(), name);
     Ok(match verb.as_str() {
-        "get" => of(resource.get(at), subresource),
-        "list" => of(resource.list(namespace), subresource),
-        "create" => of(resource.create(at, &body), subresource),
-        "apply" => of(resource.apply(at, &body), subresource),
-        "patch" => of(resource.patch(at, &body), subresource),
-        "replace" => of(resource.replace(at, &body), subresource),
-        "delete" => of(resource.delete(at), subresource),
+        "get" => with_subresource(resource.get(target), subresource),
+        "list" => with_subresource(resource.list(namespace), subresource),
+        "create" => with_subresource(resource.create(target, &body), subresource),
+        "apply" => with_subresource(resource.apply(target, &body), subresource),
+        "patch" => with_subresource(resource.patch(target, &body), subresource),
+        "replace" => with_subresource(resource.replace(target, &body), subresource),
+        "delete" => with_subresource(resource.delete(target), subresource),
         _ => return Err(HandlerError::fatal(format!("unknown verb {verb:?}"))),
     })
 }
@@ -533,7 +542,7 @@ fn keys(input: &Input) -> Result<Vec<ObjectRef>, HandlerError> {
     input.objects().iter().map(key).collect()
 }
 
-fn own_name(input: &Input) -> Result<[String; 2], HandlerError> {
+fn name_and_namespace(input: &Input) -> Result<[String; 2], HandlerError> {
     let mut keys = keys(input)?;
     Ok(match (keys.pop(), keys.is_empty()) {
         (Some(key), true) => [key.name, key.namespace],
@@ -544,15 +553,15 @@ fn own_name(input: &Input) -> Result<[String; 2], HandlerError> {
 /// How many calls this instance has served.
 static CALLS: AtomicU32 = AtomicU32::new(0);
 
-fn words(input: &Input) -> Result<Vec<(&'static str, String)>, HandlerError> {
-    let [name, namespace] = own_name(input)?;
+fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>, HandlerError> {
+    let [name, namespace] = name_and_namespace(input)?;
     let first = input.objects().first();
     let object: Value = first
         .map(|object| object.parse())
         .transpose()?
         .unwrap_or_default();
     let uid = object.pointer("/metadata/uid").and_then(Value::as_str);
-    let results = seen_all(&input.request_results);
+    let results = results_as_json(&input.request_results);
     let parameters: Value = input.parameters()?;
     let parameter = parameters.get("parameter").and_then(Value::as_str);
     Ok(vec![
@@ -571,8 +580,8 @@ fn words(input: &Input) -> Result<Vec<(&'static str, String)>, HandlerError> {
         ("{entry}", input.context.entry.to_string()),
         ("{cause}", cause_of(input)),
         ("{last}", last_of(input)),
-        ("{outputs}", of_names(&input.outputs)),
-        ("{args}", of_names(&input.pass_through_args)),
+        ("{outputs}", format_documents(&input.outputs)),
+        ("{args}", format_documents(&input.pass_through_args)),
         ("{results}", results.to_string()),
         ("{now}", input.context.now.to_string()),
         ("{seed}", input.context.seed.to_string()),
@@ -601,13 +610,13 @@ fn last_of(input: &Input) -> String {
         json!({
             "failed": last.failed,
             "data": last.data.as_deref(),
-            "results": seen_all(&last.request_results),
+            "results": results_as_json(&last.request_results),
         })
     });
     Value::from(last).to_string()
 }
 
-fn of_names(documents: &[(String, String)]) -> String {
+fn format_documents(documents: &[(String, String)]) -> String {
     let texts: Vec<String> = documents
         .iter()
         .map(|(name, document)| format!("{name}={document}"))
@@ -615,23 +624,23 @@ fn of_names(documents: &[(String, String)]) -> String {
     texts.join(" ")
 }
 
-fn seen_all(results: &[(String, ResultEntry)]) -> Value {
+fn results_as_json(results: &[(String, ResultEntry)]) -> Value {
     let results = results.iter().flat_map(|(_, entry)| match entry {
         ResultEntry::One(result) => std::slice::from_ref(result),
         ResultEntry::Group(results) => results.as_slice(),
     });
-    results.map(seen).collect()
+    results.map(result_as_json).collect()
 }
 
 /// Returns the JSON form of a result that scripts see.
-fn seen(result: &RequestResult) -> Value {
-    let answer = result.http_response.as_ref();
+fn result_as_json(result: &RequestResult) -> Value {
+    let response = result.http_response.as_ref();
     json!({
         "name": result.request_name,
         "error": result.error.as_ref().map(|error| kind_name(&error.kind)),
         "objects": result.query_objects,
-        "status": answer.map(|answer| answer.status),
-        "body": answer.map(|answer| String::from_utf8_lossy(&answer.body).into_owned()),
+        "status": response.map(|response| response.status),
+        "body": response.map(|response| String::from_utf8_lossy(&response.body).into_owned()),
     })
 }
 
@@ -643,75 +652,77 @@ fn kind_name(kind: &ErrorKind) -> String {
         .to_owned()
 }
 
-fn filled_in(value: Value, words: &[(&str, String)]) -> Value {
+fn substitute(value: Value, placeholders: &[(&str, String)]) -> Value {
     let fill = |text: String| {
-        words
+        placeholders
             .iter()
-            .fold(text, |text, (word, meaning)| text.replace(word, meaning))
+            .fold(text, |text, (placeholder, replacement)| {
+                text.replace(placeholder, replacement)
+            })
     };
     match value {
         Value::String(text) => fill(text).into(),
         Value::Array(items) => items
             .into_iter()
-            .map(|item| filled_in(item, words))
+            .map(|item| substitute(item, placeholders))
             .collect(),
         Value::Object(fields) => fields
             .into_iter()
-            .map(|(name, field)| (name, filled_in(field, words)))
+            .map(|(name, field)| (name, substitute(field, placeholders)))
             .collect(),
         other => other,
     }
 }
 
-fn misbehave(how: &Misbehaviour) -> Output {
+fn misbehave(misbehavior: &Misbehavior) -> Output {
     let put = |name: &str, value: String| Request::new(name, Basic::new("never").put(value));
-    match how {
-        Misbehaviour::Panic => {
+    match misbehavior {
+        Misbehavior::Panic => {
             #[allow(clippy::panic, reason = "the panic is what is tested")]
             {
                 panic!("it was told to panic")
             }
         }
-        Misbehaviour::Loop => loop {
+        Misbehavior::Loop => loop {
             std::hint::black_box(());
         },
-        Misbehaviour::Recurse => {
-            deeper(std::hint::black_box(u64::MAX));
+        Misbehavior::Recurse => {
+            recurse(std::hint::black_box(u64::MAX));
             Output::new()
         }
-        Misbehaviour::Allocate => {
-            let mut kept: Vec<Vec<u8>> = Vec::new();
+        Misbehavior::Allocate => {
+            let mut blocks: Vec<Vec<u8>> = Vec::new();
             loop {
-                kept.push(vec![1; 1 << 20]);
-                std::hint::black_box(&kept);
+                blocks.push(vec![1; 1 << 20]);
+                std::hint::black_box(&blocks);
             }
         }
-        Misbehaviour::ReturnMuch => Output::new().request(put("much", "x".repeat(40 << 20))),
-        Misbehaviour::FloodLog => {
+        Misbehavior::ReturnMuch => Output::new().request(put("much", "x".repeat(40 << 20))),
+        Misbehavior::FloodLog => {
             for _ in 0..100_000 {
                 log::warn(&"flood ".repeat(100));
             }
             Output::new()
         }
-        Misbehaviour::SameNames => Output::new()
+        Misbehavior::SameNames => Output::new()
             .request(put("twice", "1".into()))
             .request(put("twice", "2".into())),
-        Misbehaviour::NoJson => Output::new().status("{\"phase\": "),
-        Misbehaviour::LargeStatus => {
+        Misbehavior::NoJson => Output::new().status("{\"phase\": "),
+        Misbehavior::LargeStatus => {
             let status = serde_json::json!({"message": "x".repeat(1_000_000)});
             Output::new().status(status)
         }
-        Misbehaviour::DeepJson => {
+        Misbehavior::DeepJson => {
             Output::new().status(format!("{}{}", "[".repeat(20_000), "]".repeat(20_000)))
         }
     }
 }
 
-fn deeper(left: u64) -> u64 {
-    if left == 0 {
+fn recurse(remaining: u64) -> u64 {
+    if remaining == 0 {
         return 0;
     }
-    std::hint::black_box(deeper(left - 1)).wrapping_add(left)
+    std::hint::black_box(recurse(remaining - 1)).wrapping_add(remaining)
 }
 
 configurator_sdk::module! {

@@ -8,11 +8,11 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::configstore::Fence;
 use configurator_host::sinks::{Scope, Sink};
 use configurator_tests::intercepted::Interceptor;
-use configurator_tests::workloads::selecting;
+use configurator_tests::workloads::with_label_selector;
 use configurator_tests::world::SCENE;
 use http::{Method, Request};
 use kube::Client;
@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 /// The writes of all hosts of a scenario.
 #[derive(Default)]
 pub struct Kills {
-    pub is_on: bool,
+    pub is_enabled: bool,
     /// The writes that the API has accepted, as `STATUS METHOD PATH BODY`.
     pub log: Mutex<Vec<String>>,
     pub points: Mutex<BTreeSet<String>>,
@@ -36,40 +36,40 @@ impl Kills {
 
 /// The lifetime of one host.
 #[derive(Clone)]
-pub struct Life {
+pub struct HostLifetime {
     kills: Arc<Kills>,
     killed: CancellationToken,
     /// Held during a write to the API, so that no write escapes its kill by overlapping with another.
-    turn: Arc<tokio::sync::Mutex<()>>,
+    write_lock: Arc<tokio::sync::Mutex<()>>,
     /// The current write to the config store.
-    writing: Arc<Mutex<String>>,
+    current_write: Arc<Mutex<String>>,
 }
 
-impl Life {
+impl HostLifetime {
     pub fn new(kills: Arc<Kills>) -> Self {
         Self {
             kills,
             killed: CancellationToken::new(),
-            turn: Arc::default(),
-            writing: Arc::default(),
+            write_lock: Arc::default(),
+            current_write: Arc::default(),
         }
     }
 
     /// Waits until the host is killed and its last write to the API is in the log. A write to a store can kill it during that write.
     pub async fn ended(&self) {
         self.killed.cancelled().await;
-        drop(self.turn.lock().await);
+        drop(self.write_lock.lock().await);
     }
 
     /// Blocks forever once the host is dead.
-    async fn proceed(&self) {
+    async fn hang_if_killed(&self) {
         if self.killed.is_cancelled() {
             pending().await
         }
     }
 
     fn kill_if_new(&self, point: String) {
-        if self.kills.is_on
+        if self.kills.is_enabled
             && !self.killed.is_cancelled()
             && self.kills.points.lock().unwrap().insert(point)
         {
@@ -77,17 +77,18 @@ impl Life {
         }
     }
 
-    async fn wrote(&self, point: String) {
+    async fn after_write(&self, point: String) {
         self.kill_if_new(point);
-        self.proceed().await;
+        self.hang_if_killed().await;
     }
 
     /// Returns a client that shows the host only the Configurators of its scene.
     pub fn client(&self, client: &Client, namespace: &str) -> Client {
-        let (life, client, namespace) = (self.clone(), client.clone(), namespace.to_owned());
+        let (lifetime, client, namespace) = (self.clone(), client.clone(), namespace.to_owned());
         let send = tower::service_fn(move |request: Request<Body>| {
-            let (life, client) = (life.clone(), client.clone());
-            let (parts, body) = selecting(request, &format!("{SCENE}%3D{namespace}")).into_parts();
+            let (lifetime, client) = (lifetime.clone(), client.clone());
+            let (parts, body) =
+                with_label_selector(request, &format!("{SCENE}%3D{namespace}")).into_parts();
             let path = parts
                 .uri
                 .path()
@@ -101,25 +102,26 @@ impl Life {
                 };
                 let body = body.collect_bytes().await?;
                 let write = format!("{} {path} {}", parts.method, String::from_utf8_lossy(&body));
-                let turn = match life.kills.is_on {
-                    true => Some(life.turn.lock().await),
+                let write_guard = match lifetime.kills.is_enabled {
+                    true => Some(lifetime.write_lock.lock().await),
                     false => None,
                 };
-                if life.killed.is_cancelled() {
-                    drop(turn);
+                if lifetime.killed.is_cancelled() {
+                    drop(write_guard);
                     return pending().await;
                 }
                 let response = client.send(Request::from_parts(parts, body.into())).await?;
                 if response.status().is_success() {
-                    life.kills
+                    lifetime
+                        .kills
                         .log
                         .lock()
                         .unwrap()
                         .push(format!("{} {write}", response.status().as_u16()));
-                    life.kill_if_new(write);
+                    lifetime.kill_if_new(write);
                 }
-                drop(turn);
-                life.proceed().await;
+                drop(write_guard);
+                lifetime.hang_if_killed().await;
                 Ok(response)
             }
         });
@@ -128,10 +130,10 @@ impl Life {
 }
 
 #[async_trait]
-impl Interceptor for Life {
+impl Interceptor for HostLifetime {
     async fn before(&self, writes: &[Write], _: &[Fence]) {
-        self.proceed().await;
-        *self.writing.lock().unwrap() = match writes {
+        self.hang_if_killed().await;
+        *self.current_write.lock().unwrap() = match writes {
             // Each attempt announces another generated password.
             [Write::Put(key, _)] if key.starts_with("members/") => key.clone(),
             _ => format!("{writes:?}"),
@@ -139,13 +141,13 @@ impl Interceptor for Life {
     }
 
     async fn after(&self) {
-        let point = self.writing.lock().unwrap().clone();
-        self.wrote(point).await;
+        let point = self.current_write.lock().unwrap().clone();
+        self.after_write(point).await;
     }
 }
 
 /// A sink whose writes kill the host.
-pub struct KillingSink(pub Arc<dyn Sink>, pub Life);
+pub struct KillingSink(pub Arc<dyn Sink>, pub HostLifetime);
 
 #[async_trait]
 impl Sink for KillingSink {
@@ -153,13 +155,13 @@ impl Sink for KillingSink {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
-        self.1.proceed().await;
-        let answer = self.0.execute(operation, scope).await?;
-        if answer.changed {
-            self.1.wrote(operation.to_string()).await;
+    ) -> Result<SinkResponse, Fault> {
+        self.1.hang_if_killed().await;
+        let response = self.0.execute(operation, scope).await?;
+        if response.changed {
+            self.1.after_write(operation.to_string()).await;
         }
-        Ok(answer)
+        Ok(response)
     }
 
     async fn probe(&self) -> Result<(), Fault> {

@@ -28,7 +28,7 @@ const IMAGE: &str = "/spec/containers/0/image";
 const UID: &str = "/metadata/uid";
 
 /// Creates the smallest Cluster, and waits until it runs.
-async fn single(scene: &Scene, policy: &str) -> Result<()> {
+async fn create_minimal_cluster(scene: &Scene, policy: &str) -> Result<()> {
     scene.create("Cluster", "db", &format!("spec: {{terminationPolicy: {policy}, componentSpecs: [{{name: proxy, componentDef: proxy, replicas: 1}}]}}")).await?;
     scene.until_phase("Running").await
 }
@@ -87,13 +87,13 @@ async fn shards_share_an_account_and_scale_out_and_in(scene: &Scene) -> Result<(
         )
         .await?;
     scene.until_phase("Running").await?;
-    let kept = async || {
+    let stable_fields = async || {
         anyhow::Ok([
             scene.field("Secret", SECRET, "/data/password").await?,
             scene.field("Pod", "db-data-0-0", UID).await?,
         ])
     };
-    let before = kept().await?;
+    let before = stable_fields().await?;
     assert!(before.iter().all(|field| !field.is_empty()));
     for (shards, pods) in [
         (3, "db-data-0-0 db-data-1-0 db-data-2-0"),
@@ -125,7 +125,7 @@ async fn shards_share_an_account_and_scale_out_and_in(scene: &Scene) -> Result<(
         .until_names("Component", "db-data-0 db-data-1")
         .await?;
     assert_eq!(scene.names("Secret").await?, SECRET);
-    assert_eq!(kept().await?, before);
+    assert_eq!(stable_fields().await?, before);
     Ok(())
 }
 
@@ -215,7 +215,7 @@ async fn a_backup_is_restored(scene: &Scene) -> Result<()> {
 }
 
 async fn do_not_terminate_is_lifted(scene: &Scene) -> Result<()> {
-    single(scene, "DoNotTerminate").await?;
+    create_minimal_cluster(scene, "DoNotTerminate").await?;
     let foreign =
         json!({"apiVersion": "v1", "metadata": {"labels": {"app.kubernetes.io/instance": "db"}}});
     scene
@@ -244,7 +244,7 @@ async fn do_not_terminate_is_lifted(scene: &Scene) -> Result<()> {
 }
 
 async fn the_policy_changes_during_a_deletion(scene: &Scene) -> Result<()> {
-    single(scene, "Delete").await?;
+    create_minimal_cluster(scene, "Delete").await?;
     backup(scene, "daily", "Delete").await?;
     scene
         .patch(
@@ -272,7 +272,7 @@ async fn the_policy_changes_during_a_deletion(scene: &Scene) -> Result<()> {
 }
 
 async fn drift_is_repaired_and_a_fighting_controller_is_named(scene: &Scene) -> Result<()> {
-    single(scene, "Delete").await?;
+    create_minimal_cluster(scene, "Delete").await?;
     scene.delete("Service", "db-proxy-headless").await?;
     scene.until_names("Service", "db-proxy-headless").await?;
     scene
@@ -325,7 +325,7 @@ async fn a_definition_appears_late(scene: &Scene) -> Result<()> {
 }
 
 async fn a_step_that_traps_or_claims_a_foreign_object_changes_nothing(scene: &Scene) -> Result<()> {
-    single(scene, "Delete").await?;
+    create_minimal_cluster(scene, "Delete").await?;
     let append_step = async |script: Value| {
         let step = json!({"name": "extra", "module": "extra", "handler": "root", "parameters": {"script": {"ifNamed": {"other": script}}}});
         scene

@@ -27,12 +27,12 @@ use kube::api::{
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
-use super::kills::{KillingSink, Kills, Life};
+use super::kills::{HostLifetime, KillingSink, Kills};
 
 pub const VERSION: &str = "clusters.configurator.dev/v1alpha1";
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// One wait may span a hundred starts of a host, in each of the scenarios.
-const PATIENCE: Duration = Duration::from_secs(400);
+const TIMEOUT: Duration = Duration::from_secs(400);
 
 /// The modules stay compiled between two hosts.
 static MODULES: LazyLock<BTreeMap<&str, (ModuleBytes, Arc<Module>)>> = LazyLock::new(|| {
@@ -56,7 +56,7 @@ struct LoadedModules;
 #[async_trait]
 impl ModuleSource for LoadedModules {
     async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
-        Ok(MODULES[spec.place().as_str()].0.clone().into())
+        Ok(MODULES[spec.display_name().as_str()].0.clone().into())
     }
 }
 
@@ -100,11 +100,11 @@ pub struct Scene {
 }
 
 impl Scene {
-    pub async fn new(client: &Client, name: String, is_on: bool) -> Result<Self> {
+    pub async fn new(client: &Client, name: String, is_enabled: bool) -> Result<Self> {
         let scene = Self {
             name,
             kills: Arc::new(Kills {
-                is_on,
+                is_enabled,
                 ..Kills::default()
             }),
             client: cluster::with_retries(client),
@@ -146,13 +146,13 @@ impl Scene {
     pub async fn run_hosts(&self, time: Time) -> Result<()> {
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
         loop {
-            let life = Life::new(self.kills.clone());
-            let killer = life.clone();
+            let lifetime = HostLifetime::new(self.kills.clone());
+            let killer = lifetime.clone();
             let builder = Host::builder()
-                .client(life.client(&self.client, &self.name))
+                .client(lifetime.client(&self.client, &self.name))
                 .config_store(Intercepted::new(
                     Arc::new(self.config.clone()),
-                    life.clone(),
+                    lifetime.clone(),
                 ))
                 .secret_store(self.secrets.clone())
                 .decorate_sinks(|sinks| Sinks {
@@ -168,7 +168,7 @@ impl Scene {
             };
             let tasks = AbortOnDrop(host.tasks());
             host.run(async {
-                life.ended().await;
+                lifetime.ended().await;
                 drop(tasks);
             })
             .await;
@@ -259,9 +259,13 @@ impl Scene {
         )
     }
 
-    pub async fn until(&self, what: &str, holds: impl AsyncFn() -> Result<bool>) -> Result<()> {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
-        while !holds().await? {
+    pub async fn until(
+        &self,
+        description: &str,
+        condition: impl AsyncFn() -> Result<bool>,
+    ) -> Result<()> {
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
+        while !condition().await? {
             if tokio::time::Instant::now() > deadline {
                 let mut states = String::new();
                 for kind in ["Cluster", "Component", "ObjectSet", "StatefulSet", "Event"] {
@@ -273,9 +277,9 @@ impl Scene {
                         );
                     }
                 }
-                bail!("timed out waiting until {what}{states}");
+                bail!("timed out waiting until {description}{states}");
             }
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

@@ -52,7 +52,7 @@ impl Expression {
     }
 
     /// Evaluates the expression. A missing field may appear later, so it is not an error.
-    pub(super) fn judge(&self, variable: &str, value: &Value) -> Finding {
+    pub(super) fn evaluate(&self, variable: &str, value: &Value) -> Finding {
         let mut context = Context::with_env(self.environment.clone());
         context.add_variable_from_value(variable, convert(value));
         let source = &self.source;

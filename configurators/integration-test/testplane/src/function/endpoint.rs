@@ -6,10 +6,10 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{Finding, Operator, State};
-use crate::answer::Answer;
 use crate::client::Client;
 use crate::conclusion::Stall;
 use crate::field_path::{items, text};
+use crate::response::Response;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all_fields = "camelCase")]
@@ -41,13 +41,15 @@ impl EndpointFunction {
                 body_contains,
                 max_latency_millis,
             } => {
-                let answer = match client.http(name, Http::get(url)) {
+                let response = match client.http(name, Http::get(url)) {
                     // The endpoint is under test, so its absence is a finding about it.
-                    Err(Stall::Unmet(down)) => return Ok(Finding::of(false, down.message)),
-                    answer => answer?,
+                    Err(Stall::Unmet(unavailable)) => {
+                        return Ok(Finding::of(false, unavailable.message));
+                    }
+                    response => response?,
                 };
-                let finding = probe(&answer, *status, body_contains, *max_latency_millis);
-                Ok(finding.with_actual(answer.status))
+                let finding = probe(&response, *status, body_contains, *max_latency_millis);
+                Ok(finding.with_actual(response.status))
             }
             Self::Query {
                 url,
@@ -58,9 +60,9 @@ impl EndpointFunction {
             } => {
                 let query = utf8_percent_encode(query, NON_ALPHANUMERIC);
                 let url = format!("{}/api/v1/query?query={query}", url.trim_end_matches('/'));
-                let answer = client.http(name, Http::get(url))?;
-                Ok(match samples(&answer) {
-                    Ok(samples) => judge(&samples, *require_samples, *operator, *value),
+                let response = client.http(name, Http::get(url))?;
+                Ok(match samples(&response) {
+                    Ok(samples) => evaluate_samples(&samples, *require_samples, *operator, *value),
                     Err(message) => Finding::new(State::Unknown, message),
                 })
             }
@@ -68,13 +70,21 @@ impl EndpointFunction {
     }
 }
 
-fn probe(answer: &Answer, status: Option<u16>, part: &str, max_millis: Option<i64>) -> Finding {
-    let (actual, wanted) = (answer.status, status.unwrap_or(200));
-    let millis = answer.timing.answered - answer.timing.sent;
-    if actual != wanted {
-        Finding::of(false, format!("the status is {actual}, expected {wanted}"))
-    } else if !answer.text.contains(part) {
-        Finding::of(false, format!("the body lacks {part:?}"))
+fn probe(
+    response: &Response,
+    status: Option<u16>,
+    substring: &str,
+    max_millis: Option<i64>,
+) -> Finding {
+    let (actual, expected) = (response.status, status.unwrap_or(200));
+    let millis = response.timing.answered - response.timing.sent;
+    if actual != expected {
+        Finding::of(
+            false,
+            format!("the status is {actual}, expected {expected}"),
+        )
+    } else if !response.text.contains(substring) {
+        Finding::of(false, format!("the body lacks {substring:?}"))
     } else {
         let is_in_time = max_millis.is_none_or(|max| millis <= max);
         Finding::of(is_in_time, format!("the answer took {millis} ms"))
@@ -82,8 +92,8 @@ fn probe(answer: &Answer, status: Option<u16>, part: &str, max_millis: Option<i6
 }
 
 /// Returns the values of an instant query. NaN, which a quantile of nothing yields, is left out.
-fn samples(answer: &Answer) -> Result<Vec<f64>, String> {
-    let body: Value = serde_json::from_str(&answer.text).unwrap_or_default();
+fn samples(response: &Response) -> Result<Vec<f64>, String> {
+    let body: Value = serde_json::from_str(&response.text).unwrap_or_default();
     let values = match text(&body, "/data/resultType") {
         "scalar" => vec![text(&body, "/data/result/1")],
         "vector" => Vec::from_iter(
@@ -92,7 +102,7 @@ fn samples(answer: &Answer) -> Result<Vec<f64>, String> {
                 .map(|s| text(s, "/value/1")),
         ),
         _ => {
-            let (status, error) = (answer.status, text(&body, "/error"));
+            let (status, error) = (response.status, text(&body, "/error"));
             return Err(format!(
                 "expected a vector or a scalar, got status {status} {error}"
             ));
@@ -103,7 +113,7 @@ fn samples(answer: &Answer) -> Result<Vec<f64>, String> {
 }
 
 /// Passes if there are enough samples, and each meets the threshold.
-fn judge(samples: &[f64], required: usize, operator: Operator, value: f64) -> Finding {
+fn evaluate_samples(samples: &[f64], required: usize, operator: Operator, value: f64) -> Finding {
     let findings = samples
         .iter()
         .map(|sample| operator.compare("a sample", *sample, value));

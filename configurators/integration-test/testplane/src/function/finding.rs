@@ -47,7 +47,7 @@ impl Finding {
     }
 
     /// Names the object in the message. Withholds everything that was read from a Secret.
-    pub(crate) fn about(self, object: &Value) -> Self {
+    pub(crate) fn for_object(self, object: &Value) -> Self {
         let Selector { kind, name, .. } = Selector::of(object);
         if kind == "Secret" {
             let message = format!("Secret {name}: the details are withheld");

@@ -60,20 +60,20 @@ impl Unchanged {
             .baselines
             .entry(name)
             .or_insert(Value::Null);
-        let since = match <(u64, Millis)>::deserialize(&*baseline) {
-            Ok((before, since)) if before == current => since,
+        let unchanged_since = match <(u64, Millis)>::deserialize(&*baseline) {
+            Ok((before, unchanged_since)) if before == current => unchanged_since,
             _ => now,
         };
-        *baseline = json!([current, since]);
-        let (quiet, wanted) = (now - since, self.seconds);
+        *baseline = json!([current, unchanged_since]);
+        let (unchanged_for, expected) = (now - unchanged_since, self.seconds);
         Ok(match objects.is_empty() {
             true => Finding::of(false, "no object matches"),
             false => {
                 let message = format!(
-                    "the objects are unchanged for {} s, expected {wanted} s",
-                    quiet / 1_000
+                    "the objects are unchanged for {} s, expected {expected} s",
+                    unchanged_for / 1_000
                 );
-                Finding::of(quiet >= seconds(wanted), message)
+                Finding::of(unchanged_for >= seconds(expected), message)
             }
         })
     }
@@ -119,7 +119,7 @@ impl RequestsMade {
     /// A watch counts only if `verb` selects it.
     fn counts(&self, class: &RequestClass) -> bool {
         let fits =
-            |wanted: &Option<String>, actual: &str| wanted.as_ref().is_none_or(|w| w == actual);
+            |expected: &Option<String>, actual: &str| expected.as_ref().is_none_or(|w| w == actual);
         (self.verb.is_some() || class.verb != "watch")
             && fits(&self.target, &class.target)
             && fits(&self.verb, &class.verb)

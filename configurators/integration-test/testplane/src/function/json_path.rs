@@ -34,20 +34,21 @@ impl TryFrom<String> for Query {
 
 impl Query {
     /// Passes if the query selects something, and everything that it selects is the expected value.
-    pub(super) fn judge(&self, object: &Value, wanted: Option<&Value>) -> Finding {
+    pub(super) fn evaluate(&self, object: &Value, expected_value: Option<&Value>) -> Finding {
         let found = match js_path_process(&self.query, object) {
             Ok(found) => Vec::from_iter(found.into_iter().map(|found| found.val())),
             Err(error) => return Finding::new(State::Unknown, error.to_string()),
         };
-        let is_wanted = |value: &&Value| wanted.is_none_or(|wanted| wanted == *value);
-        let expected = wanted.map(|wanted| format!(", expected {wanted}"));
+        let is_expected =
+            |value: &&Value| expected_value.is_none_or(|expected_value| expected_value == *value);
+        let expected = expected_value.map(|expected_value| format!(", expected {expected_value}"));
         let message = format!(
             "{} selects {}{}",
             self.text,
             json!(found),
             expected.unwrap_or_default()
         );
-        Finding::of(!found.is_empty() && found.iter().all(is_wanted), message)
+        Finding::of(!found.is_empty() && found.iter().all(is_expected), message)
             .with_actual(json!(found))
     }
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::json_path::Query;
 use super::{Finding, Operator, partial};
-use crate::field_path::{FieldPath, integer, items, plain, text};
+use crate::field_path::{FieldPath, integer, items, text, to_plain_string};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all_fields = "camelCase")]
@@ -88,16 +88,17 @@ impl TryFrom<String> for Pattern {
 }
 
 impl ObjectFunction {
-    pub(super) fn judge(&self, object: &Value) -> Finding {
-        let field = |path: &FieldPath, wanted: &str, holds: &dyn Fn(Option<&Value>) -> bool| {
-            let found = path.find(object);
-            let shown = found.map_or_else(|| "absent".to_owned(), Value::to_string);
-            Finding::of(
-                holds(found),
-                format!("{path} is {shown}, expected {wanted}"),
-            )
-            .with_actual(found.map(plain).unwrap_or_default())
-        };
+    pub(super) fn evaluate(&self, object: &Value) -> Finding {
+        let field =
+            |path: &FieldPath, expectation: &str, holds: &dyn Fn(Option<&Value>) -> bool| {
+                let found = path.find(object);
+                let actual = found.map_or_else(|| "absent".to_owned(), Value::to_string);
+                Finding::of(
+                    holds(found),
+                    format!("{path} is {actual}, expected {expectation}"),
+                )
+                .with_actual(found.map(to_plain_string).unwrap_or_default())
+            };
         match self {
             Self::FieldExists { path } => field(path, "a value", &|found| found.is_some()),
             Self::FieldAbsent { path } => field(path, "none", &|found| found.is_none()),
@@ -111,18 +112,21 @@ impl ObjectFunction {
             }
             Self::FieldMatches { path, pattern } => {
                 field(path, &format!("a match of {}", pattern.0), &|found| {
-                    found.is_some_and(|found| pattern.0.is_match(&plain(found)))
+                    found.is_some_and(|found| pattern.0.is_match(&to_plain_string(found)))
                 })
             }
             Self::FieldCompare {
                 path,
                 operator,
                 value,
-            } => match path.find(object).and_then(|v| plain(v).parse().ok()) {
+            } => match path
+                .find(object)
+                .and_then(|v| to_plain_string(v).parse().ok())
+            {
                 Some(number) => operator.compare(&path.to_string(), number, *value),
                 None => field(path, "a number", &|_| false),
             },
-            Self::JsonPath { path, value } => path.judge(object, value.as_ref()),
+            Self::JsonPath { path, value } => path.evaluate(object, value.as_ref()),
             Self::Condition {
                 kind,
                 status,
@@ -134,14 +138,16 @@ impl ObjectFunction {
             Self::Finalizers { finalizers } => {
                 partial::compare(&json!({"metadata": {"finalizers": finalizers}}), object)
             }
-            Self::Owned { kind, name } => owned(object, kind, name.as_deref()),
-            Self::Partial { object: wanted } => partial::compare(wanted, object),
+            Self::Owned { kind, name } => check_owner(object, kind, name.as_deref()),
+            Self::Partial {
+                object: expectation,
+            } => partial::compare(expectation, object),
             Self::ClusterReady {} => phase(object, "active", false),
             Self::InstanceReady {} => phase(object, "running", false),
             Self::ClusterPhaseEquals {
-                phase: wanted,
+                phase: expectation,
                 ignore_transition,
-            } => phase(object, wanted, *ignore_transition),
+            } => phase(object, expectation, *ignore_transition),
             Self::ClusterNodeCount { expected } => {
                 let nodes = items(object, "/status/nodes").len() as f64;
                 Operator::Equal.compare("the number of nodes", nodes, f64::from(*expected))
@@ -167,33 +173,34 @@ fn condition(object: &Value, kind: &str, status: Option<&str>, reason: Option<&s
             format!("the condition {kind} is of an older generation"),
         );
     }
-    let (actual, why) = (text(found, "/status"), text(found, "/reason"));
-    let passed = actual == status.unwrap_or("True") && reason.is_none_or(|reason| reason == why);
-    let message = format!("the condition {kind} is {actual}, with the reason {why:?}");
+    let (actual, actual_reason) = (text(found, "/status"), text(found, "/reason"));
+    let passed =
+        actual == status.unwrap_or("True") && reason.is_none_or(|reason| reason == actual_reason);
+    let message = format!("the condition {kind} is {actual}, with the reason {actual_reason:?}");
     Finding::of(passed, message).with_actual(actual)
 }
 
-fn owned(object: &Value, kind: &str, name: Option<&str>) -> Finding {
+fn check_owner(object: &Value, kind: &str, name: Option<&str>) -> Finding {
     let owners = items(object, "/metadata/ownerReferences").iter();
     let owners = Vec::from_iter(owners.map(|owner| (text(owner, "/kind"), text(owner, "/name"))));
-    let is_wanted = |owner: &(&str, &str)| owner.0 == kind && name.is_none_or(|n| n == owner.1);
-    let shown = Vec::from_iter(owners.iter().map(|(kind, name)| format!("{kind} {name}")));
+    let is_expected = |owner: &(&str, &str)| owner.0 == kind && name.is_none_or(|n| n == owner.1);
+    let owner_names = Vec::from_iter(owners.iter().map(|(kind, name)| format!("{kind} {name}")));
     Finding::of(
-        owners.iter().any(is_wanted),
-        format!("the owners are {shown:?}"),
+        owners.iter().any(is_expected),
+        format!("the owners are {owner_names:?}"),
     )
 }
 
 /// Checks the phase of a cloud resource, which reports a change in progress in `status.transitionStatus`.
-fn phase(object: &Value, wanted: &str, ignores_transition: bool) -> Finding {
+fn phase(object: &Value, expected: &str, ignores_transition: bool) -> Finding {
     let actual = text(object, "/status/phase");
     let finding = match text(object, "/status/transitionStatus") {
         transition if !transition.is_empty() && !ignores_transition => {
             Finding::of(false, format!("the transition {transition:?} is under way"))
         }
         _ => Finding::of(
-            actual == wanted,
-            format!("the phase is {actual:?}, expected {wanted:?}"),
+            actual == expected,
+            format!("the phase is {actual:?}, expected {expected:?}"),
         ),
     };
     finding.with_actual(actual)

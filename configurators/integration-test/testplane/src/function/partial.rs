@@ -3,16 +3,16 @@
 use serde_json::Value;
 
 use super::Finding;
-use crate::conclusion::cut;
+use crate::conclusion::truncate_message;
 
 /// The maximum number of lines in a diff.
 const MAX_LINES: usize = 20;
 
-/// Passes if `actual` has every field of `wanted`. Null stands for an absent field.
+/// Passes if `actual` has every field of `expected`. Null stands for an absent field.
 ///
 /// Each item of a list must match some item of the actual list, in any order. An empty list matches only an empty or absent one.
-pub(super) fn compare(wanted: &Value, actual: &Value) -> Finding {
-    let mut diff = differences("", wanted, actual);
+pub(super) fn compare(expected: &Value, actual: &Value) -> Finding {
+    let mut diff = differences("", expected, actual);
     let mut finding = match diff.as_slice() {
         [] => Finding::of(true, "all fields match"),
         [only] => Finding::of(false, only),
@@ -23,48 +23,48 @@ pub(super) fn compare(wanted: &Value, actual: &Value) -> Finding {
     finding
 }
 
-fn differences(path: &str, wanted: &Value, actual: &Value) -> Vec<String> {
-    match (wanted, actual) {
+fn differences(path: &str, expected: &Value, actual: &Value) -> Vec<String> {
+    match (expected, actual) {
         (Value::Object(fields), Value::Object(_) | Value::Null) if !fields.is_empty() => {
             let fields = fields.iter();
             let field =
-                |(name, wanted)| differences(&format!("{path}.{name}"), wanted, &actual[name]);
+                |(name, expected)| differences(&format!("{path}.{name}"), expected, &actual[name]);
             fields.flat_map(field).collect()
         }
         (Value::Object(_), Value::Object(_)) => Vec::new(),
-        (Value::Array(wanted), Value::Null) if wanted.is_empty() => Vec::new(),
-        (Value::Array(wanted), Value::Array(actual)) if !wanted.is_empty() => {
-            let items = wanted.iter();
+        (Value::Array(expected), Value::Null) if expected.is_empty() => Vec::new(),
+        (Value::Array(expected), Value::Array(actual)) if !expected.is_empty() => {
+            let items = expected.iter();
             items.flat_map(|item| closest(path, item, actual)).collect()
         }
-        _ if wanted == actual => Vec::new(),
-        _ => vec![cut(&format!(
+        _ if expected == actual => Vec::new(),
+        _ => vec![truncate_message(&format!(
             "{path} is {}, expected {}",
-            shown(actual),
-            shown(wanted)
+            describe(actual),
+            describe(expected)
         ))],
     }
 }
 
 /// Returns the differences of the item that matches best. An item with the same `name` or `type` matches best.
-fn closest(path: &str, wanted: &Value, items: &[Value]) -> Vec<String> {
+fn closest(path: &str, expected: &Value, items: &[Value]) -> Vec<String> {
     let has_other_key = |item: &Value| {
-        let differs = |key| wanted.get(key).is_some_and(|value| item[key] != *value);
+        let differs = |key| expected.get(key).is_some_and(|value| item[key] != *value);
         ["name", "type"].into_iter().any(differs)
     };
-    let is_candidate = |item: &Value| match wanted {
+    let is_candidate = |item: &Value| match expected {
         Value::Object(_) | Value::Array(_) => !has_other_key(item),
         scalar => scalar == item,
     };
     let candidates = items.iter().enumerate();
     candidates
         .filter(|(_, item)| is_candidate(item))
-        .map(|(index, item)| differences(&format!("{path}[{index}]"), wanted, item))
+        .map(|(index, item)| differences(&format!("{path}[{index}]"), expected, item))
         .min_by_key(Vec::len)
-        .unwrap_or_else(|| vec![cut(&format!("{path} lacks {wanted}"))])
+        .unwrap_or_else(|| vec![truncate_message(&format!("{path} lacks {expected}"))])
 }
 
-fn shown(value: &Value) -> String {
+fn describe(value: &Value) -> String {
     match value {
         Value::Null => "absent".to_owned(),
         value => value.to_string(),
@@ -79,10 +79,10 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(wanted: Value, expected: Expect) {
+    fn check(spec: Value, expected: Expect) {
         let ports = json!([{"name": "web", "port": 80}, {"name": "admin", "port": 81}]);
         let actual = json!({"spec": {"ports": ports, "tags": ["a", "b"], "paused": false}});
-        expected.assert_eq(&compare(&json!({"spec": wanted}), &actual).diff.join("\n"));
+        expected.assert_eq(&compare(&json!({"spec": spec}), &actual).diff.join("\n"));
     }
 
     #[test]

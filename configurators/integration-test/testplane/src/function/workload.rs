@@ -37,7 +37,7 @@ impl WorkloadFunction {
         }
     }
 
-    pub(super) fn judge(&self, object: &Value) -> Finding {
+    pub(super) fn evaluate(&self, object: &Value) -> Finding {
         let count = |field: &str| object["status"][field].as_i64().unwrap_or(0);
         let replicas = integer(object, "/spec/replicas").unwrap_or(1);
         let phase = text(object, "/status/phase");
@@ -101,8 +101,8 @@ pub(super) fn is_ready_pod(object: &Value) -> bool {
         && is_true(object, "Ready")
 }
 
-/// Passes if the controller has seen this generation, and each counter of the status equals `wanted`.
-fn rollout(object: &Value, wanted: i64, fields: &[&str]) -> Finding {
+/// Passes if the controller has seen this generation, and each counter of the status equals `desired`.
+fn rollout(object: &Value, desired: i64, fields: &[&str]) -> Finding {
     if integer(object, "/status/observedGeneration") < integer(object, "/metadata/generation") {
         return Finding::of(false, "its controller has not seen this generation");
     }
@@ -113,11 +113,11 @@ fn rollout(object: &Value, wanted: i64, fields: &[&str]) -> Finding {
     let actual = Vec::from_iter(counts).join(" ");
     let progress = condition_of(object, "Progressing");
     let state = match progress.map(|condition| text(condition, "/reason")) {
-        _ if fields.iter().all(|field| count(field) == wanted) => State::Passed,
+        _ if fields.iter().all(|field| count(field) == desired) => State::Passed,
         Some("ProgressDeadlineExceeded") => State::Impossible,
         _ => State::Unmet,
     };
-    Finding::new(state, format!("{actual}, expected {wanted}")).with_actual(actual)
+    Finding::new(state, format!("{actual}, expected {desired}")).with_actual(actual)
 }
 
 fn restarts(pod: &Value) -> Finding {
@@ -140,7 +140,7 @@ fn job(job: &Value) -> Finding {
         return Finding::new(State::Impossible, message);
     }
     let succeeded = integer(job, "/status/succeeded").unwrap_or(0);
-    let wanted = integer(job, "/spec/completions").unwrap_or(1);
-    let message = format!("{succeeded} of {wanted} Pods have succeeded");
-    Finding::of(succeeded >= wanted || is_true(job, "Complete"), message).with_actual(succeeded)
+    let desired = integer(job, "/spec/completions").unwrap_or(1);
+    let message = format!("{succeeded} of {desired} Pods have succeeded");
+    Finding::of(succeeded >= desired || is_true(job, "Complete"), message).with_actual(succeeded)
 }

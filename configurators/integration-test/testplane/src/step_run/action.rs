@@ -4,11 +4,11 @@ use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use configurator_sdk::http::Http;
 use serde_json::{Value, json};
 
-use crate::answer::{Answer, Problem};
 use crate::conclusion::{Conclusion, Stall, Verdict};
 use crate::context::Context;
 use crate::field_path::items;
 use crate::resource::Action;
+use crate::response::{Problem, Response};
 use crate::selector::Selector;
 use crate::step::{ExpectedError, HttpCall, Step};
 
@@ -31,9 +31,9 @@ pub(super) fn perform(
     let (objects, action) = (resource.objects(), resource.action);
     let name = |index: usize| format!("{id}/write-{index}");
     while let Some(object) = objects.get(*written)
-        && let Some(answer) = context.client.answer(&name(*written))
+        && let Some(response) = context.client.response(&name(*written))
     {
-        judge(answer, object, action, step.expect_error.as_ref())?;
+        check_response(response, object, action, step.expect_error.as_ref())?;
         *written += 1;
     }
     if *written == objects.len() {
@@ -76,9 +76,9 @@ fn write(
     let mut body = object.clone();
     match action {
         Action::Apply | Action::Create => {
-            let is_own = claim(selector, context)?;
-            if is_own && request.namespace == context.client.namespace {
-                context.own(&mut body);
+            let is_owned_by_test = claim(selector, context)?;
+            if is_owned_by_test && request.namespace == context.client.namespace {
+                context.add_owner_reference(&mut body);
             }
             match action {
                 Action::Apply => {
@@ -87,7 +87,7 @@ fn write(
                 // A repeated call finds its own object, and that is a success.
                 _ => {
                     request.verb = KubernetesVerb::Create;
-                    request.precheck_exist = Some(is_own && !expects_error);
+                    request.precheck_exist = Some(is_owned_by_test && !expects_error);
                 }
             }
         }
@@ -139,8 +139,8 @@ fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
 }
 
 /// Checks the response to a write.
-fn judge(
-    answer: &Answer,
+fn check_response(
+    response: &Response,
     object: &Value,
     action: Action,
     expected: Option<&ExpectedError>,
@@ -152,19 +152,19 @@ fn judge(
     };
     // Without a status, the host has refused the request, and the server has not seen it.
     let is_expected = |expected: &ExpectedError| {
-        answer.status != 0
-            && expected.code.is_none_or(|code| code == answer.status)
-            && answer.text.contains(&expected.message)
+        response.status != 0
+            && expected.code.is_none_or(|code| code == response.status)
+            && response.text.contains(&expected.message)
     };
-    match (answer.problem, expected) {
+    match (response.problem, expected) {
         (None, None) => Ok(()),
         (None, Some(_)) => fail("NotRefused", &format!("the API accepted {subject}")),
         (Some(_), Some(expected)) if is_expected(expected) => Ok(()),
-        (Some(Problem::Forbidden), _) => Err(Stall::Refused(answer.text.clone())),
-        (Some(_), _) if action == Action::Replace && answer.status == 409 => {
-            Err(Stall::unmet(&answer.text))
+        (Some(Problem::Forbidden), _) => Err(Stall::Refused(response.text.clone())),
+        (Some(_), _) if action == Action::Replace && response.status == 409 => {
+            Err(Stall::unmet(&response.text))
         }
-        (Some(_), _) => fail(&format!("{action:?}Failed"), &answer.text),
+        (Some(_), _) => fail(&format!("{action:?}Failed"), &response.text),
     }
 }
 
@@ -177,9 +177,9 @@ fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Re
     if let Some(body) = &call.body {
         http = http.body(body.as_str());
     }
-    let answer = context.client.http(&format!("{id}/http"), http)?;
+    let response = context.client.http(&format!("{id}/http"), http)?;
     context.client.forget(id);
-    let status = answer.status;
+    let status = response.status;
     if !(200..300).contains(&status) {
         let message = format!("the endpoint answered with the status {status}");
         return Err(Stall::Final(Conclusion::new(
@@ -188,7 +188,7 @@ fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Re
             message,
         )));
     }
-    let body = serde_json::from_str(&answer.text).unwrap_or(Value::String(answer.text));
+    let body = serde_json::from_str(&response.text).unwrap_or(Value::String(response.text));
     match super::set_outputs(step, &json!({"status": status, "body": body}), context) {
         // Waiting would send the request again.
         Err(Stall::Unmet(absent)) => Err(Stall::Final(Conclusion::new(

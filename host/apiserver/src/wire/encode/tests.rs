@@ -5,27 +5,31 @@ use super::*;
 use crate::wire::decode;
 
 /// The maximum nesting depth of a generated message.
-const LEVELS: usize = 4;
+const MAX_DEPTH: usize = 4;
 
 /// Encodes an object and decodes it again.
-fn round(value: &Value) -> Value {
+fn round_trip(value: &Value) -> Value {
     let encoded = encode(value.to_string().as_bytes()).unwrap();
     decode(&encoded.expect("a known kind"), 100).unwrap()
 }
 
 /// Fills a message of the table with random values. Each choice consumes one byte.
-fn fill(name: &str, levels: usize, rng: &mut impl Iterator<Item = u8>) -> Map<String, Value> {
+fn random_message(
+    name: &str,
+    levels: usize,
+    rng: &mut impl Iterator<Item = u8>,
+) -> Map<String, Value> {
     let mut object = Map::new();
     for field in message::table().fields(name).expect("a known message") {
         if field.name == "." {
             if let Scalar::Message(inner) = &field.scalar {
-                object.extend(fill(inner, levels, rng));
+                object.extend(random_message(inner, levels, rng));
             }
             continue;
         }
-        let is_wanted = rng.next().is_some_and(|byte| byte % 3 == 0);
-        let Some(value) = is_wanted
-            .then(|| make(&field.scalar, levels, rng))
+        let is_set = rng.next().is_some_and(|byte| byte % 3 == 0);
+        let Some(value) = is_set
+            .then(|| random_value(&field.scalar, levels, rng))
             .flatten()
         else {
             continue;
@@ -41,11 +45,15 @@ fn fill(name: &str, levels: usize, rng: &mut impl Iterator<Item = u8>) -> Map<St
 }
 
 /// Generates a nonzero value.
-fn make(scalar: &Scalar, levels: usize, rng: &mut impl Iterator<Item = u8>) -> Option<Value> {
+fn random_value(
+    scalar: &Scalar,
+    levels: usize,
+    rng: &mut impl Iterator<Item = u8>,
+) -> Option<Value> {
     let byte = rng.next()?;
     let number = i64::from(byte) + 1;
     let mut schema = || -> Option<Value> {
-        let fields = fill(message::SCHEMA, levels.checked_sub(1)?, rng);
+        let fields = random_message(message::SCHEMA, levels.checked_sub(1)?, rng);
         (!fields.is_empty()).then(|| fields.into())
     };
     Some(match scalar {
@@ -56,7 +64,7 @@ fn make(scalar: &Scalar, levels: usize, rng: &mut impl Iterator<Item = u8>) -> O
         Scalar::Float => json!(number as f64 / 4.0),
         Scalar::Bytes => json!(STANDARD.encode([byte, 0xff])),
         Scalar::Message(name) => {
-            let fields = fill(name, levels.checked_sub(1)?, rng);
+            let fields = random_message(name, levels.checked_sub(1)?, rng);
             (!fields.is_empty()).then(|| fields.into())?
         }
         Scalar::Time => json!(format!("2026-11-29T17:00:{:02}Z", byte % 60)),
@@ -84,11 +92,11 @@ proptest! {
         let resource = &crate::builtin::resources()[kind];
         let (api_version, kind) = (resource.api_version(), resource.kind.clone());
         let name = message_name(&api_version, &kind);
-        let mut object = fill(&name, LEVELS, &mut rng.into_iter());
+        let mut object = random_message(&name, MAX_DEPTH, &mut rng.into_iter());
         object.insert("apiVersion".into(), api_version.into());
         object.insert("kind".into(), kind.into());
         let object = Value::Object(object);
-        prop_assert_eq!(round(&object), object);
+        prop_assert_eq!(round_trip(&object), object);
     }
 }
 
@@ -121,7 +129,7 @@ fn a_list_has_its_metadata_and_items() {
 }
 
 #[test]
-fn an_event_of_a_watch_is_a_frame() {
+fn a_watch_event_is_encoded_as_a_frame() {
     let line = json!({"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}});
     let frame = encode_event(line.to_string().as_bytes()).unwrap().unwrap();
     let (length, event) = frame.split_at(4);
@@ -137,7 +145,7 @@ fn an_event_of_a_watch_is_a_frame() {
 }
 
 #[test]
-fn the_documents_of_the_machinery_are_known() {
+fn api_machinery_kinds_round_trip() {
     for document in [
         json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "code": 404, "details": {"name": "a", "causes": [{"field": "f"}]}}),
         json!({"kind": "APIGroupList", "apiVersion": "v1", "groups": [{"name": "apps"}]}),
@@ -149,12 +157,12 @@ fn the_documents_of_the_machinery_are_known() {
         if document["metadata"] == json!({}) {
             expected.as_object_mut().unwrap().remove("metadata");
         }
-        assert_eq!(round(&document), expected);
+        assert_eq!(round_trip(&document), expected);
     }
 }
 
 #[test]
-fn a_kind_that_is_not_known_stays_json() {
+fn an_unknown_kind_stays_json() {
     for document in [
         json!({"kind": "Table", "apiVersion": "meta.k8s.io/v1", "rows": []}),
         json!({"kind": "Thing", "apiVersion": "example.com/v1"}),
@@ -167,7 +175,7 @@ fn a_kind_that_is_not_known_stays_json() {
 }
 
 #[test]
-fn a_document_of_openapi_has_a_message_for_each_part() {
+fn each_part_of_an_openapi_document_is_encoded() {
     let document = json!({
         "swagger": "2.0",
         "paths": {"/a": {"get": {"parameters": [{"in": "path", "name": "n"}], "x-a": {"b": 1}}}},

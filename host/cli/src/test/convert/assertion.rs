@@ -116,7 +116,7 @@ pub fn condition(current: &str, tree: &Value, scope: &Scope) -> anyhow::Result<S
         Value::Object(fields) => {
             let fields = fields
                 .iter()
-                .map(|(key, inner)| keyed(current, key, inner, scope));
+                .map(|(key, inner)| key_condition(current, key, inner, scope));
             fields.collect::<anyhow::Result<_>>()?
         }
         Value::Array(items) => {
@@ -144,7 +144,7 @@ pub fn condition(current: &str, tree: &Value, scope: &Scope) -> anyhow::Result<S
 }
 
 /// Converts one key, whose form is `~INDEX.(EXPRESSION)->BINDING`. Only the expression, or a plain name in its place, is required.
-fn keyed(current: &str, key: &str, tree: &Value, scope: &Scope) -> anyhow::Result<String> {
+fn key_condition(current: &str, key: &str, tree: &Value, scope: &Scope) -> anyhow::Result<String> {
     let (index, rest) = match key.strip_prefix('~') {
         Some(rest) => rest
             .split_once('.')

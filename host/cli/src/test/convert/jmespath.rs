@@ -202,8 +202,10 @@ fn call(name: &str, arguments: &[String]) -> anyhow::Result<String> {
         ("ends_with", [text, end]) => format!("{text}.endsWith({end})"),
         ("join", [separator, list]) => format!("{list}.join({separator})"),
         ("concat", [first, second]) => format!("({first} + {second})"),
-        ("contains", [whole, part]) if whole.len() < MAX_LENGTH => {
-            format!("(type({whole}) == string ? {whole}.contains({part}) : {part} in {whole})")
+        ("contains", [container, part]) if container.len() < MAX_LENGTH => {
+            format!(
+                "(type({container}) == string ? {container}.contains({part}) : {part} in {container})"
+            )
         }
         _ => bail!("the function {name} is unsupported"),
     })

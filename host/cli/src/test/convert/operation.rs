@@ -164,10 +164,10 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
                 .into_iter()
                 .flatten(),
         );
-        let [(key, wanted)] = checks[..] else {
+        let [(key, expected)] = checks[..] else {
             bail!("only one check of $error is supported");
         };
-        return Ok(match (key.replace(' ', "").as_str(), wanted) {
+        return Ok(match (key.replace(' ', "").as_str(), expected) {
             ("($error!=null)", Value::Bool(fails)) => fails.then(|| json!({})),
             ("($error==null)", Value::Bool(passes)) => (!passes).then(|| json!({})),
             ("($error)", Value::Null) => None,
@@ -205,8 +205,12 @@ fn wait(action: &Value) -> anyhow::Result<Value> {
     let selector = assertion::selector(
         &json!({"apiVersion": action.get("apiVersion"), "kind": action.get("kind"), "metadata": metadata}),
     );
-    let of = |name: &str| action.get("for")?.get(name);
-    let (function, params) = match (of("deletion"), of("condition"), of("jsonPath")) {
+    let wait_for = |name: &str| action.get("for")?.get(name);
+    let (function, params) = match (
+        wait_for("deletion"),
+        wait_for("condition"),
+        wait_for("jsonPath"),
+    ) {
         (Some(_), ..) => ("ResourceNotExists", json!({})),
         (_, Some(condition), _) => {
             let status = if text(condition, "/value").eq_ignore_ascii_case("false") {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::result::Answer;
+use configurator_core::result::SinkResponse;
 use configurator_host::sinks::http::HttpSink;
 use configurator_host::sinks::{Scope, Sink};
 use tokio::runtime::Handle;
@@ -24,17 +24,17 @@ impl Sink for InstantHttp {
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<SinkResponse, Fault> {
         let (sink, operation, scope) = (self.sink.clone(), operation.clone(), scope.clone());
         let sending = self
             .runtime
             .spawn(async move { sink.execute(&operation, &scope).await });
         // A paused clock does not advance while a blocking task runs.
-        let answer = tokio::task::spawn_blocking(|| futures::executor::block_on(sending)).await;
+        let response = tokio::task::spawn_blocking(|| futures::executor::block_on(sending)).await;
         let lost = |error: tokio::task::JoinError| {
             Fault::new(FaultKind::HttpUnavailable, error.to_string())
         };
-        answer.flatten().map_err(lost)?
+        response.flatten().map_err(lost)?
     }
 
     async fn probe(&self) -> Result<(), Fault> {

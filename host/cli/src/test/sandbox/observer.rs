@@ -48,20 +48,20 @@ impl SandboxObserver {
 
 impl RunObserver for SandboxObserver {
     fn may_call(&self, _: &Run) -> bool {
-        !self.loops.has_found()
+        !self.loops.has_found_loop()
     }
 
-    fn alter(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
+    fn alter_output(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
         if let Some(mutator) = &self.mutator {
             mutator.visit(&run.configurator().key.to_string(), &call.handler, output);
         }
     }
 
-    fn called(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
+    fn after_call(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
         self.loops.count(run, call);
     }
 
-    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+    fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         let mut refusals = lock(&self.refusals);
         match notice {
             // The test may apply the definition itself.

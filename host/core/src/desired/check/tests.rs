@@ -30,7 +30,7 @@ fn object(name: &str, object: Value) -> DesiredEntry {
     DesiredEntry::new(name, Content::Kubernetes(Document::of(&object).unwrap()))
 }
 
-fn map(name: &str) -> DesiredEntry {
+fn config_map(name: &str) -> DesiredEntry {
     object(
         name,
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}}),
@@ -51,11 +51,11 @@ fn set(entries: impl Into<Vec<DesiredEntry>>) -> DesiredSet {
     }
 }
 
-fn check_of(owner: Owner<'_>, set: DesiredSet, expected: Expect) {
+fn check_for_owner(owner: Owner<'_>, set: DesiredSet, expected: Expect) {
     let rules = SetRules {
         owner,
         partition: owner.namespace,
-        taken: &["request"],
+        taken_names: &["request"],
         is_namespaced: &is_namespaced,
     };
     let text = match set.check(rules) {
@@ -71,7 +71,7 @@ fn check_of(owner: Owner<'_>, set: DesiredSet, expected: Expect) {
 
 #[track_caller]
 fn check(set: DesiredSet, expected: Expect) {
-    check_of(OWNER, set, expected);
+    check_for_owner(OWNER, set, expected);
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn members_of_every_store_are_identified() {
     };
     check(
         set([
-            map("a"),
+            config_map("a"),
             DesiredEntry::new("config", config),
             DesiredEntry::new("own", secret(None)),
             DesiredEntry::new("other", secret(Some("team-b"))),
@@ -131,9 +131,9 @@ fn a_namespace_is_filled_in_where_the_kind_has_one() {
         namespace: "",
         ..OWNER
     };
-    check_of(
+    check_for_owner(
         cluster,
-        set([map("a")]),
+        set([config_map("a")]),
         expect![[
             r#"ResourceGeneric: entry "a": ConfigMap is namespaced, and the owner has no namespace: set `metadata.namespace`"#
         ]],
@@ -180,25 +180,25 @@ fn a_kind_may_be_defined_by_the_set() {
 }
 
 #[test]
-fn names_are_used_once() {
+fn names_must_be_unique_and_not_empty() {
     check(
-        set([map("a"), map("a")]),
+        set([config_map("a"), config_map("a")]),
         expect![[r#"ResourceGeneric: two entries or requests are named "a""#]],
     );
     check(
-        set([map("request")]),
+        set([config_map("request")]),
         expect![[r#"ResourceGeneric: two entries or requests are named "request""#]],
     );
     check(
-        set([map("")]),
+        set([config_map("")]),
         expect![[r#"ResourceGeneric: the name "" of an entry must have 1 to 256 bytes"#]],
     );
     let other = DesiredEntry {
         name: "b".into(),
-        ..map("a")
+        ..config_map("a")
     };
     check(
-        set([map("a"), other]),
+        set([config_map("a"), other]),
         expect![[r#"ResourceGeneric: the entries "a" and "b" both describe ConfigMap team-a/a"#]],
     );
 }
@@ -206,18 +206,18 @@ fn names_are_used_once() {
 #[test]
 fn dependencies_and_orders_are_checked() {
     check(
-        set([after(&["b"], map("a"))]),
+        set([after(&["b"], config_map("a"))]),
         expect![[r#"ResourceGeneric: "a" depends on "b", but no entry has that name"#]],
     );
     check(
-        set([after(&["a"], map("a"))]),
+        set([after(&["a"], config_map("a"))]),
         expect![[r#"ResourceGeneric: entries depend on one another in a cycle: "a" → "a""#]],
     );
     check(
         set([
-            after(&["b"], map("a")),
-            after(&["c"], map("b")),
-            after(&["a"], map("c")),
+            after(&["b"], config_map("a")),
+            after(&["c"], config_map("b")),
+            after(&["a"], config_map("c")),
         ]),
         expect![[
             r#"ResourceGeneric: entries depend on one another in a cycle: "a" → "b" → "c" → "a""#
@@ -228,7 +228,7 @@ fn dependencies_and_orders_are_checked() {
             provision: vec![vec!["a".into()], vec!["x".into()]],
             ..Orders::default()
         }),
-        ..set([map("a")])
+        ..set([config_map("a")])
     };
     check(
         ordered,
@@ -239,7 +239,7 @@ fn dependencies_and_orders_are_checked() {
 }
 
 #[test]
-fn an_empty_set_must_be_meant() {
+fn an_empty_set_requires_allow_empty() {
     check(
         set([]),
         expect![
@@ -254,8 +254,8 @@ fn an_empty_set_must_be_meant() {
 }
 
 #[test]
-fn what_the_owner_needs_is_no_member() {
-    let own =
+fn objects_that_the_owner_depends_on_cannot_be_members() {
+    let owner_object =
         json!({"apiVersion": "apps.example.org/v2", "kind": "Shop", "metadata": {"name": "web"}});
     let definition = json!({
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -264,7 +264,10 @@ fn what_the_owner_needs_is_no_member() {
         "spec": {"group": "apps.example.org", "names": {"kind": "Shop"}, "scope": "Namespaced"},
     });
     check(
-        set([object("own", own), object("definition", definition)]),
+        set([
+            object("own", owner_object),
+            object("definition", definition),
+        ]),
         expect![[r#"ResourceGeneric: entry "own": the set contains its own owner"#]],
     );
     let definition = json!({
@@ -287,7 +290,7 @@ fn what_the_owner_needs_is_no_member() {
             r#"ResourceGeneric: entry "namespace": the set contains the Namespace of its owner"#
         ]],
     );
-    for kind in NO_OWNERS {
+    for kind in FORBIDDEN_OWNER_KINDS {
         let owner = Owner {
             group: "",
             kind,
@@ -296,18 +299,18 @@ fn what_the_owner_needs_is_no_member() {
         let rules = SetRules {
             owner,
             partition: "",
-            taken: &[],
+            taken_names: &[],
             is_namespaced: &is_namespaced,
         };
-        assert!(set([map("a")]).check(rules).is_err(), "{kind}");
+        assert!(set([config_map("a")]).check(rules).is_err(), "{kind}");
     }
 }
 
 #[test]
-fn what_no_server_could_accept_is_found_before_anything_is_written() {
+fn invalid_entries_are_rejected_before_any_write() {
     let list = json!({"apiVersion": "v1", "kind": "ConfigMapList", "items": []});
     check(
-        set([map("a"), object("list", list)]),
+        set([config_map("a"), object("list", list)]),
         expect![[
             r#"ResourceGeneric: entry "list": ConfigMapList is a list of objects; create one entry per item"#
         ]],
@@ -318,31 +321,31 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
             r#"ResourceGeneric: entry "text": the object needs `apiVersion`, a non-empty string"#
         ]],
     );
-    let hasty = DesiredEntry {
+    let zero_timeout = DesiredEntry {
         timeout: Some(Duration::ZERO),
-        ..map("a")
+        ..config_map("a")
     };
     check(
-        set([hasty]),
+        set([zero_timeout]),
         expect![[r#"ResourceGeneric: entry "a": the readiness timeout must be greater than zero"#]],
     );
-    let ignoring = DesiredEntry {
+    let invalid_path = DesiredEntry {
         ignored_paths: vec!["spec replicas".into()],
-        ..map("a")
+        ..config_map("a")
     };
     check(
-        set([ignoring]),
+        set([invalid_path]),
         expect![[
             r#"ResourceGeneric: entry "a": `ignored-paths`: "spec replicas" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
         ]],
     );
-    let elsewhere = Content::Secret(SecretContent {
+    let invalid_partition = Content::Secret(SecretContent {
         name: "db".into(),
         value: None,
         partition: Some("Team/A".into()),
     });
     check(
-        set([DesiredEntry::new("s", elsewhere)]),
+        set([DesiredEntry::new("s", invalid_partition)]),
         expect![[
             r#"ResourceGeneric: entry "s": `partition` is not a valid namespace name: "Team/A""#
         ]],
@@ -353,7 +356,7 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
 fn termination_is_checked() {
     let policy = |policy: Termination| DesiredSet {
         termination_policy: Some(policy),
-        ..set([map("a")])
+        ..set([config_map("a")])
     };
     check(
         policy(Termination::Policy(TerminationPolicy::WipeOut)),
@@ -382,26 +385,26 @@ fn termination_is_checked() {
         depends_on: depends_on.iter().map(|name| (*name).to_owned()).collect(),
         ..Request::new(name, delete("db"))
     };
-    let before = |requests: Vec<Request>| DesiredSet {
+    let with_pre_terminate = |requests: Vec<Request>| DesiredSet {
         pre_terminate: requests,
-        ..set([map("a")])
+        ..set([config_map("a")])
     };
     check(
-        before(vec![request("x", &["y"]), request("y", &[])]),
+        with_pre_terminate(vec![request("x", &["y"]), request("y", &[])]),
         expect!["ConfigMap team-a/a"],
     );
     check(
-        before(vec![request("x", &["a"])]),
+        with_pre_terminate(vec![request("x", &["a"])]),
         expect![[
             r#"ResourceGeneric: `pre-terminate`: "x" depends on "a", but no entry has that name"#
         ]],
     );
     check(
-        before(vec![request("a", &[])]),
+        with_pre_terminate(vec![request("a", &[])]),
         expect![[r#"ResourceGeneric: two entries or requests are named "a""#]],
     );
     check(
-        before(vec![Request::new("x", delete(""))]),
+        with_pre_terminate(vec![Request::new("x", delete(""))]),
         expect![[r#"ResourceGeneric: request "x": the output is invalid: `secret-name` is empty"#]],
     );
     let declarative = Request {
@@ -409,7 +412,7 @@ fn termination_is_checked() {
         ..request("x", &[])
     };
     check(
-        before(vec![declarative]),
+        with_pre_terminate(vec![declarative]),
         expect![[
             r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`"#
         ]],
@@ -419,7 +422,7 @@ fn termination_is_checked() {
         ..request("x", &[])
     };
     check(
-        before(vec![once]),
+        with_pre_terminate(vec![once]),
         expect![[
             r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`"#
         ]],
@@ -429,7 +432,7 @@ fn termination_is_checked() {
         ..request("x", &[])
     };
     check(
-        before(vec![awaited]),
+        with_pre_terminate(vec![awaited]),
         expect![[
             r#"ResourceGeneric: the request "x" of `pre-terminate` has `ready-when`, but no object to check: it must read or write one Kubernetes object, and not delete it"#
         ]],

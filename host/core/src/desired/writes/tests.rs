@@ -14,7 +14,7 @@ fn object(text: &str) -> DesiredEntry {
     DesiredEntry::new("entry", Content::Kubernetes(document(text)))
 }
 
-fn map(metadata: &str) -> DesiredEntry {
+fn config_map(metadata: &str) -> DesiredEntry {
     object(&format!(
         r#"{{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {metadata}}}"#
     ))
@@ -26,11 +26,11 @@ fn check(entry: DesiredEntry, requests: &[Request], expected: Expect) {
         entries: vec![entry],
         ..DesiredSet::default()
     };
-    let verdict = check_writes(&set, requests, DEFAULTS);
-    expected.assert_eq(&verdict.map_or_else(|why| why, |()| "ok".into()));
+    let result = check_writes(&set, requests, DEFAULTS);
+    expected.assert_eq(&result.map_or_else(|reason| reason, |()| "ok".into()));
 }
 
-fn changed(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) -> Request {
+fn request_with(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) -> Request {
     let mut request = kubernetes(verb, "a");
     change(&mut request);
     Request::new("r", Operation::Kubernetes(request))
@@ -38,9 +38,9 @@ fn changed(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) ->
 
 #[test]
 fn a_request_may_not_write_an_object_of_the_set() {
-    let named = || map(r#"{"name": "a", "namespace": "ns"}"#);
+    let entry = || config_map(r#"{"name": "a", "namespace": "ns"}"#);
     check(
-        named(),
+        entry(),
         &[get("b"), apply("a")],
         expect![[
             r#"request "a" writes ConfigMap ns/a, the member of the entry "entry" of the set: remove the request or the entry"#
@@ -51,23 +51,23 @@ fn a_request_may_not_write_an_object_of_the_set() {
         .filter(|verb| verb.is_mutating())
     {
         let set = DesiredSet {
-            entries: vec![named()],
+            entries: vec![entry()],
             ..DesiredSet::default()
         };
-        let requests = [changed(verb, |_| {})];
+        let requests = [request_with(verb, |_| {})];
         assert!(check_writes(&set, &requests, DEFAULTS).is_err(), "{verb:?}");
     }
     // The entry omits its namespace, so it uses the owner's namespace.
     check(
-        map(r#"{"name": "a"}"#),
-        &[changed(KubernetesVerb::Delete, |_| {})],
+        config_map(r#"{"name": "a"}"#),
+        &[request_with(KubernetesVerb::Delete, |_| {})],
         expect![[
             r#"request "r" writes ConfigMap ns/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     check(
         object(r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}"#),
-        &[changed(KubernetesVerb::Patch, |request| {
+        &[request_with(KubernetesVerb::Patch, |request| {
             request.kind = "Node".into();
             request.plural = "nodes".into();
             request.namespace.clear();
@@ -79,7 +79,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
     // Another version of the same kind is the same object.
     check(
         object(r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "a"}}"#),
-        &[changed(KubernetesVerb::Apply, |request| {
+        &[request_with(KubernetesVerb::Apply, |request| {
             request.group = "apps".into();
             request.version = "v1beta1".into();
             request.kind = "Deployment".into();
@@ -91,27 +91,27 @@ fn a_request_may_not_write_an_object_of_the_set() {
 }
 
 #[test]
-fn requests_may_read_members_and_write_all_else() {
-    let named = || map(r#"{"name": "a", "namespace": "ns"}"#);
+fn requests_may_read_members_and_write_anything_else() {
+    let entry = || config_map(r#"{"name": "a", "namespace": "ns"}"#);
     let requests = [
         get("a"),
         apply("b"),
         post("a"),
         put("a", "value"),
         secret(SecretVerb::Update, "a"),
-        changed(KubernetesVerb::Apply, |request| {
+        request_with(KubernetesVerb::Apply, |request| {
             request.subresource = Some("status".into());
         }),
-        changed(KubernetesVerb::Apply, |request| {
+        request_with(KubernetesVerb::Apply, |request| {
             request.namespace = "other".into();
         }),
-        changed(KubernetesVerb::Apply, |request| {
+        request_with(KubernetesVerb::Apply, |request| {
             request.kind = "Secret".into()
         }),
-        changed(KubernetesVerb::Create, |request| request.name.clear()),
+        request_with(KubernetesVerb::Create, |request| request.name.clear()),
     ];
-    check(named(), &requests, expect!["ok"]);
-    check(map("{}"), &[apply("a")], expect!["ok"]);
+    check(entry(), &requests, expect!["ok"]);
+    check(config_map("{}"), &[apply("a")], expect!["ok"]);
 }
 
 #[test]

@@ -3,7 +3,7 @@ use serde_json::json;
 
 use super::*;
 
-fn show(health: &Health) -> String {
+fn describe(health: &Health) -> String {
     match health {
         Health::Ready => "ready".to_owned(),
         Health::Waiting(reason) => format!("waiting: {reason}"),
@@ -27,7 +27,7 @@ fn check(api_version: &str, kind: &str, variants: Value, expected: Expect) {
                 "apiVersion": api_version, "kind": kind, "metadata": {"name": "a", "generation": 2},
                 "spec": variant[0], "status": variant[1],
             });
-            show(&health(&object, false)) + "\n"
+            describe(&health(&object, false)) + "\n"
         })
         .collect();
     expected.assert_eq(&lines.concat());
@@ -50,7 +50,7 @@ fn a_controller_that_has_not_seen_the_newest_generation_is_awaited() {
 }
 
 #[test]
-fn conditions_for_every_kind_come_first() {
+fn generic_conditions_take_precedence() {
     let stalled = json!({"type": "Stalled", "status": "True", "reason": "NoImage", "message": "the image does not exist"});
     let reconciling = json!({"type": "Reconciling", "status": "True", "reason": "Progressing"});
     check(
@@ -92,22 +92,22 @@ fn custom_resources_are_ready_by_their_condition() {
     );
     let object = json!({"apiVersion": "shop.example/v1", "kind": "Shop", "status": ready("True")});
     assert_eq!(
-        show(&health(&object, true)),
+        describe(&health(&object, true)),
         "waiting: its status is older than the last change"
     );
 }
 
 #[test]
-fn deployments() {
+fn a_deployment_is_ready_when_its_rollout_is_complete() {
     let available = json!({"type": "Available", "status": "True"});
     let complete =
         json!({"type": "Progressing", "status": "True", "reason": "NewReplicaSetAvailable"});
-    let late = json!({"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded", "message": "timed out"});
-    let at = |replicas: i64,
-              updated: i64,
-              available_replicas: i64,
-              ready: i64,
-              conditions: Value| {
+    let deadline_exceeded = json!({"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded", "message": "timed out"});
+    let variant = |replicas: i64,
+                   updated: i64,
+                   available_replicas: i64,
+                   ready: i64,
+                   conditions: Value| {
         json!([{"replicas": 2}, {
             "observedGeneration": 2, "replicas": replicas, "updatedReplicas": updated,
             "availableReplicas": available_replicas, "readyReplicas": ready, "conditions": conditions,
@@ -118,28 +118,28 @@ fn deployments() {
         "Deployment",
         json!([
             [{}, null],
-            at(1, 1, 0, 0, json!([])),
-            at(3, 1, 2, 2, json!([])),
-            at(3, 2, 2, 2, json!([])),
-            at(2, 2, 1, 1, json!([])),
-            at(2, 2, 2, 1, json!([])),
-            at(
+            variant(1, 1, 0, 0, json!([])),
+            variant(3, 1, 2, 2, json!([])),
+            variant(3, 2, 2, 2, json!([])),
+            variant(2, 2, 1, 1, json!([])),
+            variant(2, 2, 2, 1, json!([])),
+            variant(
                 2,
                 2,
                 2,
                 2,
                 json!([{"type": "Progressing", "reason": "ReplicaSetUpdated"}])
             ),
-            at(
+            variant(
                 2,
                 2,
                 2,
                 2,
                 json!([complete, {"type": "Available", "status": "False", "reason": "MinimumReplicasUnavailable"}])
             ),
-            at(2, 2, 2, 2, json!([complete, available])),
-            at(2, 2, 2, 2, json!([available])),
-            at(1, 1, 0, 0, json!([late])),
+            variant(2, 2, 2, 2, json!([complete, available])),
+            variant(2, 2, 2, 2, json!([available])),
+            variant(1, 1, 0, 0, json!([deadline_exceeded])),
         ]),
         expect![[r#"
             waiting: 0 of 1 replicas are created
@@ -158,8 +158,8 @@ fn deployments() {
 }
 
 #[test]
-fn stateful_sets() {
-    let at = |spec: Value, replicas: i64, ready: i64, updated: i64, revision: &str| {
+fn stateful_set_health_follows_the_update_strategy() {
+    let variant = |spec: Value, replicas: i64, ready: i64, updated: i64, revision: &str| {
         json!([spec, {
             "replicas": replicas, "readyReplicas": ready, "updatedReplicas": updated,
             "currentRevision": "new", "updateRevision": revision,
@@ -171,14 +171,14 @@ fn stateful_sets() {
         "StatefulSet",
         json!([
             [{"updateStrategy": {"type": "OnDelete"}}, null],
-            at(json!({"replicas": 3}), 1, 1, 1, "new"),
-            at(json!({"replicas": 3}), 3, 2, 3, "new"),
-            at(json!({"replicas": 3}), 4, 4, 3, "new"),
-            at(json!({"replicas": 3}), 3, 3, 1, "newer"),
-            at(json!({"replicas": 3}), 3, 3, 3, "newer"),
-            at(json!({"replicas": 3}), 3, 3, 3, "new"),
-            at(partition.clone(), 3, 3, 1, "newer"),
-            at(partition, 3, 3, 2, "newer"),
+            variant(json!({"replicas": 3}), 1, 1, 1, "new"),
+            variant(json!({"replicas": 3}), 3, 2, 3, "new"),
+            variant(json!({"replicas": 3}), 4, 4, 3, "new"),
+            variant(json!({"replicas": 3}), 3, 3, 1, "newer"),
+            variant(json!({"replicas": 3}), 3, 3, 3, "newer"),
+            variant(json!({"replicas": 3}), 3, 3, 3, "new"),
+            variant(partition.clone(), 3, 3, 1, "newer"),
+            variant(partition, 3, 3, 2, "newer"),
         ]),
         expect![[r#"
             ready
@@ -195,8 +195,8 @@ fn stateful_sets() {
 }
 
 #[test]
-fn daemon_sets_and_replica_sets() {
-    let at = |current: i64, updated: i64, available: i64, ready: i64| {
+fn daemon_sets_and_replica_sets_wait_for_all_replicas() {
+    let variant = |current: i64, updated: i64, available: i64, ready: i64| {
         json!([{}, {
             "observedGeneration": 2, "desiredNumberScheduled": 3, "currentNumberScheduled": current,
             "updatedNumberScheduled": updated, "numberAvailable": available, "numberReady": ready,
@@ -207,11 +207,11 @@ fn daemon_sets_and_replica_sets() {
         "DaemonSet",
         json!([
             [{}, {}],
-            at(2, 0, 0, 0),
-            at(3, 2, 2, 2),
-            at(3, 3, 1, 1),
-            at(3, 3, 3, 2),
-            at(3, 3, 3, 3)
+            variant(2, 0, 0, 0),
+            variant(3, 2, 2, 2),
+            variant(3, 3, 1, 1),
+            variant(3, 3, 3, 2),
+            variant(3, 3, 3, 3)
         ]),
         expect![[r#"
             waiting: its controller has not seen it
@@ -262,7 +262,7 @@ fn jobs_are_ready_when_they_are_complete() {
 }
 
 #[test]
-fn pods() {
+fn pod_health_follows_phase_and_conditions() {
     let ready =
         |status: &str| json!([{"type": "Ready", "status": status, "reason": "ContainersNotReady"}]);
     let unscheduled = json!([{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/3 nodes are available"}]);
@@ -292,7 +292,7 @@ fn pods() {
 }
 
 #[test]
-fn claims_services_and_objects_without_status() {
+fn claims_need_a_volume_and_load_balancers_need_a_cluster_ip() {
     check(
         "v1",
         "PersistentVolumeClaim",
@@ -328,7 +328,7 @@ fn claims_services_and_objects_without_status() {
 }
 
 #[test]
-fn definitions_and_api_services() {
+fn definitions_must_be_established_and_api_services_available() {
     let names = |status: &str| json!({"type": "NamesAccepted", "status": status, "reason": "PluralConflict", "message": "\"shops\" is already in use"});
     let established = |status: &str, reason: &str| json!({"type": "Established", "status": status, "reason": reason});
     check(

@@ -28,17 +28,18 @@ fn check(nodes: &[&str], expected: Expect) {
     let text = match order(nodes) {
         Err(error) => error.to_string(),
         Ok((names, order)) => {
-            let words = |indexes: &[usize]| {
-                let words: Vec<&str> = indexes.iter().map(|at| names[*at].as_str()).collect();
-                words.join(" ")
+            let labels = |indexes: &[usize]| {
+                let labels: Vec<&str> =
+                    indexes.iter().map(|index| names[*index].as_str()).collect();
+                labels.join(" ")
             };
             let waves = |waves: Vec<Vec<usize>>| {
-                let waves: Vec<String> = waves.iter().map(|wave| words(wave)).collect();
+                let waves: Vec<String> = waves.iter().map(|wave| labels(wave)).collect();
                 waves.join(" | ")
             };
             format!(
                 "{}\nmade: {}\ndeleted: {}",
-                words(order.sorted()),
+                labels(order.sorted()),
                 waves(order.waves()),
                 waves(order.deletion_waves())
             )
@@ -98,7 +99,7 @@ fn many_roots_and_no_nodes_have_an_order() {
 
 /// These edges allow only one order, and it matches the graph walk of KubeBlocks.
 #[test]
-fn a_graph_with_one_order_has_that_of_kubeblocks() {
+fn a_graph_with_a_unique_order_is_sorted_as_in_kubeblocks() {
     check(
         &[
             "0: 6 1 5",
@@ -163,13 +164,13 @@ fn nodes() -> impl Strategy<Value = Vec<Vec<usize>>> {
         let dependencies = prop::collection::btree_set(0..count.max(1), 0..4);
         prop::collection::vec(dependencies, count).prop_map(move |all| {
             let all = all.into_iter().enumerate();
-            all.map(|(index, mut own)| {
+            all.map(|(index, mut node_dependencies)| {
                 match kind {
                     0 => {}
-                    1 => own.retain(|dependency| *dependency < index),
-                    _ => own.retain(|dependency| *dependency > index),
+                    1 => node_dependencies.retain(|dependency| *dependency < index),
+                    _ => node_dependencies.retain(|dependency| *dependency > index),
                 }
-                own.into_iter().collect()
+                node_dependencies.into_iter().collect()
             })
             .collect()
         })
@@ -177,41 +178,45 @@ fn nodes() -> impl Strategy<Value = Vec<Vec<usize>>> {
 }
 
 /// Returns whether there is a cycle. Repeatedly removes nodes without remaining dependencies and checks whether any nodes are left.
-fn has_circle(dependencies: &[Vec<usize>]) -> bool {
-    let mut left: BTreeSet<usize> = (0..dependencies.len()).collect();
+fn has_cycle(dependencies: &[Vec<usize>]) -> bool {
+    let mut remaining: BTreeSet<usize> = (0..dependencies.len()).collect();
     loop {
-        let may_come = |index: &&usize| dependencies[**index].iter().all(|it| !left.contains(it));
-        let Some(next) = left.iter().find(may_come).copied() else {
-            return !left.is_empty();
+        let is_unblocked = |index: &&usize| {
+            dependencies[**index]
+                .iter()
+                .all(|it| !remaining.contains(it))
         };
-        left.remove(&next);
+        let Some(next) = remaining.iter().find(is_unblocked).copied() else {
+            return !remaining.is_empty();
+        };
+        remaining.remove(&next);
     }
 }
 
 proptest! {
     #[test]
-    fn every_node_comes_once_and_after_what_it_depends_on(all in nodes()) {
+    fn every_node_appears_once_and_after_its_dependencies(all in nodes()) {
         match Order::of_indexes(&all) {
             Err(path) => {
-                prop_assert!(has_circle(&all));
+                prop_assert!(has_cycle(&all));
                 let next = path.iter().cycle().skip(1);
                 for (index, next) in path.iter().zip(next) {
                     prop_assert!(all[*index].contains(next));
                 }
-                let once: BTreeSet<&usize> = path.iter().collect();
-                prop_assert_eq!(once.len(), path.len());
+                let distinct: BTreeSet<&usize> = path.iter().collect();
+                prop_assert_eq!(distinct.len(), path.len());
             }
             Ok(order) => {
-                prop_assert!(!has_circle(&all));
-                let made: Vec<usize> = order.waves().concat();
+                prop_assert!(!has_cycle(&all));
+                let created: Vec<usize> = order.waves().concat();
                 let mut deleted: Vec<usize> = order.deletion_waves().concat();
                 deleted.reverse();
-                for sequence in [order.sorted(), &made, &deleted] {
-                    let place = |index: usize| sequence.iter().position(|it| *it == index).unwrap();
+                for sequence in [order.sorted(), &created, &deleted] {
+                    let position = |index: usize| sequence.iter().position(|it| *it == index).unwrap();
                     prop_assert_eq!(sequence.len(), all.len());
-                    for (index, own) in all.iter().enumerate() {
-                        for dependency in own {
-                            prop_assert!(place(*dependency) < place(index));
+                    for (index, node_dependencies) in all.iter().enumerate() {
+                        for dependency in node_dependencies {
+                            prop_assert!(position(*dependency) < position(index));
                         }
                     }
                 }

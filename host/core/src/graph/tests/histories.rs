@@ -15,7 +15,7 @@ use crate::graph::plan::{Action, Pruning, SetState};
 /// The number of histories per test run.
 const HISTORIES: u64 = 50_000;
 const SEED: u64 = 0x0b7e_c75e_75a2_d0a5;
-const MOST_ENTRIES: u64 = 60;
+const MAX_ENTRIES: u64 = 60;
 
 struct Rng(u64);
 
@@ -36,15 +36,15 @@ impl Rng {
 }
 
 struct History {
-    chance: Rng,
+    rng: Rng,
     server: Server,
     /// The sets so far, the newest last.
     versions: Vec<Version>,
     graph: Graph,
-    under_way: Vec<Action>,
+    in_flight: Vec<Action>,
     is_deleting: bool,
     /// True if third parties also change objects.
-    has_strangers: bool,
+    has_third_parties: bool,
     /// The members whose health fails after a write.
     failing: Vec<MemberKey>,
 }
@@ -61,39 +61,39 @@ impl Version {
     fn is_before(
         &self,
         order: &[Vec<String>],
-        one: &Entry,
-        other: &Entry,
+        first: &Entry,
+        second: &Entry,
         by_default: bool,
     ) -> bool {
-        let place = |entry: &Entry| order.iter().position(|group| group.contains(&entry.name));
-        match (place(one), place(other)) {
-            (Some(one), Some(other)) => one + 1 == other,
+        let position = |entry: &Entry| order.iter().position(|group| group.contains(&entry.name));
+        match (position(first), position(second)) {
+            (Some(first), Some(second)) => first + 1 == second,
             _ => by_default,
         }
     }
 
-    fn is_created_before(&self, one: &Entry, other: &Entry) -> bool {
-        let by_default = other.depends_on.contains(&one.name);
-        self.is_before(&self.orders.provision, one, other, by_default)
+    fn is_created_before(&self, first: &Entry, second: &Entry) -> bool {
+        let by_default = second.depends_on.contains(&first.name);
+        self.is_before(&self.orders.provision, first, second, by_default)
     }
 
-    fn is_updated_before(&self, one: &Entry, other: &Entry) -> bool {
-        let by_default = other.depends_on.contains(&one.name);
-        self.is_before(&self.orders.update, one, other, by_default)
+    fn is_updated_before(&self, first: &Entry, second: &Entry) -> bool {
+        let by_default = second.depends_on.contains(&first.name);
+        self.is_before(&self.orders.update, first, second, by_default)
     }
 
     /// Returns whether one entry is deleted before another, directly or transitively.
-    fn is_deleted_before(&self, one: &Entry, other: &Entry) -> bool {
+    fn is_deleted_before(&self, first: &Entry, second: &Entry) -> bool {
         self.entries.iter().any(|next| {
-            let by_default = one.depends_on.contains(&next.name);
-            self.is_before(&self.orders.terminate, one, next, by_default)
-                && (next.name == other.name || self.is_deleted_before(next, other))
+            let by_default = first.depends_on.contains(&next.name);
+            self.is_before(&self.orders.terminate, first, next, by_default)
+                && (next.name == second.name || self.is_deleted_before(next, second))
         })
     }
 }
 
 /// Returns the latest version that describes a member, and the member's entry in it.
-fn last<'a>(versions: &'a [Version], key: &MemberKey) -> Option<(usize, &'a Entry)> {
+fn latest_entry<'a>(versions: &'a [Version], key: &MemberKey) -> Option<(usize, &'a Entry)> {
     let mut versions = versions.iter().enumerate().rev();
     versions.find_map(|(number, version)| {
         let entry = version.entries.iter().find(|entry| entry.key == *key)?;
@@ -103,10 +103,10 @@ fn last<'a>(versions: &'a [Version], key: &MemberKey) -> Option<(usize, &'a Entr
 
 impl History {
     fn new(seed: u64) -> Self {
-        let mut chance = Rng(mix(seed));
-        let has_strangers = chance.once_in(3);
+        let mut rng = Rng(mix(seed));
+        let has_third_parties = rng.once_in(3);
         let mut history = Self {
-            chance,
+            rng,
             server: Server {
                 pruning: Pruning::Confirmed,
                 version: 0,
@@ -114,50 +114,50 @@ impl History {
             },
             versions: Vec::new(),
             graph: Graph::new(Vec::new(), &Orders::default()).unwrap(),
-            under_way: Vec::new(),
+            in_flight: Vec::new(),
             is_deleting: false,
-            has_strangers,
+            has_third_parties,
             failing: Vec::new(),
         };
-        history.server.parallel = 1 + history.chance.index(8);
+        history.server.parallel = 1 + history.rng.index(8);
         history
     }
 
     /// Replaces the set with a new random subset of the same members.
-    fn renew(&mut self, size: u64) {
+    fn replace_set(&mut self, size: u64) {
         // The member numbers in dependency order, which differs in each version.
-        let salt = self.chance.below(u64::MAX);
+        let salt = self.rng.below(u64::MAX);
         let mut numbers: Vec<u64> = (0..size).collect();
         numbers.sort_by_key(|number| mix(number ^ salt));
-        numbers.retain(|_| !self.chance.once_in(4));
+        numbers.retain(|_| !self.rng.once_in(4));
         let mut entries: Vec<Entry> = Vec::new();
         for number in numbers {
             let mut entry = entry(&number.to_string());
-            for _ in 0..self.chance.below(4) {
+            for _ in 0..self.rng.below(4) {
                 if !entries.is_empty() {
-                    let at = self.chance.index(entries.len());
-                    entry.depends_on.push(entries[at].name.clone());
+                    let random = self.rng.index(entries.len());
+                    entry.depends_on.push(entries[random].name.clone());
                 }
             }
-            entry.on_existing = match self.chance.below(6) {
+            entry.on_existing = match self.rng.below(6) {
                 0 => OnExisting::Adopt,
                 1 => OnExisting::CreateOnly,
                 _ => OnExisting::Refuse,
             };
-            if self.chance.once_in(2) {
+            if self.rng.once_in(2) {
                 entry.on_immutable = OnImmutable::Recreate;
             }
-            entry.on_delete = match self.chance.below(6) {
+            entry.on_delete = match self.rng.below(6) {
                 0 => OnDelete::Retain,
                 1 => OnDelete::OnlyUnderWipeOut,
                 _ => OnDelete::WithOwner,
             };
-            let content = 1 + self.chance.below(2);
+            let content = 1 + self.rng.below(2);
             self.server.contents.insert(entry.key.clone(), content);
             entries.push(entry);
         }
-        let at = self.chance.below(u64::MAX);
-        entries.sort_by_key(|entry| mix(entry.name.parse::<u64>().unwrap() ^ at));
+        let random = self.rng.below(u64::MAX);
+        entries.sort_by_key(|entry| mix(entry.name.parse::<u64>().unwrap() ^ random));
         let orders = Orders {
             provision: self.order(&entries),
             update: self.order(&entries),
@@ -167,8 +167,8 @@ impl History {
         let (graph, orders) = match Graph::new(entries.clone(), &orders) {
             Ok(graph) => (graph, orders),
             Err(_) => {
-                let none = Orders::default();
-                (Graph::new(entries.clone(), &none).unwrap(), none)
+                let empty = Orders::default();
+                (Graph::new(entries.clone(), &empty).unwrap(), empty)
             }
         };
         self.graph = graph;
@@ -184,13 +184,13 @@ impl History {
 
     /// Puts a random selection of the entries into groups, or returns an empty order.
     fn order(&mut self, entries: &[Entry]) -> Vec<Vec<String>> {
-        if !self.chance.once_in(3) {
+        if !self.rng.once_in(3) {
             return Vec::new();
         }
-        let mut groups = vec![Vec::new(); 1 + self.chance.index(4)];
+        let mut groups = vec![Vec::new(); 1 + self.rng.index(4)];
         for entry in entries {
-            if self.chance.once_in(2) {
-                let group = self.chance.index(groups.len());
+            if self.rng.once_in(2) {
+                let group = self.rng.index(groups.len());
                 groups[group].push(entry.name.clone());
             }
         }
@@ -241,13 +241,13 @@ impl History {
 
     /// Executes one random event.
     fn step(&mut self) {
-        match self.chance.below(10) {
+        match self.rng.below(10) {
             0..=4 => {
                 self.update_inventory();
                 let mut actions = self.plan();
                 actions.retain(|action| !action.is_inventory_write());
                 for action in actions {
-                    if self.chance.once_in(6) {
+                    if self.rng.once_in(6) {
                         continue;
                     }
                     let key = self.key_of(&action);
@@ -257,34 +257,34 @@ impl History {
                         "{action:?} while another action is in flight"
                     );
                     observation.is_busy = true;
-                    self.under_way.push(action);
+                    self.in_flight.push(action);
                 }
-                assert!(self.under_way.len() <= self.server.parallel);
+                assert!(self.in_flight.len() <= self.server.parallel);
             }
             5..=7 => self.complete_one(),
             8 => self.become_ready(),
-            _ if self.chance.once_in(8) => self.crash(),
-            _ if self.has_strangers => self.change_externally(),
+            _ if self.rng.once_in(8) => self.crash(),
+            _ if self.has_third_parties => self.change_externally(),
             _ => self.server.wait(1),
         }
     }
 
     fn complete_one(&mut self) {
-        if self.under_way.is_empty() {
+        if self.in_flight.is_empty() {
             return;
         }
-        let at = self.chance.index(self.under_way.len());
-        let action = self.under_way.swap_remove(at);
+        let index = self.rng.index(self.in_flight.len());
+        let action = self.in_flight.swap_remove(index);
         self.complete(&action);
     }
 
     fn complete(&mut self, action: &Action) {
         let key = self.key_of(action);
-        let is_rejected = self.chance.once_in(10) && !matches!(action, Action::Observe(_));
+        let is_rejected = self.rng.once_in(10) && !matches!(action, Action::Observe(_));
         if is_rejected && !self.server.rejections.contains_key(&key) {
-            let at = self.server.now.after(std::time::Duration::from_secs(1));
+            let retry_at = self.server.now.after(std::time::Duration::from_secs(1));
             let rejection = Rejection {
-                kind: RejectionKind::RetryAt(at),
+                kind: RejectionKind::RetryAt(retry_at),
                 message: "try again".to_owned(),
             };
             self.server.rejections.insert(key.clone(), rejection);
@@ -297,7 +297,7 @@ impl History {
             self.server
                 .healths
                 .insert(key.clone(), Health::Failed("crashes".to_owned()));
-        } else if self.chance.once_in(2) {
+        } else if self.rng.once_in(2) {
             self.server
                 .healths
                 .insert(key.clone(), Health::Waiting("starts".to_owned()));
@@ -312,16 +312,16 @@ impl History {
         let mut waiting: Vec<&mut Object> =
             self.server.objects.values_mut().filter(waiting).collect();
         if !waiting.is_empty() {
-            let at = self.chance.index(waiting.len());
-            waiting[at].health = Health::Ready;
+            let index = self.rng.index(waiting.len());
+            waiting[index].health = Health::Ready;
             self.server.observe_all();
         }
     }
 
     /// Stops the host and starts another. Each action in flight is randomly executed or lost.
     fn crash(&mut self) {
-        for action in std::mem::take(&mut self.under_way) {
-            if self.chance.once_in(2) {
+        for action in std::mem::take(&mut self.in_flight) {
+            if self.rng.once_in(2) {
                 self.complete(&action);
             }
         }
@@ -330,18 +330,18 @@ impl History {
 
     /// Simulates a third party that deletes an object, removes its labels, or creates an object. The host observes the change now or later.
     fn change_externally(&mut self) {
-        let key = key(&self.chance.below(MOST_ENTRIES).to_string());
-        match (self.chance.below(3), self.server.objects.get_mut(&key)) {
+        let key = key(&self.rng.below(MAX_ENTRIES).to_string());
+        match (self.rng.below(3), self.server.objects.get_mut(&key)) {
             (0, Some(_)) => {
                 self.server.objects.remove(&key);
             }
             (1, Some(object)) => object.owner = MemberOwner::Unowned,
-            (2, None) if self.chance.once_in(4) => {
+            (2, None) if self.rng.once_in(4) => {
                 self.server.add(name_of(&key), MemberOwner::Unowned);
             }
             _ => {}
         }
-        if self.chance.once_in(2) {
+        if self.rng.once_in(2) {
             self.server.observe(&key);
         }
     }
@@ -351,7 +351,7 @@ impl History {
     fn is_ours(&self, key: &MemberKey) -> bool {
         let nonce = self.server.inventory.get(key).map(|member| &member.nonce);
         let owner = self.server.objects.get(key).map(|object| &object.owner);
-        matches!((owner, nonce), (Some(MemberOwner::ThisSet { nonce: own }), Some(nonce)) if own == nonce)
+        matches!((owner, nonce), (Some(MemberOwner::ThisSet { nonce: marked }), Some(nonce)) if marked == nonce)
     }
 
     fn is_current(&self, entry: &Entry) -> bool {
@@ -369,7 +369,7 @@ impl History {
         self.is_current(entry) && object.is_some_and(|object| object.health == Health::Ready)
     }
 
-    fn is_kept(&self, key: &MemberKey) -> bool {
+    fn is_retained(&self, key: &MemberKey) -> bool {
         match self
             .server
             .inventory
@@ -398,8 +398,8 @@ impl History {
 
     /// Checks an action as it reaches the server.
     fn check(&self, action: &Action, key: &MemberKey) {
-        let none = Version::default();
-        let version = self.versions.last().unwrap_or(&none);
+        let empty = Version::default();
+        let version = self.versions.last().unwrap_or(&empty);
         let entries = &version.entries;
         let object = self.server.objects.get(key);
         match action {
@@ -413,14 +413,14 @@ impl History {
                 );
                 if object.map(|object| &object.uid) == uid.as_ref()
                     && object.is_some_and(|object| object.owner == MemberOwner::Unowned)
-                    && !self.has_strangers
+                    && !self.has_third_parties
                 {
                     // An object that was released can get an entry again before the inventory forgets it.
                     let is_known = self.server.inventory[key].uid == *uid;
                     let is_adopted = entry.on_existing == OnExisting::Adopt;
                     assert!(is_known || is_adopted, "{key} is overwritten");
                 }
-                if !self.has_strangers {
+                if !self.has_third_parties {
                     for other in entries {
                         assert!(
                             self.is_ready(other) || !self.must_wait(entry, uid.is_none(), other),
@@ -431,7 +431,7 @@ impl History {
                 }
             }
             Action::Delete(_, uid) => {
-                if object.is_none_or(|object| object.uid != *uid) || self.has_strangers {
+                if object.is_none_or(|object| object.uid != *uid) || self.has_third_parties {
                     return;
                 }
                 assert!(self.is_ours(key), "{key} is not ours");
@@ -442,7 +442,10 @@ impl History {
                     assert!(self.server.immutable.contains(key));
                     return;
                 }
-                assert!(!self.is_kept(key), "{key} is deleted, but should be retained");
+                assert!(
+                    !self.is_retained(key),
+                    "{key} is deleted, but should be retained"
+                );
                 if !self.is_deleting {
                     assert!(object.is_some_and(|object| object.is_marked));
                     assert!(
@@ -450,13 +453,14 @@ impl History {
                         "{key} is pruned before all entries are ready"
                     );
                 }
-                let (number, entry) = last(&self.versions, key).unwrap();
+                let (number, entry) = latest_entry(&self.versions, key).unwrap();
                 for other in self.server.inventory.keys().filter(|other| *other != key) {
-                    let (others, dependent) = last(&self.versions, other).unwrap();
-                    if others <= number && self.versions[others].is_deleted_before(dependent, entry)
+                    let (other_number, dependent) = latest_entry(&self.versions, other).unwrap();
+                    if other_number <= number
+                        && self.versions[other_number].is_deleted_before(dependent, entry)
                     {
                         assert!(
-                            !self.is_ours(other) || self.is_kept(other),
+                            !self.is_ours(other) || self.is_retained(other),
                             "{key} is deleted before {other}"
                         );
                     }
@@ -465,7 +469,10 @@ impl History {
             Action::Mark(..) => {
                 assert!(!self.is_deleting && !entries.iter().any(|entry| entry.key == *key));
             }
-            Action::Release(..) => assert!(self.is_kept(key), "{key} is released, but should be deleted"),
+            Action::Release(..) => assert!(
+                self.is_retained(key),
+                "{key} is released, but should be deleted"
+            ),
             other => panic!("{other:?} does not reach a server"),
         }
     }
@@ -473,7 +480,7 @@ impl History {
     /// Runs without further faults until the state converges.
     fn settle(&mut self) {
         self.server.restart();
-        self.under_way.clear();
+        self.in_flight.clear();
         // Far more plans than any set needs.
         for _ in 0..10_000 {
             let actions = self.plan();
@@ -502,13 +509,13 @@ impl History {
         panic!("the set never converges: {:?}", self.plan());
     }
 
-    fn check_rest(&self) {
-        let none = Version::default();
-        let version = self.versions.last().unwrap_or(&none);
+    fn check_converged(&self) {
+        let empty = Version::default();
+        let version = self.versions.last().unwrap_or(&empty);
         let entries = &version.entries;
         for entry in entries {
             let is_new = !self.server.objects.contains_key(&entry.key);
-            let may_go_on = entries.iter().all(|other| {
+            let is_unblocked = entries.iter().all(|other| {
                 let is_before = match is_new {
                     true => version.is_created_before(other, entry),
                     false => version.is_updated_before(other, entry),
@@ -525,7 +532,7 @@ impl History {
                     && entry.on_immutable == OnImmutable::Fail)
                 // An immutable object may have been adopted or left behind by an earlier version.
                 || (is_foreign && self.server.immutable.contains(&entry.key));
-            if may_go_on && !has_problem {
+            if is_unblocked && !has_problem {
                 assert!(self.is_ready(entry), "{} never became ready", entry.key);
             }
         }
@@ -548,8 +555,11 @@ impl History {
         assert!(self.server.inventory.is_empty());
         for (key, object) in before {
             let is_foreign = object.owner == MemberOwner::Unowned;
-            if is_foreign && !self.has_strangers {
-                assert!(self.server.objects.contains_key(key), "{key} was deleted, but did not belong to the set");
+            if is_foreign && !self.has_third_parties {
+                assert!(
+                    self.server.objects.contains_key(key),
+                    "{key} was deleted, but did not belong to the set"
+                );
             }
         }
         for (key, object) in &self.server.objects {
@@ -561,13 +571,13 @@ impl History {
 fn run(seed: u64) {
     let mut history = History::new(seed);
     // Most histories are small, so that many can run.
-    let size = 1 + match history.chance.below(10) {
-        0 => history.chance.below(MOST_ENTRIES),
-        _ => history.chance.below(8),
+    let size = 1 + match history.rng.below(10) {
+        0 => history.rng.below(MAX_ENTRIES),
+        _ => history.rng.below(8),
     };
     for number in 0..size {
         let key = key(&number.to_string());
-        match history.chance.below(20) {
+        match history.rng.below(20) {
             0 => history
                 .server
                 .add(&number.to_string(), MemberOwner::Unowned),
@@ -575,7 +585,7 @@ fn run(seed: u64) {
             2 => {
                 history.server.immutable.insert(key);
             }
-            3 if history.chance.once_in(4) => {
+            3 if history.rng.once_in(4) => {
                 let rejection = Rejection {
                     kind: RejectionKind::Permanent,
                     message: "no".to_owned(),
@@ -585,25 +595,25 @@ fn run(seed: u64) {
             _ => {}
         }
     }
-    for _ in 0..=history.chance.below(3) {
-        history.renew(size);
-        for _ in 0..history.chance.below(20 + 4 * size) {
+    for _ in 0..=history.rng.below(3) {
+        history.replace_set(size);
+        for _ in 0..history.rng.below(20 + 4 * size) {
             history.step();
         }
-        while !history.under_way.is_empty() {
+        while !history.in_flight.is_empty() {
             history.complete_one();
         }
     }
     history.settle();
-    history.check_rest();
-    if history.chance.once_in(2) {
+    history.check_converged();
+    if history.rng.once_in(2) {
         let before = history.server.objects.clone();
         history.is_deleting = true;
         history.server.rejections.clear();
-        if history.chance.once_in(3) {
+        if history.rng.once_in(3) {
             history.server.policy = TerminationPolicy::WipeOut;
         }
-        for _ in 0..history.chance.below(10 + 2 * size) {
+        for _ in 0..history.rng.below(10 + 2 * size) {
             history.step();
         }
         history.settle();

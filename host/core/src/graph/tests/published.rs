@@ -63,7 +63,7 @@ fn a_diamond_is_reconciled_from_its_top_to_its_bottom() {
 }
 
 #[test]
-fn what_depends_on_an_error_is_not_reconciled() {
+fn dependents_of_a_failed_entry_are_not_reconciled() {
     check(
         &[],
         &["dr1", "error: dr1", "dr2: error"],
@@ -100,7 +100,7 @@ fn one_branch_has_an_error_and_the_other_completes() {
 }
 
 #[test]
-fn one_of_two_dependencies_has_an_error() {
+fn one_failed_dependency_of_two_blocks_the_dependent() {
     check(
         &[],
         &["dr1", "error", "dr2: error dr1"],
@@ -118,10 +118,10 @@ fn one_of_two_dependencies_has_an_error() {
 }
 
 #[test]
-fn a_parent_that_is_not_ready_blocks_what_has_two_parents() {
+fn one_unready_parent_blocks_an_entry_with_two_parents() {
     let mut server = Server::default();
-    let waits = Health::Waiting("is not ready".to_owned());
-    server.healths.insert(key("dr2"), waits);
+    let waiting = Health::Waiting("is not ready".to_owned());
+    server.healths.insert(key("dr2"), waiting);
     expect![[r#"
         observe dr1 dr2 dr3
         record dr1 dr2 dr3
@@ -135,7 +135,7 @@ fn a_parent_that_is_not_ready_blocks_what_has_two_parents() {
 }
 
 #[test]
-fn a_condition_that_is_not_met_deletes_what_depends_on_it() {
+fn an_unmet_condition_deletes_its_dependents() {
     check(
         &["dr1", "dr2: dr1", "deleter: dr2", "deleter2: deleter"],
         &["dr1"],
@@ -216,7 +216,7 @@ fn a_diamond_is_cleaned_up_from_its_bottom_to_its_top() {
 }
 
 #[test]
-fn nothing_is_deleted_before_what_depends_on_it() {
+fn a_member_is_not_deleted_before_its_dependents() {
     check_deletion(
         &["dd1", "dd2: dd1", "dd3: dd2", "error: dd2"],
         &["error"],
@@ -255,7 +255,7 @@ fn a_deletion_waits_until_the_object_is_gone() {
 const WAVES: [&str; 5] = ["w0", "w1: w0", "w2: w1", "w3: w2", "w4: w3"];
 
 #[test]
-fn waves_that_are_all_pruned_go_from_the_last_to_the_first() {
+fn fully_pruned_waves_are_deleted_in_reverse_order() {
     let mut before = WAVES.to_vec();
     before.push("other");
     check(
@@ -284,7 +284,7 @@ fn waves_that_are_all_pruned_go_from_the_last_to_the_first() {
 }
 
 #[test]
-fn waves_that_are_pruned_in_part_keep_their_order() {
+fn partly_pruned_waves_keep_their_order() {
     check(
         &WAVES,
         &["w0", "w2: w0"],
@@ -305,7 +305,7 @@ fn waves_that_are_pruned_in_part_keep_their_order() {
 }
 
 #[test]
-fn what_is_pruned_is_pruned_last() {
+fn pruning_runs_after_all_writes() {
     check(
         &["w0", "old"],
         &["w0", "w1: w0", "w2: w1"],

@@ -83,7 +83,7 @@ pub(super) struct Server {
     pub(super) parallel: usize,
     /// The content of entries. Unlisted entries have the content 1.
     pub(super) contents: BTreeMap<MemberKey, u64>,
-    pub(super) numbers: u64,
+    pub(super) last_id: u64,
 }
 
 impl Default for Server {
@@ -99,20 +99,20 @@ impl Default for Server {
             version: 1,
             pruning: Pruning::UpTo {
                 percent: 50,
-                from: 5,
+                threshold: 5,
             },
             policy: TerminationPolicy::Delete,
             parallel: 100,
             contents: BTreeMap::new(),
-            numbers: 0,
+            last_id: 0,
         }
     }
 }
 
 impl Server {
-    fn number(&mut self) -> String {
-        self.numbers += 1;
-        self.numbers.to_string()
+    fn next_id(&mut self) -> String {
+        self.last_id += 1;
+        self.last_id.to_string()
     }
 
     pub(super) fn content_of(&self, key: &MemberKey) -> u64 {
@@ -121,7 +121,7 @@ impl Server {
 
     /// Adds an object that a third party created.
     pub(super) fn add(&mut self, name: &str, owner: MemberOwner) {
-        let uid = self.number();
+        let uid = self.next_id();
         let object = Object {
             uid,
             owner,
@@ -173,7 +173,7 @@ impl Server {
         before.found = found;
     }
 
-    fn answer(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
+    fn respond(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
         self.read(key);
         let observation = self.observations.entry(key.clone()).or_default();
         observation.rejection = rejection;
@@ -199,9 +199,9 @@ impl Server {
     /// Executes an action. A rejected one changes nothing.
     pub(super) fn execute(&mut self, action: &Action, entries: &[Entry]) {
         match action {
-            Action::Observe(key) => self.answer(key, None),
+            Action::Observe(key) => self.respond(key, None),
             Action::Record(key, facts) => {
-                let nonce = format!("nonce {}", self.number());
+                let nonce = format!("nonce {}", self.next_id());
                 let member = self.inventory.entry(key.clone()).or_insert_with(|| Member {
                     facts: facts.clone(),
                     removed_in: None,
@@ -236,13 +236,13 @@ impl Server {
                 if rejection.is_none() {
                     self.apply(&key, uid.as_ref());
                 }
-                self.answer(&key, rejection);
+                self.respond(&key, rejection);
             }
             Action::Mark(key, uid) => {
                 if let Some(object) = self.with_uid(key, uid) {
                     object.is_marked = true;
                 }
-                self.answer(key, None);
+                self.respond(key, None);
             }
             Action::Delete(key, uid) => {
                 let rejection = self.rejections.get(key).cloned();
@@ -252,13 +252,13 @@ impl Server {
                 if rejection.is_none() && self.with_uid(key, uid).is_some_and(is_ours) {
                     self.objects.remove(key);
                 }
-                self.answer(key, rejection);
+                self.respond(key, rejection);
             }
             Action::Release(key, uid) => {
                 if let Some(object) = self.with_uid(key, uid) {
                     object.owner = MemberOwner::Unowned;
                 }
-                self.answer(key, None);
+                self.respond(key, None);
             }
         }
     }
@@ -274,7 +274,7 @@ impl Server {
         if found != uid {
             return;
         }
-        let uid = found.cloned().unwrap_or_else(|| self.number());
+        let uid = found.cloned().unwrap_or_else(|| self.next_id());
         let nonce = self.inventory[key].nonce.clone();
         let health = self.healths.get(key).cloned();
         let object = Object {
@@ -295,7 +295,7 @@ impl Server {
         loop {
             let plan = self.plan(graph);
             if plan.actions.is_empty() {
-                return text + &self.end(graph, &plan);
+                return text + &self.final_state(graph, &plan);
             }
             text += &line(&plan.actions, graph.entries());
             for action in &plan.actions {
@@ -304,7 +304,7 @@ impl Server {
         }
     }
 
-    fn end(&self, graph: &Graph, plan: &Plan) -> String {
+    fn final_state(&self, graph: &Graph, plan: &Plan) -> String {
         let mut text = match plan.state {
             SetState::Unconfirmed { pruned, members } => {
                 format!("prunes {pruned} of {members} after a confirmation\n")
@@ -390,7 +390,7 @@ fn removal_line(key: &MemberKey, state: &RemovalState) -> String {
 
 /// Formats actions as one line, such as `observe a b; create c`.
 fn line(actions: &[Action], entries: &[Entry]) -> String {
-    let mut words: Vec<(&str, Vec<&str>)> = Vec::new();
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for action in actions {
         let (verb, key) = match action {
             Action::Observe(key) => ("observe", key),
@@ -404,14 +404,14 @@ fn line(actions: &[Action], entries: &[Entry]) -> String {
             Action::Delete(key, _) => ("delete", key),
             Action::Release(key, _) => ("release", key),
         };
-        match words.last_mut() {
+        match groups.last_mut() {
             Some((last, names)) if *last == verb => names.push(name_of(key)),
-            _ => words.push((verb, vec![name_of(key)])),
+            _ => groups.push((verb, vec![name_of(key)])),
         }
     }
-    let words: Vec<String> = words
+    let groups: Vec<String> = groups
         .iter()
         .map(|(verb, names)| format!("{verb} {}", names.join(" ")))
         .collect();
-    words.join("; ") + "\n"
+    groups.join("; ") + "\n"
 }

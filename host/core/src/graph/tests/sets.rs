@@ -13,13 +13,16 @@ use crate::graph::plan::{Pruning, SetState};
 use crate::graph::{Graph, MAX_DEPENDENCIES};
 use crate::time::Timestamp;
 
-#[expect(clippy::needless_pass_by_value, reason = "callers pass `expect!` values")]
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "callers pass `expect!` values"
+)]
 #[track_caller]
 fn check(actual: String, expected: Expect) {
     expected.assert_eq(&actual);
 }
 
-fn with(entries: Vec<Entry>) -> Graph {
+fn graph_of(entries: Vec<Entry>) -> Graph {
     Graph::new(entries, &Orders::default()).unwrap()
 }
 
@@ -38,21 +41,21 @@ fn rejection(kind: RejectionKind) -> Rejection {
 // ---- Graph ----
 
 #[test]
-fn entries_that_form_no_graph_are_refused() {
+fn an_invalid_graph_is_rejected() {
     let check = |entries: &[&str], orders: &Orders, expected: Expect| {
         let entries = entries.iter().map(|text| entry(text)).collect();
         let error = Graph::new(entries, orders).unwrap_err();
         expected.assert_eq(&error.to_string());
     };
-    let none = Orders::default();
+    let no_orders = Orders::default();
     check(
         &["a: b", "b: a"],
-        &none,
+        &no_orders,
         expect![[r#"entries depend on one another in a cycle: "a" → "b" → "a""#]],
     );
     check(
         &["a: c"],
-        &none,
+        &no_orders,
         expect![[r#""a" depends on "c", but no entry has that name"#]],
     );
     let order = |terminate: &[&str]| Orders {
@@ -92,7 +95,7 @@ fn two_entries_for_one_member_are_refused() {
 }
 
 #[test]
-fn an_order_cannot_make_more_dependencies_than_memory_allows() {
+fn an_order_cannot_exceed_the_dependency_limit() {
     let side = 1 + MAX_DEPENDENCIES.isqrt();
     let names: Vec<String> = (0..2 * side).map(|number| number.to_string()).collect();
     let entries = names.iter().map(|name| entry(name)).collect();
@@ -122,7 +125,7 @@ fn an_empty_set_is_ready() {
 // ---- Creation ----
 
 #[test]
-fn members_are_created_after_what_they_depend_on() {
+fn members_are_created_after_their_dependencies() {
     let graph = graph(&["web: db cache", "db", "cache", "ingress: web"]);
     let mut server = Server::default();
     check(
@@ -155,7 +158,7 @@ fn members_are_created_after_what_they_depend_on() {
 }
 
 #[test]
-fn no_more_actions_than_allowed_run_side_by_side() {
+fn concurrent_actions_stay_within_the_limit() {
     let mut server = Server {
         parallel: 2,
         ..Server::default()
@@ -213,10 +216,10 @@ fn without_dependencies() -> Vec<Entry> {
 }
 
 #[test]
-fn definitions_and_namespaces_come_before_what_needs_them() {
+fn definitions_and_namespaces_are_created_before_their_objects() {
     let mut server = Server::default();
     check(
-        server.run(&with(without_dependencies())),
+        server.run(&graph_of(without_dependencies())),
         expect![[r#"
         observe widget config shop widgets
         record widget config shop widgets
@@ -243,10 +246,10 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
     let mut entries = without_dependencies();
     let widget = entries[0].key.clone();
     let mut server = Server::default();
-    server.run(&with(entries.clone()));
+    server.run(&graph_of(entries.clone()));
     server.observations.get_mut(&widget).unwrap().found = Found::NoKind;
     check(
-        server.run(&with(entries.clone())),
+        server.run(&graph_of(entries.clone())),
         expect![[r#"
             progressing
               widget: waiting: the API server does not serve the kind of Widget.shop.example other/widget yet
@@ -254,7 +257,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
     );
     entries.pop();
     check(
-        server.run(&with(entries.clone())),
+        server.run(&graph_of(entries.clone())),
         expect![[r#"
             remove widgets
             failed
@@ -266,7 +269,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
     server.version = 2;
     entries.remove(0);
     check(
-        server.run(&with(entries)),
+        server.run(&graph_of(entries)),
         expect![[r#"
         remove widget; mark widgets
         delete widgets
@@ -278,7 +281,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
 }
 
 #[test]
-fn a_failure_stops_only_what_depends_on_it() {
+fn a_failure_blocks_only_its_dependents() {
     let graph = graph(&["db", "web: db", "cache", "ingress: web", "job: cache"]);
     let mut server = Server::default();
     server
@@ -314,7 +317,7 @@ fn a_failure_stops_only_what_depends_on_it() {
 }
 
 #[test]
-fn a_write_is_retried_at_its_time() {
+fn a_rejected_write_is_retried_at_its_retry_time() {
     let graph = graph(&["a"]);
     let mut server = Server::default();
     let at = Timestamp::from_millis(5_000);
@@ -347,12 +350,12 @@ fn a_write_is_retried_at_its_time() {
 // ---- Readiness ----
 
 #[test]
-fn a_wait_names_what_it_waits_for_and_ends_at_its_timeout() {
+fn a_wait_reports_its_reason_and_fails_at_the_timeout() {
     let slow = Entry {
         timeout: Some(Duration::from_secs(60)),
         ..entry("db")
     };
-    let graph = with(vec![slow, entry("web: db")]);
+    let graph = graph_of(vec![slow, entry("web: db")]);
     let mut server = Server::default();
     let waiting = Health::Waiting("1 of 3 replicas are ready".to_owned());
     server.healths.insert(key("db"), waiting.clone());
@@ -429,7 +432,7 @@ fn a_failed_member_is_distinguished_from_a_progressing_one() {
 // ---- Updates ----
 
 #[test]
-fn only_what_differs_is_written() {
+fn only_changed_entries_are_written() {
     let graph = graph(&["db", "web: db", "cache"]);
     let mut server = Server::default();
     server.run(&graph);
@@ -562,7 +565,7 @@ fn a_member_that_is_being_deleted_is_created_again_when_it_is_gone() {
 }
 
 #[test]
-fn labels_that_were_taken_off_are_put_back() {
+fn removed_labels_are_restored() {
     let graph = graph(&["a"]);
     let mut server = Server::default();
     server.run(&graph);
@@ -584,7 +587,7 @@ fn an_immutable_field_is_changed_by_recreation_only_if_the_entry_allows_it() {
         on_immutable: OnImmutable::Recreate,
         ..entry(name)
     };
-    let graph = with(vec![entry("job"), recreate("batch"), entry("web: batch")]);
+    let graph = graph_of(vec![entry("job"), recreate("batch"), entry("web: batch")]);
     server.run(&graph);
     for name in ["job", "batch"] {
         server.change(name);
@@ -620,7 +623,7 @@ fn existing_objects_are_treated_according_to_their_entries() {
         on_existing,
         ..entry(name)
     };
-    let graph = with(vec![
+    let graph = graph_of(vec![
         entry("refused"),
         existing("adopted", OnExisting::Adopt),
         existing("left", OnExisting::CreateOnly),
@@ -672,12 +675,12 @@ fn existing_objects_are_treated_according_to_their_entries() {
         complete
     "#]],
     );
-    let left: Vec<&str> = server.objects.keys().map(super::server::name_of).collect();
-    assert_eq!(left, ["foreign", "left", "lost", "refused"]);
+    let remaining: Vec<&str> = server.objects.keys().map(super::server::name_of).collect();
+    assert_eq!(remaining, ["foreign", "left", "lost", "refused"]);
 }
 
 #[test]
-fn a_backup_that_gives_members_new_uids_is_recognised() {
+fn members_restored_from_a_backup_with_new_uids_are_recognized() {
     let graph = graph(&["a"]);
     let mut server = Server::default();
     server.run(&graph);
@@ -812,7 +815,7 @@ fn a_member_that_gets_an_entry_again_loses_its_mark() {
 }
 
 #[test]
-fn a_canary_leaves_what_it_would_delete_and_is_ready() {
+fn a_canary_becomes_ready_without_pruning() {
     let mut server = Server::default();
     server.run(&graph(&["a", "b"]));
     server.version = 2;
@@ -868,19 +871,19 @@ fn members_that_an_earlier_version_removed_are_deleted_first() {
 
 #[test]
 fn members_are_kept_according_to_their_entries_and_the_policy() {
-    let kept = |name: &str, on_delete| Entry {
+    let with_on_delete = |name: &str, on_delete| Entry {
         on_delete,
         ..entry(name)
     };
     let entries = || {
         vec![
             entry("web"),
-            kept("config", OnDelete::Retain),
-            kept("backup", OnDelete::OnlyUnderWipeOut),
+            with_on_delete("config", OnDelete::Retain),
+            with_on_delete("backup", OnDelete::OnlyUnderWipeOut),
         ]
     };
     let mut server = Server::default();
-    server.run(&with(entries()));
+    server.run(&graph_of(entries()));
     check(
         server.delete(),
         expect![[r#"
@@ -889,13 +892,13 @@ fn members_are_kept_according_to_their_entries_and_the_policy() {
         complete
     "#]],
     );
-    let left: Vec<&str> = server.objects.keys().map(super::server::name_of).collect();
-    assert_eq!(left, ["backup", "config"]);
+    let remaining: Vec<&str> = server.objects.keys().map(super::server::name_of).collect();
+    assert_eq!(remaining, ["backup", "config"]);
     let mut server = Server {
         policy: TerminationPolicy::WipeOut,
         ..Server::default()
     };
-    server.run(&with(entries()));
+    server.run(&graph_of(entries()));
     check(
         server.delete(),
         expect![[r#"
@@ -908,7 +911,7 @@ fn members_are_kept_according_to_their_entries_and_the_policy() {
         policy: TerminationPolicy::DoNotTerminate,
         ..Server::default()
     };
-    server.run(&with(entries()));
+    server.run(&graph_of(entries()));
     check(
         server.delete(),
         expect![[r#"
@@ -989,7 +992,7 @@ fn an_object_that_took_the_name_of_a_member_is_left_alone() {
 }
 
 #[test]
-fn members_of_an_unknown_wave_go_last() {
+fn members_of_an_unknown_wave_are_deleted_last() {
     let mut server = Server::default();
     server.run(&graph(&["db", "web: db"]));
     let member = server.inventory.get_mut(&key("web")).unwrap();

@@ -10,7 +10,7 @@ use crate::machine::command::{APPROVED, Command, Requester, Verb};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{MAX_COMMANDS, NodeState, State, push_bounded};
 
-const CANNOT_CALL_OFF: &str = "requests that may be sent only once are in flight";
+const CANNOT_CANCEL: &str = "requests that may be sent only once are in flight";
 
 impl<'m> Engine<'m> {
     pub(super) fn command(&mut self, command: Command) {
@@ -24,37 +24,37 @@ impl<'m> Engine<'m> {
         }
         self.is_dirty = true;
         push_bounded(&mut self.state.commands, uid.clone(), MAX_COMMANDS);
-        let at = self.notices.len();
+        let position = self.notices.len();
         let notice = match self.execute_command(&requester, verb) {
             Ok(()) => Notice::CommandDone { uid },
-            Err(why) => Notice::CommandRefused { uid, why },
+            Err(reason) => Notice::CommandRefused { uid, reason },
         };
-        self.notices.insert(at, notice);
+        self.notices.insert(position, notice);
     }
 
     fn execute_command(&mut self, requester: &Requester, verb: Verb) -> Result<(), String> {
         let phase = self.machine.phase(&self.state.phase);
         let kind = phase.map(|phase| &phase.kind);
         let is_active = matches!(kind, Some(PhaseKind::Active { .. }));
-        let is_under_way = is_active && !self.state.is_halted;
+        let is_in_progress = is_active && !self.state.is_halted;
         match verb {
             Verb::Approve if self.is_awaited(APPROVED) => {
                 let Requester { name, is_verified } = requester;
                 let data = Document::of(&json!({"by": name, "verified": is_verified}));
-                self.signalled(Signal {
+                self.on_signal(Signal {
                     name: APPROVED.to_owned(),
                     data: Some(data.map_err(|error| error.to_string())?),
                 });
                 Ok(())
             }
             Verb::Approve => Err("nothing waits for an approval".to_owned()),
-            Verb::Cancel if is_under_way => {
+            Verb::Cancel if is_in_progress => {
                 self.state.interrupt = Some(format!("canceled by {requester}"));
                 self.settle();
                 Ok(())
             }
             Verb::Cancel => Err("nothing is in progress".to_owned()),
-            Verb::Resume(_) if is_under_way => {
+            Verb::Resume(_) if is_in_progress => {
                 Err(format!("the phase {:?} is in progress", self.state.phase))
             }
             Verb::Resume(from) => {
@@ -76,7 +76,7 @@ impl<'m> Engine<'m> {
             }
             Verb::Restart => self.restart(),
             Verb::Signal(signal) => {
-                self.signalled(signal);
+                self.on_signal(signal);
                 Ok(())
             }
             Verb::Skip { node, reason } => {
@@ -97,16 +97,16 @@ impl<'m> Engine<'m> {
             }
         };
         if self.state.root().is_some_and(NodeState::is_sent) {
-            return Err(CANNOT_CALL_OFF.to_owned());
+            return Err(CANNOT_CANCEL.to_owned());
         }
-        self.in_tree(|engine, _, root| engine.cancel_node(root, None));
+        self.with_tree(|engine, _, root| engine.cancel_node(root, None));
         if self.start_phase(&restart_phase) {
             self.settle();
         }
         Ok(())
     }
 
-    fn skip(&mut self, path: &str, why: String) -> Result<(), String> {
+    fn skip(&mut self, path: &str, reason: String) -> Result<(), String> {
         let now = self.now;
         let phase = path.split('/').next().unwrap_or_default();
         let is_current = phase == self.state.phase;
@@ -129,17 +129,17 @@ impl<'m> Engine<'m> {
             return Err(format!("{path:?} is done"));
         }
         if state.is_sent() {
-            return Err(CANNOT_CALL_OFF.to_owned());
+            return Err(CANNOT_CANCEL.to_owned());
         }
-        let mut taken = std::mem::take(state);
-        self.cancel_node(&mut taken, None);
-        taken.clear_failure();
-        taken.done = true;
-        taken.end_time = Some(now);
-        taken.skipped = Some(why);
-        self.step_ended(path, taken.start_time, None);
+        let mut node = std::mem::take(state);
+        self.cancel_node(&mut node, None);
+        node.clear_failure();
+        node.done = true;
+        node.end_time = Some(now);
+        node.skipped = Some(reason);
+        self.step_ended(path, node.start_time, None);
         if let Some(state) = State::node_mut(&mut self.state.nodes, path) {
-            *state = taken;
+            *state = node;
         }
         if let Some((tree, root)) = tree.zip(self.state.nodes.get_mut(phase)) {
             root.derive(tree, now);

@@ -8,11 +8,11 @@ use crate::machine::state::{Execution, MAX_HISTORY, NodeState, Turn, push_bounde
 use crate::machine::tree::{Node, NodeKind, RecoverFrom};
 
 impl<'m> Engine<'m> {
-    /// Adds finished flows to the history. If `why` is set, also adds unfinished flows as interrupted for that reason.
-    pub(super) fn record(&mut self, node: &Node, state: &mut NodeState, why: Option<&str>) {
+    /// Adds finished flows to the history. If `reason` is set, also adds unfinished flows as interrupted for that reason.
+    pub(super) fn record(&mut self, node: &Node, state: &mut NodeState, reason: Option<&str>) {
         for child in node.children() {
             if let Some(state) = state.children.get_mut(&child.name) {
-                self.record(child, state, why);
+                self.record(child, state, reason);
             }
         }
         let NodeKind::Flow(flow) = &node.kind else {
@@ -21,13 +21,18 @@ impl<'m> Engine<'m> {
         let Some(started) = state.start_time else {
             return;
         };
-        if state.is_recorded || !(state.is_over() || why.is_some()) {
+        if state.is_recorded || !(state.is_finished() || reason.is_some()) {
             return;
         }
         state.is_recorded = true;
         let error = match state.has_succeeded() {
             true => None,
-            false => Some(state.error().or(why.map(str::to_owned)).unwrap_or_default()),
+            false => Some(
+                state
+                    .error()
+                    .or(reason.map(str::to_owned))
+                    .unwrap_or_default(),
+            ),
         };
         self.notices.push(match &error {
             None => Notice::FlowCompleted {

@@ -1,17 +1,17 @@
 //! Transitions between phases.
 
 use super::Engine;
-use super::turns::{LeafInputs, Place};
+use super::leaves::{LeafInputs, NodePosition};
 use crate::machine::action::{Action, Notice};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{NodeError, NodeState, Turn};
 use crate::machine::tree::{Node, WhenUnfinished};
 
 /// The reason for leaving a phase.
-enum Leaving {
+enum ExitReason {
     Done,
     /// A handler named the next phase, or a check passed.
-    Elsewhere,
+    Redirected,
     Failed(String),
 }
 
@@ -40,7 +40,7 @@ impl<'m> Engine<'m> {
                     root.derive(tree, now);
                     self.record(tree, &mut root, None);
                 }
-                None if root.is_over() => {}
+                None if root.is_finished() => {}
                 None => {
                     root.start_time = Some(now);
                     root.fail_permanently(NodeError::new("no handler"), now);
@@ -56,9 +56,9 @@ impl<'m> Engine<'m> {
                 }
             } else if !root.has_succeeded() {
                 let is_broken = tree.is_some_and(|tree| {
-                    let place = Place::root(tree, root.visit);
-                    let mut carry = LeafInputs::of(&self.state.args);
-                    self.advance(tree, &mut root, &place, &mut carry)
+                    let position = NodePosition::root(tree, root.visit);
+                    let mut inputs = LeafInputs::of(&self.state.args);
+                    self.advance(tree, &mut root, &position, &mut inputs)
                 });
                 self.state.nodes.insert(phase.name.clone(), root);
                 if is_broken {
@@ -66,27 +66,27 @@ impl<'m> Engine<'m> {
                 }
                 return;
             }
-            let (to, leaving) = match (self.state.next.take(), self.state.interrupt.take()) {
-                (Some(next), _) => (Some(next), Leaving::Elsewhere),
-                (None, Some(why)) => (on_error.clone(), Leaving::Failed(why)),
+            let (to, exit) = match (self.state.next.take(), self.state.interrupt.take()) {
+                (Some(next), _) => (Some(next), ExitReason::Redirected),
+                (None, Some(reason)) => (on_error.clone(), ExitReason::Failed(reason)),
                 (None, None) if root.fatal => (
                     on_error.clone(),
-                    Leaving::Failed(root.error().unwrap_or_default()),
+                    ExitReason::Failed(root.error().unwrap_or_default()),
                 ),
-                (None, None) => (on_done.clone(), Leaving::Done),
+                (None, None) => (on_done.clone(), ExitReason::Done),
             };
             self.state.nodes.insert(phase.name.clone(), root);
-            if !self.leave(to, &leaving) {
+            if !self.leave(to, &exit) {
                 return;
             }
         }
     }
 
     /// Leaves the current phase. Returns whether the machine entered another phase with work to do.
-    fn leave(&mut self, to: Option<String>, leaving: &Leaving) -> bool {
+    fn leave(&mut self, to: Option<String>, exit: &ExitReason) -> bool {
         self.is_dirty = true;
         let from = self.state.phase.clone();
-        let is_done = matches!(leaving, Leaving::Done);
+        let is_done = matches!(exit, ExitReason::Done);
         let to = match self.state.then.take() {
             Some(then) if is_done => Some(then),
             then => {
@@ -94,30 +94,30 @@ impl<'m> Engine<'m> {
                 to
             }
         };
-        let why = match leaving {
-            Leaving::Done => None,
-            Leaving::Elsewhere => Some("another phase was named".to_owned()),
-            Leaving::Failed(why) => Some(why.clone()),
+        let reason = match exit {
+            ExitReason::Done => None,
+            ExitReason::Redirected => Some("another phase was named".to_owned()),
+            ExitReason::Failed(reason) => Some(reason.clone()),
         };
-        if let Some(why) = why {
-            self.in_tree(|engine, tree, root| engine.record(tree, root, Some(&why)));
+        if let Some(reason) = reason {
+            self.with_tree(|engine, tree, root| engine.record(tree, root, Some(&reason)));
         }
-        if let Leaving::Failed(_) = leaving {
+        if let ExitReason::Failed(_) = exit {
             if let Some(other) = self.state.unfinished.replace(from.clone())
                 && other != from
             {
-                self.forget(&other);
+                self.clear_working_data(&other);
             }
         } else if let Some(tree) = self.tree(&from) {
             if let Some(root) = self.state.nodes.get(&from) {
-                let mut carry = LeafInputs::of(&self.state.args);
-                carry.add(tree, root, "");
-                self.state.args = carry.args;
+                let mut inputs = LeafInputs::of(&self.state.args);
+                inputs.add(tree, root, "");
+                self.state.args = inputs.args;
             }
             if self.state.unfinished.as_ref() == Some(&from) {
                 self.state.unfinished = None;
             }
-            self.forget(&from);
+            self.clear_working_data(&from);
         }
         let Some(to) = to else {
             self.state.is_halted = true;
@@ -142,7 +142,7 @@ impl<'m> Engine<'m> {
                     return self.go_to(&unfinished);
                 }
                 WhenUnfinished::Cancel => {
-                    self.forget(&unfinished);
+                    self.clear_working_data(&unfinished);
                     self.state.unfinished = None;
                 }
                 WhenUnfinished::Refuse => {
@@ -183,8 +183,8 @@ impl<'m> Engine<'m> {
         self.state.interrupt = None;
         self.state.next = None;
         self.state.checking = None;
-        self.moves += 1;
-        if self.moves > self.machine.phases.len() + 1 {
+        self.transitions += 1;
+        if self.transitions > self.machine.phases.len() + 1 {
             let phase = to.to_owned();
             self.notices.push(Notice::PhasesInCircle { phase });
             self.state.is_halted = true;
@@ -204,7 +204,7 @@ impl<'m> Engine<'m> {
             }
             Some(PhaseKind::Terminal) => {
                 if let Some(unfinished) = self.state.unfinished.take() {
-                    self.forget(&unfinished);
+                    self.clear_working_data(&unfinished);
                 }
                 self.state.then = None;
                 self.state.signals.clear();
@@ -219,9 +219,9 @@ impl<'m> Engine<'m> {
     }
 
     /// Clears the working data of a finished phase. Keeps only the fields that a person may want to inspect.
-    pub(super) fn forget(&mut self, phase: &str) {
+    pub(super) fn clear_working_data(&mut self, phase: &str) {
         if let Some(root) = self.state.nodes.get_mut(phase) {
-            root.each_mut(&mut |node| {
+            root.for_each_mut(&mut |node| {
                 node.leaf.data = None;
                 node.leaf.output = None;
                 node.leaf.args = Vec::new();
@@ -240,12 +240,12 @@ impl<'m> Engine<'m> {
         if index < checks.len() {
             let token = self.next_token();
             self.state.checking = Some((token, index));
-            self.begun.push(Action::Check { token, index });
+            self.started.push(Action::Check { token, index });
         }
     }
 
-    pub(super) fn checked(&mut self, token: u64, passed: bool) {
-        let Some((_, index)) = self.state.checking.filter(|(of, _)| *of == token) else {
+    pub(super) fn on_checked(&mut self, token: u64, passed: bool) {
+        let Some((_, index)) = self.state.checking.filter(|(pending, _)| *pending == token) else {
             return;
         };
         if !passed {

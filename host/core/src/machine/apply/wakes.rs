@@ -1,7 +1,7 @@
 //! Handles events other than handler results, such as an observed object, a timer, or recovery after a crash.
 
 use super::Engine;
-use super::turns::joined;
+use super::leaves::join_path;
 use crate::handler::{Cause, Signal};
 use crate::machine::action::Notice;
 use crate::machine::phase::PhaseKind;
@@ -9,10 +9,10 @@ use crate::machine::state::{MAX_SIGNALS, NodeError, NodeState, Seen, State, Turn
 use crate::machine::tree::Node;
 
 impl<'m> Engine<'m> {
-    pub(super) fn observed(&mut self, is_changed: bool, is_cancelled: bool) {
-        let is_newly_marked = is_cancelled && !self.state.is_marked;
-        if is_cancelled != self.state.is_marked {
-            self.state.is_marked = is_cancelled;
+    pub(super) fn on_observed(&mut self, is_changed: bool, is_canceled: bool) {
+        let is_newly_marked = is_canceled && !self.state.is_marked;
+        if is_canceled != self.state.is_marked {
+            self.state.is_marked = is_canceled;
             self.is_dirty = true;
         }
         if self.state.phase.is_empty() {
@@ -27,18 +27,18 @@ impl<'m> Engine<'m> {
             PhaseKind::Stable(_) => self.check(0),
             PhaseKind::Active { .. } => {
                 if is_newly_marked && !self.state.is_halted {
-                    let why = "the object is marked as canceled".to_owned();
-                    self.state.interrupt.get_or_insert(why);
+                    let reason = "the object is marked as canceled".to_owned();
+                    self.state.interrupt.get_or_insert(reason);
                 }
                 if is_changed {
-                    self.in_tree(|_, _, root| root.each_mut(&mut wake_on_change));
+                    self.with_tree(|_, _, root| root.for_each_mut(&mut wake_on_change));
                 }
                 self.settle();
             }
         }
     }
 
-    pub(super) fn recovered(&mut self) {
+    pub(super) fn on_recovered(&mut self) {
         let phase = self.state.phase.clone();
         if let Some(mut root) = self.state.nodes.remove(&phase) {
             self.recover(&mut root, &phase);
@@ -62,11 +62,11 @@ impl<'m> Engine<'m> {
             }
         }
         for (name, child) in &mut state.children {
-            self.recover(child, &joined(path, name));
+            self.recover(child, &join_path(path, name));
         }
     }
 
-    pub(super) fn sending(&mut self, token: u64) {
+    pub(super) fn on_sending(&mut self, token: u64) {
         let Some(running) = self.running(token) else {
             return;
         };
@@ -79,7 +79,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    pub(super) fn renewed(&mut self, token: u64) {
+    pub(super) fn on_renewed(&mut self, token: u64) {
         let Some(running) = self.running(token) else {
             return;
         };
@@ -95,13 +95,13 @@ impl<'m> Engine<'m> {
         if self.state.is_halted {
             return;
         }
-        self.in_tree(|engine, tree, root| engine.pass_time(tree, root, &tree.name));
+        self.with_tree(|engine, tree, root| engine.fire_timers(tree, root, &tree.name));
         self.settle();
     }
 
     /// Fails nodes that have timed out, and marks leaves that are due as ready.
-    fn pass_time(&mut self, node: &Node, state: &mut NodeState, path: &str) {
-        if state.is_over() {
+    fn fire_timers(&mut self, node: &Node, state: &mut NodeState, path: &str) {
+        if state.is_finished() {
             return;
         }
         if let Some((start, timeout)) = state.start_time.zip(node.timeout)
@@ -135,15 +135,15 @@ impl<'m> Engine<'m> {
         }
         for child in node.children() {
             if let Some(state) = state.children.get_mut(&child.name) {
-                self.pass_time(child, state, &joined(path, &child.name));
+                self.fire_timers(child, state, &join_path(path, &child.name));
             }
         }
     }
 
-    pub(super) fn changed(&mut self, seen: &Seen) {
+    pub(super) fn on_changed(&mut self, seen: &Seen) {
         let key = &seen.object;
-        self.in_tree(|_, _, root| {
-            root.each_mut(&mut |node| {
+        self.with_tree(|_, _, root| {
+            root.for_each_mut(&mut |node| {
                 if let Turn::Waiting { objects, .. } = &node.leaf.turn
                     && objects.contains(key)
                     && node.leaf.seen(key) != Some(&seen.version)
@@ -157,7 +157,7 @@ impl<'m> Engine<'m> {
         // Persist the change even for a leaf that cannot be entered yet.
         if let Some(root) = self.state.root() {
             let is_dirty = &mut self.is_dirty;
-            root.each(&mut |node| {
+            root.for_each(&mut |node| {
                 *is_dirty |= matches!(node.leaf.turn, Turn::Ready(Cause::Changed(_)));
             });
         }
@@ -167,17 +167,17 @@ impl<'m> Engine<'m> {
     pub(super) fn is_awaited(&self, name: &str) -> bool {
         let mut is_awaited = false;
         if let Some(root) = self.state.root() {
-            root.each(&mut |node| {
+            root.for_each(&mut |node| {
                 is_awaited |= matches!(&node.leaf.turn, Turn::Waiting { signals, .. } if signals.iter().any(|signal| signal == name));
             });
         }
         is_awaited
     }
 
-    pub(super) fn signalled(&mut self, signal: Signal) {
+    pub(super) fn on_signal(&mut self, signal: Signal) {
         let mut is_delivered = false;
-        self.in_tree(|_, _, root| {
-            root.each_mut(&mut |node| {
+        self.with_tree(|_, _, root| {
+            root.for_each_mut(&mut |node| {
                 if let Turn::Waiting { signals, .. } = &node.leaf.turn
                     && signals.contains(&signal.name)
                 {

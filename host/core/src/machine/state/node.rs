@@ -93,15 +93,20 @@ mod errors {
         Many(Vec<NodeError>),
     }
 
-    pub fn serialize<S: Serializer>(errors: &[NodeError], to: S) -> Result<S::Ok, S::Error> {
+    pub fn serialize<S: Serializer>(
+        errors: &[NodeError],
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
         match errors {
-            [error] => error.serialize(to),
-            errors => errors.serialize(to),
+            [error] => error.serialize(serializer),
+            errors => errors.serialize(serializer),
         }
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<NodeError>, D::Error> {
-        Ok(match Stored::deserialize(from)? {
+    pub fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Vec<NodeError>, D::Error> {
+        Ok(match Stored::deserialize(deserializer)? {
             Stored::One(error) => vec![error],
             Stored::Many(errors) => errors,
         })
@@ -152,7 +157,7 @@ impl NodeError {
 impl NodeState {
     /// Returns whether the node is done or has failed permanently.
     #[must_use]
-    pub fn is_over(&self) -> bool {
+    pub fn is_finished(&self) -> bool {
         self.done || self.fatal
     }
 
@@ -187,18 +192,18 @@ impl NodeState {
     }
 
     /// Visits this node and all its descendants.
-    pub fn each<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
+    pub fn for_each<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);
         for child in self.children.values() {
-            child.each(visit);
+            child.for_each(visit);
         }
     }
 
     /// Like [`for_each`](Self::for_each), but with mutable access.
-    pub(in crate::machine) fn each_mut(&mut self, change: &mut impl FnMut(&mut Self)) {
+    pub(in crate::machine) fn for_each_mut(&mut self, change: &mut impl FnMut(&mut Self)) {
         change(self);
         for child in self.children.values_mut() {
-            child.each_mut(change);
+            child.for_each_mut(change);
         }
     }
 
@@ -223,13 +228,13 @@ impl NodeState {
 
     /// Marks the node as failed permanently because the outcome of its requests is unknown.
     pub(in crate::machine) fn fail_with_unknown_outcome(&mut self, now: Timestamp) {
-        const LOST: &str = "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume";
+        const MESSAGE: &str = "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume";
         self.leaf.is_unknown = true;
-        self.fail_permanently(NodeError::new(LOST), now);
+        self.fail_permanently(NodeError::new(MESSAGE), now);
     }
 
     /// Returns the state of earlier entries that the handler receives.
-    pub(in crate::machine) fn last(&self) -> HandlerState {
+    pub(in crate::machine) fn handler_state(&self) -> HandlerState {
         HandlerState {
             start_time: self.start_time,
             end_time: self.end_time,
@@ -274,7 +279,7 @@ impl NodeState {
         self.failed = !errors.is_empty();
         self.fatal = fatal;
         self.errors = errors;
-        self.end_time = match self.is_over() {
+        self.end_time = match self.is_finished() {
             true => self.end_time.or(Some(now)),
             false => None,
         };
@@ -282,7 +287,7 @@ impl NodeState {
 
     /// Returns the earliest timer or timeout of this node and its descendants.
     pub(in crate::machine) fn deadline(&self, node: &Node) -> Option<Timestamp> {
-        if self.is_over() {
+        if self.is_finished() {
             return None;
         }
         let turn = match &self.leaf.turn {
@@ -293,11 +298,11 @@ impl NodeState {
         let timeout = node
             .timeout
             .and_then(|timeout| Some(self.start_time?.after(timeout)));
-        let below = node.children().iter().filter_map(|child| {
+        let descendants = node.children().iter().filter_map(|child| {
             let state = self.children.get(&child.name)?;
             state.deadline(child)
         });
-        below.chain(turn).chain(timeout).min()
+        descendants.chain(turn).chain(timeout).min()
     }
 
     /// Collects the objects that the leaves wait for, each with the version that the leaf last saw.
@@ -306,7 +311,7 @@ impl NodeState {
         node: &Node,
         objects: &mut Vec<(&'s ObjectKey, Option<&'s str>)>,
     ) {
-        if self.is_over() {
+        if self.is_finished() {
             return;
         }
         if let Turn::Waiting { objects: keys, .. } = &self.leaf.turn
@@ -331,7 +336,7 @@ impl NodeState {
         for child in node.children() {
             let path = match path {
                 "" => child.name.clone(),
-                above => format!("{above}/{}", child.name),
+                parent => format!("{parent}/{}", child.name),
             };
             let state = self.children.get(&child.name);
             if let NodeKind::Leaf { .. } = child.kind {

@@ -5,19 +5,22 @@ use expect_test::expect;
 use super::*;
 use crate::document::Document;
 
-fn steps() -> Play {
-    let mut play = Play::begun(at_work(serial("", vec![leaf("a"), leaf("b"), leaf("c")])));
-    play.done("Work/a");
-    play.take_log();
-    play
+fn at_second_step() -> Harness {
+    let mut harness = Harness::started(single_phase(serial(
+        "",
+        vec![leaf("a"), leaf("b"), leaf("c")],
+    )));
+    harness.done("Work/a");
+    harness.take_log();
+    harness
 }
 
 #[test]
 fn a_command_acts_once() {
-    let mut play = steps();
-    play.command("c1", Verb::Cancel);
+    let mut harness = at_second_step();
+    harness.command("c1", Verb::Cancel);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/b
         persist
@@ -25,9 +28,9 @@ fn a_command_acts_once() {
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );
-    play.command("c2", Verb::Resume(None));
+    harness.command("c2", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c2" }
@@ -35,16 +38,16 @@ fn a_command_acts_once() {
         enter Work/b 1/1 Retry
     "#]],
     );
-    play.command("c1", Verb::Cancel);
-    check(&mut play, expect![[""]]);
+    harness.command("c1", Verb::Cancel);
+    check(&mut harness, expect![[""]]);
 }
 
 #[test]
 fn a_phase_can_be_restarted() {
-    let mut play = steps();
-    play.command("c1", Verb::Restart);
+    let mut harness = at_second_step();
+    harness.command("c1", Verb::Restart);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/b
         persist
@@ -54,11 +57,11 @@ fn a_phase_can_be_restarted() {
         enter Work/a 1/1 Entered
     "#]],
     );
-    play.fail_for_good("Work/a");
-    play.take_log();
-    play.command("c2", Verb::Restart);
+    harness.fail_permanently("Work/a");
+    harness.take_log();
+    harness.command("c2", Verb::Restart);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c2" }
@@ -68,13 +71,13 @@ fn a_phase_can_be_restarted() {
     "#]],
     );
     for path in ["Work/a", "Work/b", "Work/c"] {
-        play.done(path);
+        harness.done(path);
     }
-    assert_eq!(play.state.phase, "Done");
-    play.take_log();
-    play.command("c3", Verb::Restart);
+    assert_eq!(harness.state.phase, "Done");
+    harness.take_log();
+    harness.command("c3", Verb::Restart);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c3" }
@@ -87,10 +90,10 @@ fn a_phase_can_be_restarted() {
 
 #[test]
 fn a_node_can_be_skipped() {
-    let mut play = steps();
-    play.command("c1", skip("Work/b"));
+    let mut harness = at_second_step();
+    harness.command("c1", skip("Work/b"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/b
         persist
@@ -101,14 +104,14 @@ fn a_node_can_be_skipped() {
     "#]],
     );
     assert_eq!(
-        play.node("Work/b").skipped.unwrap(),
+        harness.node("Work/b").skipped.unwrap(),
         "by hand; skipped by ann"
     );
     for (number, path) in ["Work/a", "Work/nothing", "Elsewhere/a"].iter().enumerate() {
-        play.command(&format!("d{number}"), skip(path));
+        harness.command(&format!("d{number}"), skip(path));
     }
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandRefused { uid: "d0", why: "\"Work/a\" is done" }
@@ -118,12 +121,12 @@ fn a_node_can_be_skipped() {
         CommandRefused { uid: "d2", why: "\"Elsewhere/a\" is not in the current phase or in an interrupted phase" }
     "#]],
     );
-    play.fail_for_good("Work/c");
-    play.command("c2", skip("Work/c"));
-    play.take_log();
-    play.command("c3", Verb::Resume(None));
+    harness.fail_permanently("Work/c");
+    harness.command("c2", skip("Work/c"));
+    harness.take_log();
+    harness.command("c3", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c3" }
@@ -134,8 +137,8 @@ fn a_node_can_be_skipped() {
 }
 
 #[test]
-fn what_is_skipped_passes_on_what_it_would_have_got() {
-    let mut play = Play::begun(machine(vec![
+fn a_skipped_leaf_passes_on_its_input_arguments() {
+    let mut harness = Harness::started(machine(vec![
         active("A", Some(leaf("")), "B", ""),
         active("B", Some(parallel("", vec![leaf("p"), leaf("q")])), "C", ""),
         active("C", Some(leaf("")), "", ""),
@@ -145,39 +148,39 @@ fn what_is_skipped_passes_on_what_it_would_have_got() {
         args: args.clone(),
         ..LeafOutput::default()
     };
-    play.end("A", End::Output(Box::new(output)));
-    play.command("c1", skip("B/p"));
-    play.command("c2", skip("B/q"));
-    assert_eq!(play.running["C"].args, args);
+    harness.end("A", EntryResult::Output(Box::new(output)));
+    harness.command("c1", skip("B/p"));
+    harness.command("c2", skip("B/q"));
+    assert_eq!(harness.running["C"].args, args);
 }
 
 #[test]
 fn the_mark_on_the_object_cancels_once() {
-    let mut play = steps();
+    let mut harness = at_second_step();
     let marked = |is_changed| Event::Observed {
         is_changed,
-        is_cancelled: true,
+        is_canceled: true,
     };
-    play.dispatch(marked(true));
+    harness.dispatch(marked(true));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/b
         persist
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );
-    play.command("c1", Verb::Resume(None));
-    play.dispatch(marked(false));
-    assert_eq!(play.state.phase, "Work");
-    play.observe();
-    play.dispatch(marked(true));
-    assert_eq!(play.state.phase, "Stopped");
+    harness.command("c1", Verb::Resume(None));
+    harness.dispatch(marked(false));
+    assert_eq!(harness.state.phase, "Work");
+    harness.observe();
+    harness.dispatch(marked(true));
+    assert_eq!(harness.state.phase, "Stopped");
 
-    let mut play = Play::new(at_work(leaf("")));
-    play.dispatch(marked(true));
+    let mut harness = Harness::new(single_phase(leaf("")));
+    harness.dispatch(marked(true));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         PhaseEntered { from: "", to: "Work" }
@@ -187,21 +190,21 @@ fn the_mark_on_the_object_cancels_once() {
 }
 
 #[test]
-fn a_command_that_is_refused_calls_nothing_off() {
+fn a_refused_command_cancels_nothing() {
     let once = NodeKind::Leaf {
         handler: "once".into(),
         once: true,
     };
     let children = vec![Node::new("once", once), leaf("a"), leaf("b")];
-    let mut play = Play::begun(at_work(parallel("", children)));
-    let token = play.running["Work/once"].token;
-    play.dispatch(Event::Sending { token });
-    play.end("Work/a", wait_for("go"));
-    play.take_log();
-    play.command("c1", Verb::Restart);
-    play.command("c2", skip("Work"));
+    let mut harness = Harness::started(single_phase(parallel("", children)));
+    let token = harness.running["Work/once"].token;
+    harness.dispatch(Event::Sending { token });
+    harness.end("Work/a", wait_for("go"));
+    harness.take_log();
+    harness.command("c1", Verb::Restart);
+    harness.command("c2", skip("Work"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandRefused { uid: "c1", why: "requests that may be sent only once are in flight" }
@@ -212,17 +215,17 @@ fn a_command_that_is_refused_calls_nothing_off() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
-    let mut play = Play::begun(machine(vec![
+fn commands_that_do_not_fit_the_state_are_refused() {
+    let mut harness = Harness::started(machine(vec![
         active("Work", Some(leaf("")), "", ""),
         terminal("Done"),
     ]));
-    play.take_log();
-    play.command("c1", Verb::Resume(None));
-    play.fail_for_good("Work");
-    play.command("c2", Verb::Cancel);
+    harness.take_log();
+    harness.command("c1", Verb::Resume(None));
+    harness.fail_permanently("Work");
+    harness.command("c2", Verb::Cancel);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandRefused { uid: "c1", why: "the phase \"Work\" is in progress" }
@@ -233,11 +236,11 @@ fn what_makes_no_sense_is_refused() {
     "#]],
     );
     // No phase follows, so the object stays in this one until a person resumes it.
-    play.command("c3", Verb::Resume(None));
-    play.done("Work");
-    play.command("c4", Verb::Resume(None));
+    harness.command("c3", Verb::Resume(None));
+    harness.done("Work");
+    harness.command("c4", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c3" }

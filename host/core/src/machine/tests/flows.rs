@@ -35,21 +35,21 @@ fn install() -> Flow {
     )
 }
 
-fn interrupted(install: Flow, modify: Flow) -> Play {
-    let mut play = Play::begun(cluster(install, modify));
-    play.done("Creating/storage");
-    play.fail("Creating/rw-pod");
-    play.pass(10);
-    play.fail("Creating/rw-pod");
-    assert_eq!(play.state.phase, "Interrupted");
-    play
+fn interrupted(install: Flow, modify: Flow) -> Harness {
+    let mut harness = Harness::started(cluster(install, modify));
+    harness.done("Creating/storage");
+    harness.fail("Creating/rw-pod");
+    harness.advance(10);
+    harness.fail("Creating/rw-pod");
+    assert_eq!(harness.state.phase, "Interrupted");
+    harness
 }
 
 #[test]
 fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
-    let mut play = interrupted(install(), flow("modify", vec![leaf("m")]));
+    let mut harness = interrupted(install(), flow("modify", vec![leaf("m")]));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         PhaseEntered { from: "", to: "Creating" }
         FlowStarted { flow: "install" }
@@ -69,9 +69,9 @@ fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
         check 0
     "#]],
     );
-    play.command("c1", Verb::Resume(None));
+    harness.command("c1", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c1" }
@@ -80,10 +80,10 @@ fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
         enter Creating/rw-pod 1/1 Retry
     "#]],
     );
-    play.done("Creating/rw-pod");
-    play.done("Creating/ro-pods");
+    harness.done("Creating/rw-pod");
+    harness.done("Creating/ro-pods");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepEnded { path: "Creating/rw-pod", error: None, took: 0ns }
@@ -224,7 +224,7 @@ fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
             },
         ]
     "#]]
-    .assert_debug_eq(&play.state.history);
+    .assert_debug_eq(&harness.state.history);
 }
 
 #[test]
@@ -233,11 +233,11 @@ fn a_flow_can_be_recovered_from_its_first_step() {
         recover_from: RecoverFrom::FirstStep,
         ..install()
     };
-    let mut play = interrupted(from_first, flow("modify", vec![leaf("m")]));
-    play.take_log();
-    play.command("c1", Verb::Resume(None));
+    let mut harness = interrupted(from_first, flow("modify", vec![leaf("m")]));
+    harness.take_log();
+    harness.command("c1", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c1" }
@@ -248,11 +248,11 @@ fn a_flow_can_be_recovered_from_its_first_step() {
     "#]],
     );
 
-    let mut play = interrupted(install(), flow("modify", vec![leaf("m")]));
-    play.take_log();
-    play.command("c1", Verb::Resume(Some(RecoverFrom::FirstStep)));
+    let mut harness = interrupted(install(), flow("modify", vec![leaf("m")]));
+    harness.take_log();
+    harness.command("c1", Verb::Resume(Some(RecoverFrom::FirstStep)));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c1" }
@@ -265,15 +265,15 @@ fn a_flow_can_be_recovered_from_its_first_step() {
 }
 
 #[test]
-fn one_write_is_enough_for_a_step() {
+fn each_step_stores_the_state_once() {
     let steps: Vec<String> = (0..10).map(|number| format!("s{number}")).collect();
     let ten = flow("ten", steps.iter().map(|name| leaf(name)).collect());
-    let mut play = Play::begun(at_work(serial("", vec![flow_node(ten)])));
+    let mut harness = Harness::started(single_phase(serial("", vec![flow_node(ten)])));
     for step in &steps {
-        play.done(&format!("Work/ten/{step}"));
+        harness.done(&format!("Work/ten/{step}"));
     }
-    assert_eq!(play.state.phase, "Done");
-    assert_eq!(play.stored, 10);
+    assert_eq!(harness.state.phase, "Done");
+    assert_eq!(harness.stored, 10);
 }
 
 #[test]
@@ -330,30 +330,30 @@ fn an_unfinished_flow_is_finished_abandoned_or_blocking() {
             when_unfinished,
             ..flow("modify", vec![leaf("m")])
         };
-        let mut play = interrupted(install(), modify);
-        play.change();
-        play.take_log();
-        let (token, _) = play.checks.pop().unwrap();
-        play.dispatch(Event::Checked {
+        let mut harness = interrupted(install(), modify);
+        harness.change();
+        harness.take_log();
+        let (token, _) = harness.checks.pop().unwrap();
+        harness.dispatch(Event::Checked {
             token,
             passed: true,
         });
         let mut order = vec!["Creating/rw-pod", "Creating/ro-pods", "Modifying/m"];
         order.retain(|path| {
-            let is_running = play.running.contains_key(*path);
+            let is_running = harness.running.contains_key(*path);
             if is_running {
-                play.done(path);
+                harness.done(path);
             }
             is_running
         });
-        check(&mut play, expected);
+        check(&mut harness, expected);
     }
 }
 
 #[test]
-fn an_error_code_calls_a_person_or_a_remedy() {
+fn an_error_code_requests_manual_action_or_runs_a_remedy() {
     let machine = || {
-        let mut machine = at_work(leaf(""));
+        let mut machine = single_phase(leaf(""));
         machine.error_codes = [
             (
                 "ENI_BUSY".to_owned(),
@@ -377,7 +377,7 @@ fn an_error_code_calls_a_person_or_a_remedy() {
         machine
     };
     let with_code = |code: &str| {
-        End::Failed(LeafFailure {
+        EntryResult::Failed(LeafFailure {
             error: NodeError {
                 message: "no".into(),
                 code: Some(code.into()),
@@ -387,11 +387,11 @@ fn an_error_code_calls_a_person_or_a_remedy() {
             retry_after: None,
         })
     };
-    let mut play = Play::begun(machine());
-    play.take_log();
-    play.end("Work", with_code("ENI_BUSY"));
+    let mut harness = Harness::started(machine());
+    harness.take_log();
+    harness.end("Work", with_code("ENI_BUSY"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         ActionNeeded { path: "Work", code: "ENI_BUSY", guidance: "Detach it by hand." }
@@ -400,14 +400,14 @@ fn an_error_code_calls_a_person_or_a_remedy() {
     "#]],
     );
 
-    let mut play = Play::begun(machine());
-    play.take_log();
-    play.end("Work", with_code("QUOTA"));
-    assert_eq!(play.running["Work"].handler, "raise-quota".into());
-    play.done("Work");
-    assert_eq!(play.running["Work"].handler, "".into());
+    let mut harness = Harness::started(machine());
+    harness.take_log();
+    harness.end("Work", with_code("QUOTA"));
+    assert_eq!(harness.running["Work"].handler, "raise-quota".into());
+    harness.done("Work");
+    assert_eq!(harness.running["Work"].handler, "".into());
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepFailed { path: "Work", error: "no", failures: 1 }
@@ -416,10 +416,10 @@ fn an_error_code_calls_a_person_or_a_remedy() {
         enter Work 1/1 Retry
     "#]],
     );
-    play.end("Work", with_code("QUOTA"));
-    play.fail("Work");
+    harness.end("Work", with_code("QUOTA"));
+    harness.fail("Work");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepFailed { path: "Work", error: "no", failures: 1 }
@@ -430,41 +430,44 @@ fn an_error_code_calls_a_person_or_a_remedy() {
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );
-    assert_eq!(play.state.phase, "Stopped");
+    assert_eq!(harness.state.phase, "Stopped");
 }
 
 #[test]
-fn a_flow_keeps_the_tree_that_it_has_begun_with() {
-    let with = |steps: &[&str]| {
+fn a_flow_keeps_the_tree_that_it_started_with() {
+    let machine_with = |steps: &[&str]| {
         let steps = steps.iter().map(|name| leaf(name)).collect();
-        at_work(flow_node(flow("install", steps)))
+        single_phase(flow_node(flow("install", steps)))
     };
-    let mut play = Play::begun(with(&["a", "b"]));
-    play.done("Work/a");
-    let declare = |play: &mut Play, steps: &[&str]| {
-        let earlier = std::mem::replace(&mut play.machine, with(steps));
-        let digest = play
+    let mut harness = Harness::started(machine_with(&["a", "b"]));
+    harness.done("Work/a");
+    let declare = |harness: &mut Harness, steps: &[&str]| {
+        let earlier = std::mem::replace(&mut harness.machine, machine_with(steps));
+        let digest = harness
             .machine
-            .missing_tree("Work", &play.node("Work"))
+            .missing_tree("Work", &harness.node("Work"))
             .unwrap()
             .to_owned();
-        let (_, stored, tree) = earlier.kept().next().unwrap();
+        let (_, stored, tree) = earlier.flow_trees().next().unwrap();
         assert_eq!(stored, digest);
         assert_eq!(Node::restored(&digest, "{}"), None);
         let tree = Node::restored(&digest, tree.as_str()).unwrap();
-        play.machine.remember(digest, tree);
-        assert_eq!(play.machine.missing_tree("Work", &play.node("Work")), None);
+        harness.machine.remember(digest, tree);
+        assert_eq!(
+            harness.machine.missing_tree("Work", &harness.node("Work")),
+            None
+        );
     };
-    declare(&mut play, &["a", "c"]);
-    play.take_log();
+    declare(&mut harness, &["a", "c"]);
+    harness.take_log();
     // Another host takes over.
-    play.crash();
-    play.fail("Work/b");
-    play.pass(60);
-    play.done("Work/b");
-    assert_eq!(play.state.phase, "Done");
+    harness.crash();
+    harness.fail("Work/b");
+    harness.advance(60);
+    harness.done("Work/b");
+    assert_eq!(harness.state.phase, "Done");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work/b 1/1 Recovered
         persist
@@ -477,11 +480,11 @@ fn a_flow_keeps_the_tree_that_it_has_begun_with() {
     "#]],
     );
     // A restarted phase uses the current declaration, and so does a resumed phase.
-    play.command("1", Verb::Restart);
-    play.done("Work/a");
-    assert!(play.running.contains_key("Work/c"));
-    declare(&mut play, &["a", "d"]);
-    play.command("2", Verb::Cancel);
-    play.command("3", Verb::Resume(None));
-    assert!(play.running.contains_key("Work/d"));
+    harness.command("1", Verb::Restart);
+    harness.done("Work/a");
+    assert!(harness.running.contains_key("Work/c"));
+    declare(&mut harness, &["a", "d"]);
+    harness.command("2", Verb::Cancel);
+    harness.command("3", Verb::Resume(None));
+    assert!(harness.running.contains_key("Work/d"));
 }

@@ -31,8 +31,8 @@ struct Leaf {
     skipped: bool,
     entry: u32,
     failures: u32,
-    began: Option<Timestamp>,
-    turn: Does,
+    started_at: Option<Timestamp>,
+    activity: Activity,
     is_sent: bool,
     signal: Option<String>,
     /// The version of the object that the leaf last saw.
@@ -46,19 +46,19 @@ struct Leaf {
 }
 
 #[derive(Clone, Default, PartialEq, Debug)]
-enum Does {
+enum Activity {
     #[default]
-    Nothing,
-    Next(&'static str),
-    Runs,
+    Idle,
+    Ready(&'static str),
+    Running,
     Due(Timestamp, &'static str),
-    Waits(Option<Timestamp>, Vec<String>, bool),
+    Waiting(Option<Timestamp>, Vec<String>, bool),
 }
 
 /// The state of a composite node, apart from its leaves.
 #[derive(Clone, Default)]
 struct Group {
-    began: Option<Timestamp>,
+    started_at: Option<Timestamp>,
     is_broken: bool,
     is_skipped: bool,
 }
@@ -75,11 +75,11 @@ struct Spec {
     next: Option<String>,
     marked: bool,
     signals: Vec<String>,
-    orders: Vec<String>,
+    commands: Vec<String>,
     checking: Option<usize>,
     /// The entries that the last event started, as (path, entry, attempt, cause).
     entered: Vec<(String, u32, u32, String)>,
-    moves: usize,
+    transitions: usize,
 }
 
 impl Spec {
@@ -96,18 +96,18 @@ impl Spec {
             return self.leaf(path).done;
         }
         let group = self.group(path);
-        let each = |child: &Node| self.done(child, &format!("{path}/{}", child.name));
+        let is_child_done = |child: &Node| self.done(child, &format!("{path}/{}", child.name));
         group.is_broken
             || group.is_skipped
-            || (group.began.is_some() && node.children().iter().all(each))
+            || (group.started_at.is_some() && node.children().iter().all(is_child_done))
     }
 
-    fn any(&self, node: &Node, path: &str, of_leaf: fn(&Leaf) -> bool) -> bool {
+    fn any(&self, node: &Node, path: &str, predicate: fn(&Leaf) -> bool) -> bool {
         if node.is_leaf() {
-            return of_leaf(&self.leaf(path));
+            return predicate(&self.leaf(path));
         }
         let group = self.group(path);
-        let any = |child: &Node| self.any(child, &format!("{path}/{}", child.name), of_leaf);
+        let any = |child: &Node| self.any(child, &format!("{path}/{}", child.name), predicate);
         group.is_broken || (!group.is_skipped && node.children().iter().any(any))
     }
 
@@ -119,11 +119,11 @@ impl Spec {
         self.any(node, path, |leaf| leaf.fatal)
     }
 
-    fn over(&self, node: &Node, path: &str) -> bool {
+    fn is_finished(&self, node: &Node, path: &str) -> bool {
         self.done(node, path) || self.fatal(node, path)
     }
 
-    fn well(&self, node: &Node, path: &str) -> bool {
+    fn has_succeeded(&self, node: &Node, path: &str) -> bool {
         self.done(node, path) && !self.failed(node, path)
     }
 
@@ -150,53 +150,53 @@ impl Spec {
             .collect()
     }
 
-    fn forget(&mut self, below: &str) {
-        let prefix = format!("{below}/");
+    fn forget(&mut self, root: &str) {
+        let prefix = format!("{root}/");
         self.leaves
-            .retain(|path, _| path != below && !path.starts_with(&prefix));
+            .retain(|path, _| path != root && !path.starts_with(&prefix));
         self.groups
-            .retain(|path, _| path != below && !path.starts_with(&prefix));
+            .retain(|path, _| path != root && !path.starts_with(&prefix));
     }
 
     /// Cancels these leaves, permanently or until `until`.
-    fn call_off(&mut self, paths: &[String], until: Option<Timestamp>) {
+    fn cancel(&mut self, paths: &[String], until: Option<Timestamp>) {
         for path in paths {
             let Some(leaf) = self.leaves.get_mut(path) else {
                 continue;
             };
-            let cause = match &leaf.turn {
-                Does::Nothing => continue,
-                Does::Runs if leaf.is_sent => continue,
-                Does::Next(cause) | Does::Due(_, cause) => cause,
-                Does::Runs | Does::Waits(..) => "retry",
+            let cause = match &leaf.activity {
+                Activity::Idle => continue,
+                Activity::Running if leaf.is_sent => continue,
+                Activity::Ready(cause) | Activity::Due(_, cause) => cause,
+                Activity::Running | Activity::Waiting(..) => "retry",
             };
-            leaf.turn = match until {
-                Some(at) => Does::Due(at, cause),
-                None => Does::Nothing,
+            leaf.activity = match until {
+                Some(at) => Activity::Due(at, cause),
+                None => Activity::Idle,
             };
         }
     }
 
     fn is_sent(&self, paths: &[String]) -> bool {
         let mut leaves = paths.iter().map(|path| self.leaf(path));
-        leaves.any(|leaf| leaf.turn == Does::Runs && leaf.is_sent)
+        leaves.any(|leaf| leaf.activity == Activity::Running && leaf.is_sent)
     }
 
-    fn turn_well(leaf: &mut Leaf) {
+    fn clear_failure(leaf: &mut Leaf) {
         leaf.failed = false;
         leaf.fatal = false;
         leaf.failures = 0;
         leaf.signal = None;
     }
 
-    fn turn_bad(leaf: &mut Leaf) {
+    fn fail_permanently(leaf: &mut Leaf) {
         leaf.done = true;
         leaf.failed = true;
         leaf.fatal = true;
-        leaf.turn = Does::Nothing;
+        leaf.activity = Activity::Idle;
     }
 
-    fn go_on(&mut self, machine: &Machine, now: Timestamp) {
+    fn settle(&mut self, machine: &Machine, now: Timestamp) {
         loop {
             let Some(phase) = machine.phase(&self.phase) else {
                 return;
@@ -214,11 +214,16 @@ impl Spec {
             }
             let path = self.phase.clone();
             let fatal = tree.as_ref().is_none_or(|tree| self.fatal(tree, &path));
-            let well = tree.as_ref().is_some_and(|tree| self.well(tree, &path));
+            let has_succeeded = tree
+                .as_ref()
+                .is_some_and(|tree| self.has_succeeded(tree, &path));
             if self.next.is_some() || self.interrupted || fatal {
                 let leaves = Self::leaves_of(machine, &path);
-                self.call_off(&leaves, None);
-                if leaves.iter().any(|path| self.leaf(path).turn == Does::Runs) {
+                self.cancel(&leaves, None);
+                if leaves
+                    .iter()
+                    .any(|path| self.leaf(path).activity == Activity::Running)
+                {
                     return;
                 }
                 let is_named = self.next.is_some();
@@ -241,7 +246,7 @@ impl Spec {
                 if !self.follow(machine, to, now) {
                     return;
                 }
-            } else if well {
+            } else if has_succeeded {
                 if self.unfinished.as_ref() == Some(&path) {
                     self.unfinished = None;
                 }
@@ -252,7 +257,7 @@ impl Spec {
                 }
             } else {
                 let tree = tree.as_ref().unwrap();
-                if !self.give_turns(tree, &path, now) {
+                if !self.enter_ready_leaves(tree, &path, now) {
                     return;
                 }
             }
@@ -262,32 +267,32 @@ impl Spec {
     fn idle(&mut self, machine: &Machine, phase: &str) {
         for path in Self::leaves_of(machine, phase) {
             if let Some(leaf) = self.leaves.get_mut(&path) {
-                leaf.turn = Does::Nothing;
+                leaf.activity = Activity::Idle;
                 leaf.remedy = None;
             }
         }
     }
 
     /// Enters the leaves that are ready. Returns whether it found an empty composite node.
-    fn give_turns(&mut self, node: &Node, path: &str, now: Timestamp) -> bool {
-        if self.over(node, path) {
+    fn enter_ready_leaves(&mut self, node: &Node, path: &str, now: Timestamp) -> bool {
+        if self.is_finished(node, path) {
             return false;
         }
         if node.is_leaf() {
             let leaf = self.leaves.entry(path.to_owned()).or_default();
-            let cause = match &leaf.turn {
-                Does::Nothing if leaf.began.is_some() => "retry",
-                Does::Nothing => "entered",
-                Does::Next(cause) => cause,
+            let cause = match &leaf.activity {
+                Activity::Idle if leaf.started_at.is_some() => "retry",
+                Activity::Idle => "entered",
+                Activity::Ready(cause) => cause,
                 _ => return false,
             };
             let cause = match &leaf.signal {
                 Some(signal) if leaf.remedy.is_none() => format!("signal {signal}"),
                 _ => cause.to_owned(),
             };
-            leaf.began.get_or_insert(now);
+            leaf.started_at.get_or_insert(now);
             leaf.entry = leaf.entry.max(1);
-            leaf.turn = Does::Runs;
+            leaf.activity = Activity::Running;
             leaf.is_sent = false;
             let entry = match leaf.remedy {
                 Some(_) => leaf.remedy_entry,
@@ -298,17 +303,17 @@ impl Spec {
             return false;
         }
         let group = self.groups.entry(path.to_owned()).or_default();
-        group.began.get_or_insert(now);
+        group.started_at.get_or_insert(now);
         if node.children().is_empty() {
             group.is_broken = true;
             return true;
         }
         for child in node.children() {
             let path = format!("{path}/{}", child.name);
-            if self.give_turns(child, &path, now) {
+            if self.enter_ready_leaves(child, &path, now) {
                 return true;
             }
-            if !node.is_parallel() && !self.well(child, &path) {
+            if !node.is_parallel() && !self.has_succeeded(child, &path) {
                 return false;
             }
         }
@@ -335,7 +340,7 @@ impl Spec {
                 WhenUnfinished::Finish => {
                     self.then = Some(to.to_owned());
                     self.reopen(machine, &phase, None, now);
-                    return self.be_in(machine, &phase);
+                    return self.go_to(machine, &phase);
                 }
                 WhenUnfinished::Cancel => {
                     self.idle(machine, &phase);
@@ -351,17 +356,17 @@ impl Spec {
         if self.unfinished.as_deref() == Some(to) {
             self.unfinished = None;
         }
-        self.be_in(machine, to)
+        self.go_to(machine, to)
     }
 
-    fn be_in(&mut self, machine: &Machine, to: &str) -> bool {
+    fn go_to(&mut self, machine: &Machine, to: &str) -> bool {
         self.phase = to.to_owned();
         self.halted = false;
         self.interrupted = false;
         self.next = None;
         self.checking = None;
-        self.moves += 1;
-        if self.moves > machine.phases.len() + 1 {
+        self.transitions += 1;
+        if self.transitions > machine.phases.len() + 1 {
             self.halted = true;
             return false;
         }
@@ -396,31 +401,34 @@ impl Spec {
             self.forget(phase);
         }
         for (path, node) in Self::all(machine, phase) {
-            if self.well(node, &path) {
+            if self.has_succeeded(node, &path) {
                 continue;
             }
             // The descendants of a successful node stay unchanged.
             let ancestors: Vec<(String, &Node)> = Self::all(machine, phase)
                 .into_iter()
-                .filter(|(above, _)| path.starts_with(&format!("{above}/")))
+                .filter(|(ancestor, _)| path.starts_with(&format!("{ancestor}/")))
                 .collect();
-            if ancestors.iter().any(|(above, node)| self.well(node, above)) {
+            if ancestors
+                .iter()
+                .any(|(ancestor, node)| self.has_succeeded(node, ancestor))
+            {
                 continue;
             }
             if let Some(leaf) = self.leaves.get_mut(&path)
-                && leaf.began.is_some()
+                && leaf.started_at.is_some()
             {
-                Self::turn_well(leaf);
+                Self::clear_failure(leaf);
                 leaf.done = false;
-                leaf.began = Some(now);
-                leaf.turn = Does::Nothing;
+                leaf.started_at = Some(now);
+                leaf.activity = Activity::Idle;
                 leaf.remedy = None;
                 leaf.remedies = 0;
             }
             if let Some(group) = self.groups.get_mut(&path)
-                && group.began.is_some()
+                && group.started_at.is_some()
             {
-                group.began = Some(now);
+                group.started_at = Some(now);
                 group.is_broken = false;
                 if let NodeKind::Flow(flow) = &node.kind
                     && from.unwrap_or(flow.recover_from) == RecoverFrom::FirstStep
@@ -450,7 +458,7 @@ impl Spec {
         let is_new = is_marked && !self.marked;
         self.marked = is_marked;
         if self.phase.is_empty() {
-            self.be_in(machine, &machine.initial);
+            self.go_to(machine, &machine.initial);
         }
         self.restart_checks(machine);
         if !self.is_active(machine) {
@@ -460,34 +468,34 @@ impl Spec {
         if is_changed {
             for path in Self::leaves_of(machine, &self.phase.clone()) {
                 if let Some(leaf) = self.leaves.get_mut(&path) {
-                    leaf.turn = match std::mem::take(&mut leaf.turn) {
-                        Does::Due(_, cause) => Does::Next(cause),
-                        Does::Waits(None, signals, false) if signals.is_empty() => {
-                            Does::Next("again")
+                    leaf.activity = match std::mem::take(&mut leaf.activity) {
+                        Activity::Due(_, cause) => Activity::Ready(cause),
+                        Activity::Waiting(None, signals, false) if signals.is_empty() => {
+                            Activity::Ready("again")
                         }
                         other => other,
                     };
                 }
             }
         }
-        self.go_on(machine, now);
+        self.settle(machine, now);
     }
 
     fn recovered(&mut self, machine: &Machine, now: Timestamp) {
         for path in Self::leaves_of(machine, &self.phase.clone()) {
             if let Some(leaf) = self.leaves.get_mut(&path)
-                && leaf.turn == Does::Runs
+                && leaf.activity == Activity::Running
             {
-                leaf.turn = Does::Next("recovered");
+                leaf.activity = Activity::Ready("recovered");
                 if leaf.is_sent {
-                    Self::turn_bad(leaf);
+                    Self::fail_permanently(leaf);
                 }
             }
         }
         if self.checking.is_some() {
             return self.restart_checks(machine);
         }
-        self.go_on(machine, now);
+        self.settle(machine, now);
     }
 
     /// Returns whether the leaf is entered again.
@@ -495,9 +503,9 @@ impl Spec {
         let leaf = self.leaves.get_mut(path).unwrap();
         let is_dropped = !leaf.is_sent;
         if is_dropped {
-            leaf.turn = Does::Next("recovered");
+            leaf.activity = Activity::Ready("recovered");
         }
-        self.go_on(machine, now);
+        self.settle(machine, now);
         is_dropped
     }
 
@@ -510,57 +518,58 @@ impl Spec {
         // All overdue nodes time out at the same instant.
         let before = self.clone();
         for (path, node) in &all {
-            let is_below = |above: &String| path.starts_with(&format!("{above}/"));
-            let is_void = all.iter().any(|(above, node)| {
-                is_below(above) && (before.over(node, above) || self.group(above).is_broken)
+            let is_below = |ancestor: &String| path.starts_with(&format!("{ancestor}/"));
+            let has_finished_ancestor = all.iter().any(|(ancestor, node)| {
+                is_below(ancestor)
+                    && (before.is_finished(node, ancestor) || self.group(ancestor).is_broken)
             });
-            if is_void || before.over(node, path) {
+            if has_finished_ancestor || before.is_finished(node, path) {
                 continue;
             }
-            let began = match node.is_leaf() {
-                true => self.leaf(path).began,
-                false => self.group(path).began,
+            let started_at = match node.is_leaf() {
+                true => self.leaf(path).started_at,
+                false => self.group(path).started_at,
             };
-            if let (Some(began), Some(timeout)) = (began, node.timeout)
-                && began.after(timeout) <= now
+            if let (Some(started_at), Some(timeout)) = (started_at, node.timeout)
+                && started_at.after(timeout) <= now
             {
                 if node.is_leaf() {
-                    Self::turn_bad(self.leaves.get_mut(path).unwrap());
+                    Self::fail_permanently(self.leaves.get_mut(path).unwrap());
                 } else {
-                    let below: Vec<String> = all
+                    let descendants: Vec<String> = all
                         .iter()
                         .map(|(other, _)| other.clone())
                         .filter(|other| other.starts_with(&format!("{path}/")))
                         .collect();
-                    self.call_off(&below, None);
+                    self.cancel(&descendants, None);
                     self.groups.get_mut(path).unwrap().is_broken = true;
                 }
                 continue;
             }
             if let Some(leaf) = self.leaves.get_mut(path) {
-                leaf.turn = match std::mem::take(&mut leaf.turn) {
-                    Does::Due(at, cause) if at <= now => Does::Next(cause),
-                    Does::Waits(Some(until), ..) if until <= now => Does::Next("timer"),
+                leaf.activity = match std::mem::take(&mut leaf.activity) {
+                    Activity::Due(at, cause) if at <= now => Activity::Ready(cause),
+                    Activity::Waiting(Some(until), ..) if until <= now => Activity::Ready("timer"),
                     other => other,
                 };
             }
         }
-        self.go_on(machine, now);
+        self.settle(machine, now);
     }
 
     fn wake(
         &mut self,
         machine: &Machine,
-        is_it: impl Fn(&Does) -> bool,
+        matches: impl Fn(&Activity) -> bool,
         cause: &'static str,
         signal: Option<&str>,
     ) -> bool {
         let mut is_delivered = false;
         for path in Self::leaves_of(machine, &self.phase.clone()) {
             if let Some(leaf) = self.leaves.get_mut(&path)
-                && is_it(&leaf.turn)
+                && matches(&leaf.activity)
             {
-                leaf.turn = Does::Next(cause);
+                leaf.activity = Activity::Ready(cause);
                 if signal.is_some() {
                     leaf.signal = signal.map(str::to_owned);
                 }
@@ -573,25 +582,29 @@ impl Spec {
     fn changed(&mut self, machine: &Machine, version: u8) {
         for path in Self::leaves_of(machine, &self.phase.clone()) {
             if let Some(leaf) = self.leaves.get_mut(&path)
-                && matches!(leaf.turn, Does::Waits(_, _, true))
+                && matches!(leaf.activity, Activity::Waiting(_, _, true))
                 && leaf.seen != Some(version)
             {
                 leaf.seen = Some(version);
-                leaf.turn = Does::Next("changed");
+                leaf.activity = Activity::Ready("changed");
             }
         }
     }
 
     fn ended(&mut self, machine: &Machine, path: &str, end: &Ending, now: Timestamp) {
-        let Some(leaf) = self.leaves.get(path).filter(|leaf| leaf.turn == Does::Runs) else {
+        let Some(leaf) = self
+            .leaves
+            .get(path)
+            .filter(|leaf| leaf.activity == Activity::Running)
+        else {
             return;
         };
         let is_sent = leaf.is_sent;
         // The nearest node with a setting determines the setting of the leaf.
         let mut retry = NodeRetry::default();
         let mut is_once = false;
-        for (above, node) in Self::all(machine, &self.phase) {
-            if path == above || path.starts_with(&format!("{above}/")) {
+        for (ancestor, node) in Self::all(machine, &self.phase) {
+            if path == ancestor || path.starts_with(&format!("{ancestor}/")) {
                 retry.threshold = node.retry.threshold.or(retry.threshold);
                 retry.delay = node.retry.delay.or(retry.delay);
                 is_once = matches!(node.kind, NodeKind::Leaf { once: true, .. });
@@ -602,33 +615,33 @@ impl Spec {
             Ending::Done(next) if leaf.remedy.is_some() => {
                 leaf.remedy = None;
                 leaf.failures = 0;
-                leaf.turn = Does::Next("retry");
+                leaf.activity = Activity::Ready("retry");
                 self.next = self.next.take().or(next.clone());
             }
             Ending::Done(next) => {
-                Self::turn_well(leaf);
+                Self::clear_failure(leaf);
                 leaf.done = true;
                 leaf.seen = None;
-                leaf.turn = Does::Nothing;
+                leaf.activity = Activity::Idle;
                 self.next = self.next.take().or(next.clone());
             }
             Ending::Again(after) => {
                 if leaf.remedy.is_some() {
                     leaf.remedy_entry += 1;
                 } else {
-                    Self::turn_well(leaf);
+                    Self::clear_failure(leaf);
                     leaf.entry += 1;
                 }
-                leaf.turn = match after {
-                    0 => Does::Next("again"),
-                    after => Does::Due(now.after(Duration::from_secs(*after)), "again"),
+                leaf.activity = match after {
+                    0 => Activity::Ready("again"),
+                    after => Activity::Due(now.after(Duration::from_secs(*after)), "again"),
                 };
             }
             Ending::Wait(after, signal, is_for_object) => {
                 if leaf.remedy.is_some() {
                     leaf.remedy_entry += 1;
                 } else {
-                    Self::turn_well(leaf);
+                    Self::clear_failure(leaf);
                     leaf.entry += 1;
                 }
                 leaf.seen = leaf.seen.filter(|_| *is_for_object);
@@ -636,12 +649,12 @@ impl Spec {
                     .signals
                     .iter()
                     .position(|known| Some(known) == signal.as_ref());
-                leaf.turn = match early {
-                    Some(at) => {
-                        leaf.signal = Some(self.signals.remove(at));
-                        Does::Next("again")
+                leaf.activity = match early {
+                    Some(index) => {
+                        leaf.signal = Some(self.signals.remove(index));
+                        Activity::Ready("again")
                     }
-                    None => Does::Waits(
+                    None => Activity::Waiting(
                         after.map(|after| now.after(Duration::from_secs(after))),
                         signal.iter().cloned().collect(),
                         *is_for_object,
@@ -650,57 +663,61 @@ impl Spec {
             }
             Ending::Failed {
                 is_unknown: true, ..
-            } => Self::turn_bad(leaf),
+            } => Self::fail_permanently(leaf),
             Ending::Failed { is_fatal, code, .. } => {
                 let delay = retry.delay.unwrap_or(machine.requeue_after);
-                let later = Does::Due(now.after(delay), "retry");
+                let later = Activity::Due(now.after(delay), "retry");
                 let remedied = leaf.remedy.take();
-                let is_lost = is_once && is_sent;
+                let is_sent_once = is_once && is_sent;
                 leaf.failed = true;
-                leaf.turn = Does::Nothing;
+                leaf.activity = Activity::Idle;
                 leaf.failures += u32::from(remedied.is_none());
-                let is_spent = retry.threshold.is_some_and(|most| leaf.failures >= most);
+                let is_exhausted = retry
+                    .threshold
+                    .is_some_and(|threshold| leaf.failures >= threshold);
                 match remedied.or(*code) {
-                    Some("fixable") if leaf.remedies < 2 && !is_lost => {
+                    Some("fixable") if leaf.remedies < 2 && !is_sent_once => {
                         leaf.remedy = Some("fixable");
                         leaf.remedies += 1;
                         leaf.remedy_entry = 1;
-                        leaf.turn = match remedied {
-                            None => Does::Next("retry"),
+                        leaf.activity = match remedied {
+                            None => Activity::Ready("retry"),
                             Some(_) => later,
                         };
                     }
-                    Some(_) => Self::turn_bad(leaf),
-                    None if *is_fatal || is_spent || is_lost => Self::turn_bad(leaf),
+                    Some(_) => Self::fail_permanently(leaf),
+                    None if *is_fatal || is_exhausted || is_sent_once => {
+                        Self::fail_permanently(leaf)
+                    }
                     None => {
                         let leaves = Self::leaves_of(machine, &self.phase);
-                        self.call_off(&leaves, Some(now.after(delay)));
-                        self.leaves.get_mut(path).unwrap().turn = later;
+                        self.cancel(&leaves, Some(now.after(delay)));
+                        self.leaves.get_mut(path).unwrap().activity = later;
                     }
                 }
             }
         }
-        self.go_on(machine, now);
+        self.settle(machine, now);
     }
 
-    fn order(&mut self, machine: &Machine, uid: &str, verb: &Verb, now: Timestamp) {
-        if self.orders.iter().any(|known| known == uid) {
+    fn command(&mut self, machine: &Machine, uid: &str, verb: &Verb, now: Timestamp) {
+        if self.commands.iter().any(|known| known == uid) {
             return;
         }
-        self.orders.push(uid.to_owned());
+        self.commands.push(uid.to_owned());
         let phase = self.phase.clone();
         let is_under_way = self.is_active(machine) && !self.halted;
         match verb {
             Verb::Cancel if is_under_way => {
                 self.interrupted = true;
-                self.go_on(machine, now);
+                self.settle(machine, now);
             }
             Verb::Resume(from) if !is_under_way => {
                 if let Some(unfinished) = self.unfinished.clone() {
                     self.reopen(machine, &unfinished, *from, now);
                     self.unfinished = None;
-                    if self.be_in(machine, &unfinished) {
-                        self.go_on(machine, now);
+                    if self.go_to(machine, &unfinished) {
+                        self.settle(machine, now);
                     }
                 }
             }
@@ -719,28 +736,28 @@ impl Spec {
                 if self.is_sent(&leaves) {
                     return;
                 }
-                self.call_off(&leaves, None);
+                self.cancel(&leaves, None);
                 self.forget(&restart_phase);
                 if self.unfinished.as_ref() == Some(&restart_phase) {
                     self.unfinished = None;
                 }
-                if self.be_in(machine, &restart_phase) {
-                    self.go_on(machine, now);
+                if self.go_to(machine, &restart_phase) {
+                    self.settle(machine, now);
                 }
             }
             Verb::Approve => {
-                let is_it = |turn: &Does| matches!(turn, Does::Waits(_, signals, _) if signals.iter().any(|name| name == APPROVED));
-                if self.wake(machine, is_it, "again", Some(APPROVAL)) {
-                    self.go_on(machine, now);
+                let matches = |activity: &Activity| matches!(activity, Activity::Waiting(_, signals, _) if signals.iter().any(|name| name == APPROVED));
+                if self.wake(machine, matches, "again", Some(APPROVAL)) {
+                    self.settle(machine, now);
                 }
             }
             Verb::Signal(signal) => {
                 let name = &signal.name;
-                let is_it = |turn: &Does| matches!(turn, Does::Waits(_, signals, _) if signals.contains(name));
-                if !self.wake(machine, is_it, "again", Some(name)) {
+                let matches = |activity: &Activity| matches!(activity, Activity::Waiting(_, signals, _) if signals.contains(name));
+                if !self.wake(machine, matches, "again", Some(name)) {
                     self.signals.push(name.clone());
                 }
-                self.go_on(machine, now);
+                self.settle(machine, now);
             }
             Verb::Skip { node: path, .. } => self.skip(machine, path, now),
         }
@@ -756,27 +773,27 @@ impl Spec {
         let Some((_, node)) = all.iter().find(|(other, _)| other == path) else {
             return;
         };
-        for (above, _) in &all {
-            if path.starts_with(&format!("{above}/")) {
-                let group = self.groups.entry(above.clone()).or_default();
-                group.began.get_or_insert(now);
+        for (ancestor, _) in &all {
+            if path.starts_with(&format!("{ancestor}/")) {
+                let group = self.groups.entry(ancestor.clone()).or_default();
+                group.started_at.get_or_insert(now);
             }
         }
-        if self.well(node, path) {
+        if self.has_succeeded(node, path) {
             return;
         }
-        let below: Vec<String> = all
+        let subtree: Vec<String> = all
             .iter()
             .map(|(other, _)| other.clone())
             .filter(|other| other == path || other.starts_with(&format!("{path}/")))
             .collect();
-        if self.is_sent(&below) {
+        if self.is_sent(&subtree) {
             return;
         }
-        self.call_off(&below, None);
+        self.cancel(&subtree, None);
         if node.is_leaf() {
             let leaf = self.leaves.entry(path.to_owned()).or_default();
-            Self::turn_well(leaf);
+            Self::clear_failure(leaf);
             leaf.done = true;
             leaf.skipped = true;
         } else {
@@ -785,7 +802,7 @@ impl Spec {
             group.is_broken = false;
         }
         if is_current {
-            self.go_on(machine, now);
+            self.settle(machine, now);
         }
     }
 }
@@ -805,9 +822,9 @@ enum Ending {
 }
 
 impl Ending {
-    fn to_end(&self) -> End {
+    fn to_end(&self) -> EntryResult {
         match self {
-            Self::Done(next) => End::Output(Box::new(LeafOutput {
+            Self::Done(next) => EntryResult::Output(Box::new(LeafOutput {
                 next: next.clone(),
                 ..LeafOutput::default()
             })),
@@ -821,7 +838,7 @@ impl Ending {
                 is_fatal,
                 is_unknown,
                 code,
-            } => End::Failed(LeafFailure {
+            } => EntryResult::Failed(LeafFailure {
                 error: NodeError {
                     message: "no".into(),
                     code: code.map(str::to_owned),
@@ -850,10 +867,10 @@ const PHASES: [&str; 3] = ["P0", "P1", "P2"];
 struct Bytes<'a>(&'a [u8]);
 
 impl Bytes<'_> {
-    fn next(&mut self, below: u8) -> u8 {
+    fn next(&mut self, limit: u8) -> u8 {
         let (first, rest) = self.0.split_first().unwrap_or((&0, &[]));
         self.0 = rest;
-        first % below
+        first % limit
     }
 
     fn node(&mut self, name: String, depth: u8) -> Node {
@@ -893,7 +910,7 @@ impl Bytes<'_> {
                 }
             }
         };
-        let threshold = Some(u32::from(self.next(6))).filter(|most| (1..=3).contains(most));
+        let threshold = Some(u32::from(self.next(6))).filter(|limit| (1..=3).contains(limit));
         let delay = Some(u64::from(self.next(8))).filter(|delay| (1..=3).contains(delay));
         let timeout = Some(u64::from(self.next(16))).filter(|span| (1..=3).contains(span));
         Node {
@@ -938,42 +955,42 @@ impl Bytes<'_> {
 }
 
 /// The engine, the specification, and a snapshot of both from when the state was last stored.
-struct Both {
+struct Comparison {
     machine: Machine,
-    play: Play,
+    harness: Harness,
     spec: Spec,
     stored: (State, Spec),
-    orders: usize,
+    commands: usize,
 }
 
-impl Both {
+impl Comparison {
     fn new(machine: Machine) -> Self {
         Self {
-            play: Play::new(machine.clone()),
+            harness: Harness::new(machine.clone()),
             machine,
             spec: Spec::default(),
             stored: (State::default(), Spec::default()),
-            orders: 0,
+            commands: 0,
         }
     }
 
     /// Applies the event that the three bytes select.
-    fn happens(&mut self, [what, which, how]: [u8; 3]) {
+    fn apply_event(&mut self, [kind, target, variant]: [u8; 3]) {
         let machine = self.machine.clone();
-        let before = self.play.stored;
-        let running: Vec<String> = self.play.running.keys().cloned().collect();
+        let before = self.harness.stored;
+        let running: Vec<String> = self.harness.running.keys().cloned().collect();
         let some_running = running
-            .get(usize::from(which) % running.len().max(1))
+            .get(usize::from(target) % running.len().max(1))
             .cloned();
         self.spec.entered.clear();
-        self.spec.moves = 0;
-        self.play.log.clear();
-        let name = ["s0", "s1", APPROVED][usize::from(which % 3)].to_owned();
-        let now = self.play.now;
-        match what % 16 {
+        self.spec.transitions = 0;
+        self.harness.log.clear();
+        let name = ["s0", "s1", APPROVED][usize::from(target % 3)].to_owned();
+        let now = self.harness.now;
+        match kind % 16 {
             0..=6 if some_running.is_some() => {
                 let path = some_running.unwrap();
-                let ending = match how % 16 {
+                let ending = match variant % 16 {
                     0..=5 => Ending::Done(None),
                     6 => Ending::Done(Some("P2".into())),
                     7 => Ending::Again(0),
@@ -982,81 +999,82 @@ impl Both {
                     10 => Ending::Wait(Some(9), None, true),
                     11 => Ending::Wait(None, None, false),
                     12 => Ending::Failed {
-                        is_fatal: how > 128,
+                        is_fatal: variant > 128,
                         is_unknown: false,
-                        code: Some(if how > 192 { "by hand" } else { "fixable" }),
+                        code: Some(if variant > 192 { "by hand" } else { "fixable" }),
                     },
                     13 | 14 => Ending::Failed {
-                        is_fatal: how > 208,
+                        is_fatal: variant > 208,
                         is_unknown: false,
                         code: None,
                     },
                     _ => Ending::Failed {
                         is_fatal: false,
-                        is_unknown: how > 128,
+                        is_unknown: variant > 128,
                         code: None,
                     },
                 };
                 self.spec.ended(&machine, &path, &ending, now);
-                self.play.end(&path, ending.to_end());
+                self.harness.end(&path, ending.to_end());
             }
-            7 if how % 3 == 0 && some_running.is_some() => {
+            7 if variant % 3 == 0 && some_running.is_some() => {
                 let path = some_running.unwrap();
-                let token = self.play.running[&path].token;
+                let token = self.harness.running[&path].token;
                 if self.spec.renewed(&machine, &path, now) {
-                    self.play.running.remove(&path);
+                    self.harness.running.remove(&path);
                 }
-                self.play.dispatch(Event::Renewed { token });
+                self.harness.dispatch(Event::Renewed { token });
             }
             7 if some_running.is_some() => {
                 let path = some_running.unwrap();
-                let token = self.play.running[&path].token;
+                let token = self.harness.running[&path].token;
                 self.spec.leaves.get_mut(&path).unwrap().is_sent = true;
-                self.play.dispatch(Event::Sending { token });
+                self.harness.dispatch(Event::Sending { token });
             }
             8 | 9 => {
-                self.play.now = now.after(Duration::from_secs(u64::from(how % 16)));
-                self.spec.tick(&machine, self.play.now);
-                self.play.dispatch(Event::Tick);
+                self.harness.now = now.after(Duration::from_secs(u64::from(variant % 16)));
+                self.spec.tick(&machine, self.harness.now);
+                self.harness.dispatch(Event::Tick);
             }
             10 => {
                 // Both return to the last stored state.
                 let (stored, spec) = self.stored.clone();
                 self.spec = spec;
                 let (memento, _) = Memento::of(&machine, &stored).unwrap();
-                self.play.state = memento.into_state().unwrap();
-                assert_eq!(self.play.state, stored);
+                self.harness.state = memento.into_state().unwrap();
+                assert_eq!(self.harness.state, stored);
                 self.spec.entered.clear();
-                self.spec.moves = 0;
-                self.play.running.clear();
-                self.play.checks.clear();
+                self.spec.transitions = 0;
+                self.harness.running.clear();
+                self.harness.checks.clear();
                 self.spec.recovered(&machine, now);
-                self.play.dispatch(Event::Recovered);
+                self.harness.dispatch(Event::Recovered);
             }
             11 => {
-                let version = how % 3;
+                let version = variant % 3;
                 self.spec.changed(&machine, version);
-                self.spec.go_on(&machine, now);
+                self.spec.settle(&machine, now);
                 let version = version.to_string();
                 let object = object();
-                self.play.dispatch(Event::Changed(Seen { object, version }));
+                self.harness
+                    .dispatch(Event::Changed(Seen { object, version }));
             }
             12 => {
-                let (token, index) = match self.play.checks.last() {
+                let (token, index) = match self.harness.checks.last() {
                     Some(check) => *check,
                     None => return,
                 };
                 if self.spec.checking == Some(index) {
-                    self.check(&machine, how % 3 == 0, now);
+                    self.check(&machine, variant % 3 == 0, now);
                 }
-                self.play.checks.clear();
-                let passed = how % 3 == 0;
-                self.play.dispatch(Event::Checked { token, passed });
+                self.harness.checks.clear();
+                let passed = variant % 3 == 0;
+                self.harness.dispatch(Event::Checked { token, passed });
             }
             13 | 14 => {
-                self.orders += usize::from(which != 7);
-                let uid = format!("c{}", self.orders);
-                let verb = match how % 9 {
+                self.commands += usize::from(target != 7);
+                let uid = format!("c{}", self.commands);
+                let verb = match variant % 9 {
                     0 => Verb::Cancel,
                     1 | 2 => Verb::Resume(None),
                     3 => Verb::Resume(Some(RecoverFrom::FirstStep)),
@@ -1064,12 +1082,12 @@ impl Both {
                     5 => Verb::Signal(Signal { name, data: None }),
                     6 => Verb::Approve,
                     _ => {
-                        let phase = match which % 4 {
+                        let phase = match target % 4 {
                             0 => self.spec.unfinished.clone().unwrap_or_default(),
                             _ => self.spec.phase.clone(),
                         };
                         let all = Spec::all(&machine, &phase);
-                        let node = all.get(usize::from(which) % all.len().max(1));
+                        let node = all.get(usize::from(target) % all.len().max(1));
                         let node = node.map_or("P0/nothing", |(path, _)| path).to_owned();
                         Verb::Skip {
                             node,
@@ -1077,20 +1095,20 @@ impl Both {
                         }
                     }
                 };
-                self.spec.order(&machine, &uid, &verb, now);
-                self.play.command(&uid, verb);
+                self.spec.command(&machine, &uid, &verb, now);
+                self.harness.command(&uid, verb);
             }
             _ => {
-                let (is_changed, is_cancelled) = (how % 2 == 0, how % 16 == 5);
-                self.spec.observed(&machine, is_changed, is_cancelled, now);
-                self.play.dispatch(Event::Observed {
+                let (is_changed, is_canceled) = (variant % 2 == 0, variant % 16 == 5);
+                self.spec.observed(&machine, is_changed, is_canceled, now);
+                self.harness.dispatch(Event::Observed {
                     is_changed,
-                    is_cancelled,
+                    is_canceled,
                 });
             }
         }
-        if self.play.stored > before {
-            self.stored = (self.play.state.clone(), self.spec.clone());
+        if self.harness.stored > before {
+            self.stored = (self.harness.state.clone(), self.spec.clone());
         }
     }
 
@@ -1102,7 +1120,7 @@ impl Both {
         if !passed {
             self.spec.checking = Some(index + 1).filter(|next| *next < checks.len());
         } else if self.spec.enter(machine, &checks[index].to, now) {
-            self.spec.go_on(machine, now);
+            self.spec.settle(machine, now);
         }
     }
 
@@ -1132,8 +1150,8 @@ impl Both {
     }
 
     /// Returns the observable state of the engine, and the expected state.
-    fn seen(&self) -> (String, String) {
-        let state = &self.play.state;
+    fn observe(&self) -> (String, String) {
+        let state = &self.harness.state;
         let spec = &self.spec;
         let mut engine = format!(
             "phase {} halted {} unfinished {:?} then {:?} signals {:?} checking {:?}\n",
@@ -1169,37 +1187,37 @@ impl Both {
                         " {} {} {}",
                         found.leaf.entry,
                         found.leaf.failures,
-                        shown(&found)
+                        describe_activity(&found)
                     );
-                    expected += &format!(" {} {} {:?}", leaf.entry, leaf.failures, leaf.turn);
+                    expected += &format!(" {} {} {:?}", leaf.entry, leaf.failures, leaf.activity);
                 }
                 engine.push('\n');
                 expected.push('\n');
             }
         }
-        for (path, entry) in &self.play.running {
+        for (path, entry) in &self.harness.running {
             if entry.handler == "fix".into() {
                 engine += &format!("{path} is being remedied\n");
             }
         }
         for (path, leaf) in &spec.leaves {
-            if leaf.turn == Does::Runs && leaf.remedy.is_some() {
+            if leaf.activity == Activity::Running && leaf.remedy.is_some() {
                 expected += &format!("{path} is being remedied\n");
             }
         }
         let entered = |line: &&str| line.starts_with("enter ");
-        for line in self.play.log.lines().filter(entered) {
+        for line in self.harness.log.lines().filter(entered) {
             engine += line;
             engine.push('\n');
         }
-        for (at, (path, entry, attempt, cause)) in spec.entered.iter().enumerate() {
+        for (position, (path, entry, attempt, cause)) in spec.entered.iter().enumerate() {
             // An entry that the same event canceled never started.
             let is_last = spec
                 .entered
                 .iter()
-                .skip(at + 1)
+                .skip(position + 1)
                 .all(|other| other.0 != *path);
-            if !is_last || spec.leaf(path).turn != Does::Runs {
+            if !is_last || spec.leaf(path).activity != Activity::Running {
                 continue;
             }
             expected += &format!("enter {path} {entry}/{attempt} {}\n", cause_text(cause));
@@ -1210,34 +1228,34 @@ impl Both {
 
 /// Returns the lines that only one of the two texts has.
 fn difference(engine: &str, expected: &str) -> String {
-    let only = |one: &str, other: &str, whose: &str| {
-        let lines = one
+    let only = |text: &str, other: &str, source: &str| {
+        let lines = text
             .lines()
             .filter(|line| !other.lines().any(|known| known == *line));
         lines
-            .map(|line| format!("{whose}: {line}\n"))
+            .map(|line| format!("{source}: {line}\n"))
             .collect::<String>()
     };
     only(engine, expected, "the engine") + &only(expected, engine, "the specification")
 }
 
-fn shown(node: &NodeState) -> String {
+fn describe_activity(node: &NodeState) -> String {
     use crate::machine::state::Turn;
-    let turn = match node.leaf.turn.clone() {
-        Turn::Idle => Does::Nothing,
-        Turn::Ready(cause) => Does::Next(word(&cause)),
-        Turn::Running { .. } => Does::Runs,
-        Turn::Due { at, cause } => Does::Due(at, word(&cause)),
+    let activity = match node.leaf.turn.clone() {
+        Turn::Idle => Activity::Idle,
+        Turn::Ready(cause) => Activity::Ready(cause_name(&cause)),
+        Turn::Running { .. } => Activity::Running,
+        Turn::Due { at, cause } => Activity::Due(at, cause_name(&cause)),
         Turn::Waiting {
             until,
             signals,
             objects,
-        } => Does::Waits(until, signals, !objects.is_empty()),
+        } => Activity::Waiting(until, signals, !objects.is_empty()),
     };
-    format!("{turn:?}")
+    format!("{activity:?}")
 }
 
-fn word(cause: &Cause) -> &'static str {
+fn cause_name(cause: &Cause) -> &'static str {
     match cause {
         Cause::Entered => "entered",
         Cause::Retry => "retry",
@@ -1296,15 +1314,15 @@ fn compare(half: u8) {
     let events = prop::collection::vec(any::<[u8; 3]>(), 0..40);
     TestRunner::new_with_rng(config, rng)
         .run(&(shape, events), |(shape, events)| {
-            let mut both = Both::new(Bytes(&shape).machine());
-            both.happens([15, 0, 0]);
+            let mut comparison = Comparison::new(Bytes(&shape).machine());
+            comparison.apply_event([15, 0, 0]);
             for event in events {
-                both.happens(event);
-                let (engine, expected) = both.seen();
+                comparison.apply_event(event);
+                let (engine, expected) = comparison.observe();
                 prop_assert!(
                     engine == expected,
                     "after {event:?} of\n{}{}",
-                    both.shape(),
+                    comparison.shape(),
                     difference(&engine, &expected)
                 );
             }
@@ -1315,7 +1333,7 @@ fn compare(half: u8) {
 
 /// A declaration may change while objects are in progress.
 #[test]
-fn a_state_of_another_machine_does_no_harm() {
+fn a_state_from_another_declaration_stays_valid() {
     let config = Config {
         cases: CASES / 10,
         failure_persistence: None,
@@ -1328,19 +1346,21 @@ fn a_state_of_another_machine_does_no_harm() {
         .run(
             &(shape(), events(), shape(), events()),
             |(before, events, after, later)| {
-                let mut both = Both::new(Bytes(&before).machine());
+                let mut comparison = Comparison::new(Bytes(&before).machine());
                 for event in events {
-                    both.happens(event);
+                    comparison.apply_event(event);
                 }
-                let Both { mut play, .. } = both;
+                let Comparison {
+                    harness: mut play, ..
+                } = comparison;
                 play.machine = Bytes(&after).machine();
                 play.crash();
-                for [what, which, how] in later {
-                    let path = play.running.keys().nth(usize::from(which) % 4).cloned();
-                    match (what % 4, path) {
-                        (0 | 1, Some(path)) if how % 3 == 0 => play.fail(&path),
+                for [kind, target, variant] in later {
+                    let path = play.running.keys().nth(usize::from(target) % 4).cloned();
+                    match (kind % 4, path) {
+                        (0 | 1, Some(path)) if variant % 3 == 0 => play.fail(&path),
                         (0 | 1, Some(path)) => play.done(&path),
-                        (2, _) => play.pass(u64::from(how)),
+                        (2, _) => play.advance(u64::from(variant)),
                         _ => play.change(),
                     }
                 }

@@ -22,26 +22,29 @@ fn resource(precheck: Option<Node>, migrate: Option<Node>) -> Machine {
     machine
 }
 
-/// Ends every entry with the result from `answer` until the phase is terminal. Handlers that a test does not name succeed.
-fn reconcile(machine: Machine, mut answer: impl FnMut(&Entry) -> End) -> Play {
-    let mut play = Play::begun(machine);
+/// Ends every entry with the result from `respond` until the phase is terminal. Handlers that a test does not name succeed.
+fn reconcile(machine: Machine, mut respond: impl FnMut(&Entry) -> EntryResult) -> Harness {
+    let mut harness = Harness::started(machine);
     for _ in 0..1000 {
-        let kind = &play.machine.phase(&play.state.phase).unwrap().kind;
+        let kind = &harness.machine.phase(&harness.state.phase).unwrap().kind;
         if matches!(kind, PhaseKind::Terminal) {
-            return play;
+            return harness;
         }
-        match play.running.first_key_value() {
+        match harness.running.first_key_value() {
             Some((path, entry)) => {
-                let (path, end) = (path.clone(), answer(entry));
-                play.end(&path, end);
+                let (path, end) = (path.clone(), respond(entry));
+                harness.end(&path, end);
             }
-            None => play.pass(5),
+            None => harness.advance(5),
         }
     }
-    panic!("the machine does not reach a terminal phase: {}", play.log);
+    panic!(
+        "the machine does not reach a terminal phase: {}",
+        harness.log
+    );
 }
 
-fn all_done(_: &Entry) -> End {
+fn all_done(_: &Entry) -> EntryResult {
     ended_with(Outcome::Done)
 }
 
@@ -59,12 +62,12 @@ fn prechecks() -> Node {
 
 #[test]
 fn with_no_handler_for_precheck_it_ends_in_prefailed() {
-    let play = reconcile(resource(None, None), all_done);
-    assert_eq!(play.state.phase, PREFAILED);
-    let initialize = play.node(INITIALIZE);
+    let harness = reconcile(resource(None, None), all_done);
+    assert_eq!(harness.state.phase, PREFAILED);
+    let initialize = harness.node(INITIALIZE);
     assert!(initialize.done);
     assert!(!initialize.failed);
-    let precheck = play.node(PRECHECK);
+    let precheck = harness.node(PRECHECK);
     assert!(precheck.done);
     assert!(precheck.failed);
     assert!(precheck.fatal);
@@ -73,9 +76,9 @@ fn with_no_handler_for_precheck_it_ends_in_prefailed() {
 
 #[test]
 fn with_a_composite_for_precheck_that_is_empty_it_ends_in_prefailed() {
-    let play = reconcile(resource(Some(serial(PRECHECK, Vec::new())), None), all_done);
-    assert_eq!(play.state.phase, PREFAILED);
-    let precheck = play.node(PRECHECK);
+    let harness = reconcile(resource(Some(serial(PRECHECK, Vec::new())), None), all_done);
+    assert_eq!(harness.state.phase, PREFAILED);
+    let precheck = harness.node(PRECHECK);
     assert!(precheck.done);
     assert!(precheck.failed);
     assert!(precheck.fatal);
@@ -84,24 +87,24 @@ fn with_a_composite_for_precheck_that_is_empty_it_ends_in_prefailed() {
 
 #[test]
 fn with_a_parallel_composite_for_precheck_it_passes() {
-    let play = reconcile(resource(Some(prechecks()), None), all_done);
-    assert!(play.node(INITIALIZE).done);
-    assert!(!play.node(INITIALIZE).failed);
-    assert!(play.node(PRECHECK).done);
-    assert!(!play.node(PRECHECK).failed);
+    let harness = reconcile(resource(Some(prechecks()), None), all_done);
+    assert!(harness.node(INITIALIZE).done);
+    assert!(!harness.node(INITIALIZE).failed);
+    assert!(harness.node(PRECHECK).done);
+    assert!(!harness.node(PRECHECK).failed);
     // The migration phase has no handler.
-    assert_eq!(play.state.phase, FAILED);
+    assert_eq!(harness.state.phase, FAILED);
 }
 
 #[test]
 fn with_a_composite_for_migrate_that_is_empty_it_ends_in_failed() {
     let migrate = serial(MIGRATE, Vec::new());
-    let play = reconcile(resource(Some(prechecks()), Some(migrate)), all_done);
-    assert_eq!(play.state.phase, FAILED);
-    assert!(play.node(INITIALIZE).done);
-    assert!(!play.node(INITIALIZE).failed);
-    assert!(play.node(PRECHECK).done);
-    assert!(!play.node(PRECHECK).failed);
+    let harness = reconcile(resource(Some(prechecks()), Some(migrate)), all_done);
+    assert_eq!(harness.state.phase, FAILED);
+    assert!(harness.node(INITIALIZE).done);
+    assert!(!harness.node(INITIALIZE).failed);
+    assert!(harness.node(PRECHECK).done);
+    assert!(!harness.node(PRECHECK).failed);
 }
 
 fn migrations() -> Node {
@@ -113,35 +116,35 @@ fn migrations() -> Node {
 
 #[test]
 fn a_serial_composite_succeeds() {
-    let play = reconcile(resource(Some(prechecks()), Some(migrations())), all_done);
+    let harness = reconcile(resource(Some(prechecks()), Some(migrations())), all_done);
     for phase in [INITIALIZE, PRECHECK, MIGRATE] {
-        assert!(play.node(phase).done, "{phase}");
-        assert!(!play.node(phase).failed, "{phase}");
+        assert!(harness.node(phase).done, "{phase}");
+        assert!(!harness.node(phase).failed, "{phase}");
     }
-    assert_eq!(play.state.phase, SUCCESS);
+    assert_eq!(harness.state.phase, SUCCESS);
 }
 
 #[test]
 fn a_serial_composite_fails_when_one_of_its_components_does() {
     let machine = resource(Some(prechecks()), Some(migrations()));
-    let play = reconcile(machine, |entry| {
+    let harness = reconcile(machine, |entry| {
         match entry.handler.names().next().unwrap().name {
             // In the original document, any error other than a network error is fatal.
             "存储迁移" => failed("failed to migrate storage", true),
             _ => ended_with(Outcome::Done),
         }
     });
-    assert!(play.node(MIGRATE).failed);
-    assert!(!play.node("资源迁移/实例迁移").failed);
-    let storage = play.node("资源迁移/存储迁移");
+    assert!(harness.node(MIGRATE).failed);
+    assert!(!harness.node("资源迁移/实例迁移").failed);
+    let storage = harness.node("资源迁移/存储迁移");
     assert!(storage.failed);
     assert!(storage.fatal);
     assert!(storage.done, "a fatal error means done and failed");
-    let network = play.node("资源迁移/网络迁移");
+    let network = harness.node("资源迁移/网络迁移");
     assert!(!network.failed);
     assert!(!network.done);
     assert_eq!(network.start_time, None, "it was never started");
-    assert_eq!(play.state.phase, FAILED);
+    assert_eq!(harness.state.phase, FAILED);
 }
 
 #[test]
@@ -149,7 +152,7 @@ fn a_handler_receives_its_last_state() {
     let children = ["容器迁移", "实例迁移", "存储迁移", "网络迁移"];
     let migrate = serial(MIGRATE, children.into_iter().map(leaf).collect());
     let mut entered = Vec::new();
-    let play = reconcile(resource(Some(prechecks()), Some(migrate)), |entry| {
+    let harness = reconcile(resource(Some(prechecks()), Some(migrate)), |entry| {
         if children.contains(&entry.handler.names().next().unwrap().name) {
             entered.extend(entry.handler.names().map(|handler| handler.name.to_owned()));
         }
@@ -169,15 +172,15 @@ fn a_handler_receives_its_last_state() {
             _ => ended_with(Outcome::Done),
         }
     });
-    assert!(play.node(MIGRATE).failed);
-    let container = play.node("资源迁移/容器迁移");
+    assert!(harness.node(MIGRATE).failed);
+    let container = harness.node("资源迁移/容器迁移");
     assert!(container.done);
     assert!(!container.failed);
-    assert!(!play.node("资源迁移/实例迁移").failed);
-    let storage = play.node("资源迁移/存储迁移");
+    assert!(!harness.node("资源迁移/实例迁移").failed);
+    let storage = harness.node("资源迁移/存储迁移");
     assert!(storage.failed);
     assert!(storage.fatal);
-    let network = play.node("资源迁移/网络迁移");
+    let network = harness.node("资源迁移/网络迁移");
     assert!(!network.failed);
     assert!(!network.done);
     assert_eq!(network.start_time, None);

@@ -12,19 +12,19 @@ use crate::machine::state::Seen;
 use crate::request::ObjectKey;
 
 #[test]
-fn the_children_of_a_serial_node_have_their_turns_one_after_another() {
-    let mut play = Play::begun(at_work(serial("", vec![leaf("a"), leaf("b")])));
+fn the_children_of_a_serial_node_run_one_after_another() {
+    let mut harness = Harness::started(single_phase(serial("", vec![leaf("a"), leaf("b")])));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         PhaseEntered { from: "", to: "Work" }
         StepStarted { path: "Work/a" }
         enter Work/a 1/1 Entered
     "#]],
     );
-    play.done("Work/a");
+    harness.done("Work/a");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepEnded { path: "Work/a", error: None, took: 0ns }
@@ -32,9 +32,9 @@ fn the_children_of_a_serial_node_have_their_turns_one_after_another() {
         enter Work/b 1/1 Entered
     "#]],
     );
-    play.done("Work/b");
+    harness.done("Work/b");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepEnded { path: "Work/b", error: None, took: 0ns }
@@ -44,7 +44,7 @@ fn the_children_of_a_serial_node_have_their_turns_one_after_another() {
 }
 
 #[test]
-fn a_failure_that_is_not_fatal_is_tried_again_and_what_is_beside_it_is_called_off() {
+fn a_non_fatal_failure_is_retried_and_cancels_concurrent_leaves() {
     let tree = parallel(
         "",
         vec![
@@ -53,45 +53,45 @@ fn a_failure_that_is_not_fatal_is_tried_again_and_what_is_beside_it_is_called_of
             leaf("d"),
         ],
     );
-    let mut play = Play::begun(at_work(tree));
-    play.done("Work/d");
-    play.take_log();
-    play.fail("Work/s/b");
+    let mut harness = Harness::started(single_phase(tree));
+    harness.done("Work/d");
+    harness.take_log();
+    harness.fail("Work/s/b");
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/a
         persist
         StepFailed { path: "Work/s/b", error: "oh no", failures: 1 }
     "#]],
     );
-    assert!(play.node("Work").failed);
-    assert!(!play.node("Work").fatal);
-    play.pass(59);
-    check(&mut play, expect![[""]]);
-    play.pass(1);
+    assert!(harness.node("Work").failed);
+    assert!(!harness.node("Work").fatal);
+    harness.advance(59);
+    check(&mut harness, expect![[""]]);
+    harness.advance(1);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work/a 1/1 Retry
         enter Work/s/b 1/2 Retry
     "#]],
     );
-    play.done("Work/s/b");
-    play.done("Work/a");
-    play.done("Work/s/c");
-    assert_eq!(play.state.phase, "Done");
+    harness.done("Work/s/b");
+    harness.done("Work/a");
+    harness.done("Work/s/c");
+    assert_eq!(harness.state.phase, "Done");
 }
 
 #[test]
 fn a_change_of_the_object_ends_a_backoff() {
-    let mut play = Play::begun(at_work(leaf("")));
-    play.fail("Work");
-    play.observe();
-    play.take_log();
-    play.change();
+    let mut harness = Harness::started(single_phase(leaf("")));
+    harness.fail("Work");
+    harness.observe();
+    harness.take_log();
+    harness.change();
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work 1/2 Retry
     "#]],
@@ -100,17 +100,17 @@ fn a_change_of_the_object_ends_a_backoff() {
 
 #[test]
 fn again_and_waits_count_entries_and_failures_count_attempts() {
-    let mut play = Play::begun(at_work(leaf("")));
-    play.end("Work", again(10));
-    play.pass(10);
-    play.fail("Work");
-    play.pass(60);
-    play.fail("Work");
-    play.pass(60);
-    play.end("Work", wait_for("go"));
-    play.command("c1", Verb::Signal(signal("go")));
+    let mut harness = Harness::started(single_phase(leaf("")));
+    harness.end("Work", again(10));
+    harness.advance(10);
+    harness.fail("Work");
+    harness.advance(60);
+    harness.fail("Work");
+    harness.advance(60);
+    harness.end("Work", wait_for("go"));
+    harness.command("c1", Verb::Signal(signal("go")));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         PhaseEntered { from: "", to: "Work" }
         StepStarted { path: "Work" }
@@ -132,14 +132,14 @@ fn again_and_waits_count_entries_and_failures_count_attempts() {
 }
 
 #[test]
-fn an_approval_counts_only_for_those_who_wait_for_it() {
-    let mut play = Play::begun(at_work(leaf("")));
-    play.take_log();
-    play.command("c1", Verb::Approve);
-    play.end("Work", wait_for(APPROVED));
-    play.command("c2", Verb::Approve);
+fn an_approval_counts_only_while_a_leaf_waits_for_it() {
+    let mut harness = Harness::started(single_phase(leaf("")));
+    harness.take_log();
+    harness.command("c1", Verb::Approve);
+    harness.end("Work", wait_for(APPROVED));
+    harness.command("c2", Verb::Approve);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandRefused { uid: "c1", why: "nothing waits for an approval" }
@@ -153,19 +153,19 @@ fn an_approval_counts_only_for_those_who_wait_for_it() {
 
 #[test]
 fn a_signal_that_comes_early_is_kept() {
-    let mut play = Play::begun(at_work(leaf("")));
-    play.command("c1", Verb::Signal(signal("stop")));
-    play.command("c2", Verb::Signal(signal("go")));
-    play.take_log();
-    play.end("Work", wait_for("go"));
+    let mut harness = Harness::started(single_phase(leaf("")));
+    harness.command("c1", Verb::Signal(signal("stop")));
+    harness.command("c2", Verb::Signal(signal("go")));
+    harness.take_log();
+    harness.end("Work", wait_for("go"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         enter Work 2/1 Signal(Signal { name: "go", data: None })
     "#]],
     );
-    assert_eq!(play.state.signals, [signal("stop")]);
+    assert_eq!(harness.state.signals, [signal("stop")]);
 }
 
 #[test]
@@ -189,53 +189,57 @@ fn a_waiting_leaf_sees_each_object_version_once_regardless_of_the_declaration() 
             version: version.to_owned(),
         })
     };
-    let mut play = Play::begun(at_work(serial("", vec![leaf("a")])));
-    play.end("Work/a", wait());
-    let seen_versions = |play: &Play| -> Vec<Option<String>> {
-        let objects = awaited(&play.machine, &play.state);
+    let mut harness = Harness::started(single_phase(serial("", vec![leaf("a")])));
+    harness.end("Work/a", wait());
+    let seen_versions = |harness: &Harness| -> Vec<Option<String>> {
+        let objects = awaited(&harness.machine, &harness.state);
         let versions = objects.into_iter().map(|(_, seen)| seen.map(str::to_owned));
         versions.collect()
     };
-    assert_eq!(seen_versions(&play), [None]);
-    play.dispatch(changed("1"));
-    play.end("Work/a", wait());
-    assert_eq!(seen_versions(&play), [Some("1".to_owned())]);
-    play.take_log();
-    play.dispatch(changed("1"));
-    check(&mut play, expect![[""]]);
+    assert_eq!(seen_versions(&harness), [None]);
+    harness.dispatch(changed("1"));
+    harness.end("Work/a", wait());
+    assert_eq!(seen_versions(&harness), [Some("1".to_owned())]);
+    harness.take_log();
+    harness.dispatch(changed("1"));
+    check(&mut harness, expect![[""]]);
 
     // A new step was declared before the leaf, so the leaf runs later. The change that woke it is stored at once.
-    play.machine = at_work(serial("", vec![leaf("before"), leaf("a")]));
-    play.dispatch(changed("2"));
+    harness.machine = single_phase(serial("", vec![leaf("before"), leaf("a")]));
+    harness.dispatch(changed("2"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepStarted { path: "Work/before" }
         enter Work/before 1/1 Entered
     "#]],
     );
-    assert_eq!(seen_versions(&play), []);
+    assert_eq!(seen_versions(&harness), []);
 
-    play.done("Work/before");
-    play.end("Work/a", wait());
-    play.machine = at_work(serial("", vec![leaf("other")]));
-    assert_eq!(seen_versions(&play), [], "the leaf is no longer declared");
+    harness.done("Work/before");
+    harness.end("Work/a", wait());
+    harness.machine = single_phase(serial("", vec![leaf("other")]));
+    assert_eq!(
+        seen_versions(&harness),
+        [],
+        "the leaf is no longer declared"
+    );
 }
 
 #[test]
-fn a_node_that_takes_too_long_has_failed_for_good() {
+fn a_node_that_times_out_fails_permanently() {
     let limited = Node {
         timeout: Some(Duration::from_secs(100)),
         ..serial("s", vec![leaf("a"), leaf("b")])
     };
-    let mut play = Play::begun(at_work(parallel("", vec![limited, leaf("c")])));
-    play.end("Work/s/a", again(30));
-    play.pass(30);
-    play.take_log();
-    play.pass(70);
+    let mut harness = Harness::started(single_phase(parallel("", vec![limited, leaf("c")])));
+    harness.end("Work/s/a", again(30));
+    harness.advance(30);
+    harness.take_log();
+    harness.advance(70);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/s/a
         abandon Work/c
@@ -243,23 +247,23 @@ fn a_node_that_takes_too_long_has_failed_for_good() {
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );
-    assert_eq!(play.state.phase, "Stopped");
-    assert!(!play.node("Work/s/a").failed);
+    assert_eq!(harness.state.phase, "Stopped");
+    assert!(!harness.node("Work/s/a").failed);
 }
 
 #[test]
 fn a_handler_may_name_the_next_phase() {
-    let mut play = Play::begun(at_work(parallel("", vec![leaf("a"), leaf("b")])));
-    play.take_log();
+    let mut harness = Harness::started(single_phase(parallel("", vec![leaf("a"), leaf("b")])));
+    harness.take_log();
     let next = |name: &str| {
-        End::Output(Box::new(LeafOutput {
+        EntryResult::Output(Box::new(LeafOutput {
             next: Some(name.into()),
             ..LeafOutput::default()
         }))
     };
-    play.end("Work/a", next("Done"));
+    harness.end("Work/a", next("Done"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         abandon Work/b
         persist
@@ -268,11 +272,11 @@ fn a_handler_may_name_the_next_phase() {
     "#]],
     );
 
-    let mut play = Play::begun(at_work(leaf("")));
-    play.take_log();
-    play.end("Work", next("Nowhere"));
+    let mut harness = Harness::started(single_phase(leaf("")));
+    harness.take_log();
+    harness.end("Work", next("Nowhere"));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         StepEnded { path: "Work", error: Some("`next` names \"Nowhere\", which is not a declared phase"), took: 0ns }
@@ -282,9 +286,9 @@ fn a_handler_may_name_the_next_phase() {
 }
 
 #[test]
-fn outputs_arguments_and_parameters_are_handed_on() {
-    let gives = |output: &str, arg: &str| {
-        End::Output(Box::new(LeafOutput {
+fn outputs_arguments_and_parameters_are_passed_on() {
+    let output_of = |output: &str, arg: &str| {
+        EntryResult::Output(Box::new(LeafOutput {
             output: Some(document(output)),
             args: vec![("arg".into(), document(arg))],
             ..LeafOutput::default()
@@ -300,7 +304,7 @@ fn outputs_arguments_and_parameters_are_handed_on() {
         ..flow_node(flow("f", vec![leaf("a"), inner, last]))
     };
     let tree = serial("", vec![leaf("before"), inner, leaf("after")]);
-    let mut play = Play::begun(at_work(tree));
+    let mut harness = Harness::started(single_phase(tree));
     let mut seen = String::new();
     for (path, output, arg) in [
         ("Work/before", "10", "11"),
@@ -310,8 +314,8 @@ fn outputs_arguments_and_parameters_are_handed_on() {
         ("Work/f/d", "50", "51"),
         ("Work/after", "60", "61"),
     ] {
-        let entry = play.running.get(path).unwrap();
-        let shown = |pairs: &[(String, Document)]| {
+        let entry = harness.running.get(path).unwrap();
+        let format_pairs = |pairs: &[(String, Document)]| {
             let pair = |(name, value): &(String, Document)| format!("{name}={}", value.as_str());
             pairs.iter().map(pair).collect::<Vec<_>>().join(" ")
         };
@@ -319,11 +323,11 @@ fn outputs_arguments_and_parameters_are_handed_on() {
         writeln!(
             seen,
             "{path}: outputs [{}] args [{}] parameters {parameters:?}",
-            shown(&entry.outputs),
-            shown(&entry.args)
+            format_pairs(&entry.outputs),
+            format_pairs(&entry.args)
         )
         .unwrap();
-        play.end(path, gives(output, arg));
+        harness.end(path, output_of(output, arg));
     }
     expect![[r#"
         Work/before: outputs [] args [] parameters []
@@ -336,25 +340,25 @@ fn outputs_arguments_and_parameters_are_handed_on() {
 }
 
 #[test]
-fn what_was_under_way_when_the_host_went_is_entered_again() {
+fn entries_in_progress_at_a_crash_are_entered_again() {
     let tree = serial(
         "",
         vec![leaf("a"), parallel("p", vec![leaf("b"), leaf("c")])],
     );
-    let mut play = Play::begun(at_work(tree));
-    play.done("Work/a");
-    play.end("Work/p/b", again(10));
-    play.take_log();
-    play.crash();
+    let mut harness = Harness::started(single_phase(tree));
+    harness.done("Work/a");
+    harness.end("Work/p/b", again(10));
+    harness.take_log();
+    harness.crash();
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work/p/c 1/1 Recovered
     "#]],
     );
-    play.pass(10);
+    harness.advance(10);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work/p/b 2/1 Again
     "#]],
@@ -362,14 +366,14 @@ fn what_was_under_way_when_the_host_went_is_entered_again() {
 }
 
 #[test]
-fn what_is_stored_can_be_read_by_people() {
-    let mut play = Play::begun(at_work(serial(
+fn the_stored_state_is_human_readable() {
+    let mut harness = Harness::started(single_phase(serial(
         "",
         vec![leaf("a"), parallel("p", vec![leaf("b"), leaf("c")])],
     )));
-    play.end(
+    harness.end(
         "Work/a",
-        End::Output(Box::new(LeafOutput {
+        EntryResult::Output(Box::new(LeafOutput {
             data: Some(document(
                 r#"{ "float": 1.0, "large": 12345678901234567890 }"#,
             )),
@@ -377,25 +381,25 @@ fn what_is_stored_can_be_read_by_people() {
             ..LeafOutput::default()
         })),
     );
-    play.fail("Work/p/b");
-    let (memento, _) = Memento::of(&play.machine, &play.state).unwrap();
-    let begun = "1970-01-01T00:00:00.000Z";
-    let failed = || json!({"done": false, "startTime": begun, "failed": true, "error": "oh no"});
+    harness.fail("Work/p/b");
+    let (memento, _) = Memento::of(&harness.machine, &harness.state).unwrap();
+    let started = "1970-01-01T00:00:00.000Z";
+    let failed = || json!({"done": false, "startTime": started, "failed": true, "error": "oh no"});
     let mut nodes = json!({"Work": failed()});
     nodes["Work"]["visit"] = 1.into();
     nodes["Work"]["state"] = json!({
-        "a": {"done": true, "startTime": begun, "endTime": begun},
+        "a": {"done": true, "startTime": started, "endTime": started},
         "p": failed(),
     });
     nodes["Work"]["state"]["p"]["state"] =
-        json!({"b": failed(), "c": {"done": false, "startTime": begun}});
+        json!({"b": failed(), "c": {"done": false, "startTime": started}});
     assert_eq!(memento.nodes, nodes);
     expect![[r#"{"machine":{"visit":1,"token":3},"leaves":{"Work/a":{"entry":1,"data":{ "float": 1.0, "large": 12345678901234567890 },"output":null},"Work/p/b":{"turn":{"due":{"at":"1970-01-01T00:01:00.000Z","cause":"retry"}},"entry":1,"failures":1},"Work/p/c":{"turn":{"due":{"at":"1970-01-01T00:01:00.000Z","cause":"retry"}},"entry":1}}}"#]].assert_eq(memento.engine.as_str());
-    assert_eq!(memento.into_state().unwrap(), play.state);
+    assert_eq!(memento.into_state().unwrap(), harness.state);
 }
 
 #[test]
-fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_lost() {
+fn a_once_request_is_recorded_before_sending_and_unknown_after_a_crash() {
     let once = Node::new(
         "once",
         NodeKind::Leaf {
@@ -403,13 +407,13 @@ fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_
             once: true,
         },
     );
-    let mut play = Play::begun(at_work(serial("", vec![once, leaf("b")])));
-    let token = play.running["Work/once"].token;
-    assert!(play.running["Work/once"].once);
-    play.crash();
+    let mut harness = Harness::started(single_phase(serial("", vec![once, leaf("b")])));
+    let token = harness.running["Work/once"].token;
+    assert!(harness.running["Work/once"].once);
+    harness.crash();
     // Nothing had been sent.
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         PhaseEntered { from: "", to: "Work" }
         StepStarted { path: "Work/once" }
@@ -418,40 +422,40 @@ fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_
     "#]],
     );
     let stale = token;
-    play.dispatch(Event::Sending { token: stale });
-    check(&mut play, expect![[""]]);
-    let token = play.running["Work/once"].token;
-    play.dispatch(Event::Sending { token });
+    harness.dispatch(Event::Sending { token: stale });
+    check(&mut harness, expect![[""]]);
+    let token = harness.running["Work/once"].token;
+    harness.dispatch(Event::Sending { token });
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
     "#]],
     );
     // The entry can no longer be canceled.
-    play.command("c1", Verb::Cancel);
+    harness.command("c1", Verb::Cancel);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c1" }
     "#]],
     );
-    play.crash();
+    harness.crash();
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         OutcomeUnknown { path: "Work/once" }
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );
-    assert!(play.node("Work/once").leaf.is_unknown);
-    assert_eq!(play.state.phase, "Stopped");
-    play.command("c2", skip("Work/once"));
-    play.command("c3", Verb::Resume(None));
+    assert!(harness.node("Work/once").leaf.is_unknown);
+    assert_eq!(harness.state.phase, "Stopped");
+    harness.command("c2", skip("Work/once"));
+    harness.command("c3", Verb::Resume(None));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         CommandDone { uid: "c2" }
@@ -467,12 +471,12 @@ fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_
 
 #[test]
 fn an_object_in_a_phase_that_does_not_exist_is_left_alone() {
-    let mut play = Play::new(at_work(leaf("")));
-    play.state.phase = "Elsewhere".into();
-    play.change();
-    play.dispatch(Event::Tick);
+    let mut harness = Harness::new(single_phase(leaf("")));
+    harness.state.phase = "Elsewhere".into();
+    harness.change();
+    harness.dispatch(Event::Tick);
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         UnknownPhase { phase: "Elsewhere" }
     "#]],
@@ -480,13 +484,13 @@ fn an_object_in_a_phase_that_does_not_exist_is_left_alone() {
 }
 
 #[test]
-fn phases_without_work_do_not_follow_one_another_for_ever() {
-    let mut play = Play::begun(machine(vec![
+fn a_cycle_of_phases_without_work_halts_the_machine() {
+    let mut harness = Harness::started(machine(vec![
         active("A", None, "B", "B"),
         active("B", None, "A", "A"),
     ]));
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         persist
         PhaseEntered { from: "", to: "A" }
@@ -505,29 +509,29 @@ fn signal(name: &str) -> crate::handler::Signal {
 }
 
 #[test]
-fn leaves_are_beside_those_of_other_branches_of_parallel_nodes() {
+fn leaves_in_different_parallel_branches_are_concurrent() {
     let inner = parallel("p", vec![leaf("c"), leaf("d")]);
     let first = serial("s", vec![leaf("a"), inner]);
     let tree = parallel("Work", vec![first, leaf("b")]);
-    let beside = |path| tree.beside(path).join(" ");
-    assert_eq!(beside("Work/s/a"), "Work/b");
-    assert_eq!(beside("Work/s/p/c"), "Work/s/p/d Work/b");
-    assert_eq!(beside("Work/b"), "Work/s/a Work/s/p/c Work/s/p/d");
+    let concurrent = |path| tree.concurrent_leaves(path).join(" ");
+    assert_eq!(concurrent("Work/s/a"), "Work/b");
+    assert_eq!(concurrent("Work/s/p/c"), "Work/s/p/d Work/b");
+    assert_eq!(concurrent("Work/b"), "Work/s/a Work/s/p/c Work/s/p/d");
 }
 
 #[test]
-fn an_entry_that_is_renewed_begins_again_with_the_same_number() {
-    let mut play = Play::begun(at_work(leaf("a")));
-    play.take_log();
-    let token = play.running.remove("Work").unwrap().token;
-    play.dispatch(Event::Renewed { token });
+fn a_renewed_entry_restarts_with_the_same_number() {
+    let mut harness = Harness::started(single_phase(leaf("a")));
+    harness.take_log();
+    let token = harness.running.remove("Work").unwrap().token;
+    harness.dispatch(Event::Renewed { token });
     check(
-        &mut play,
+        &mut harness,
         expect![[r#"
         enter Work 1/1 Recovered
     "#]],
     );
     // The new entry has its own token, so events of the dropped entry are ignored.
-    play.dispatch(Event::Renewed { token });
-    check(&mut play, expect![[""]]);
+    harness.dispatch(Event::Renewed { token });
+    check(&mut harness, expect![[""]]);
 }

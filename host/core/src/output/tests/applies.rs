@@ -21,29 +21,34 @@ fn an_object_is_applied_to_once_in_an_output() {
         [
             (
                 "twice",
-                asks([apply_x("a", |_| {}), get("g"), apply_x("b", |_| {})]),
+                with_requests([apply_x("a", |_| {}), get("g"), apply_x("b", |_| {})]),
             ),
             (
                 "twice, in a group",
-                asks([apply_x("a", in_apps), apply_x("b", in_apps)]),
+                with_requests([apply_x("a", in_apps), apply_x("b", in_apps)]),
             ),
             (
                 "twice, cluster-scoped",
-                asks(["a", "b"].map(|name| apply_x(name, |request| request.namespace.clear()))),
+                with_requests(
+                    ["a", "b"].map(|name| apply_x(name, |request| request.namespace.clear())),
+                ),
             ),
             (
                 "its status twice",
-                asks([apply_x("a", status), apply_x("b", status)]),
+                with_requests([apply_x("a", status), apply_x("b", status)]),
             ),
             (
                 "it and its status",
-                asks([apply_x("a", |_| {}), apply_x("b", status)]),
+                with_requests([apply_x("a", |_| {}), apply_x("b", status)]),
             ),
             (
                 "it and one of another group",
-                asks([apply_x("a", |_| {}), apply_x("b", in_apps)]),
+                with_requests([apply_x("a", |_| {}), apply_x("b", in_apps)]),
             ),
-            ("an apply and a patch", asks([apply_x("a", |_| {}), patch])),
+            (
+                "an apply and a patch",
+                with_requests([apply_x("a", |_| {}), patch]),
+            ),
         ],
         expect![[r#"
             twice: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps ns/x
@@ -78,9 +83,13 @@ fn an_object_is_applied_to_once_in_a_run() {
             sets: SetRule::Undeclared,
             partition: "ns",
         };
-        let lines = [asks([apply_x("r", |_| {})]), asks([apply_x("r", status)])].map(|output| {
-            let verdict = check(&output, rules);
-            verdict.map_or_else(|fault| format!("{fault}\n"), |()| "ok\n".into())
+        let lines = [
+            with_requests([apply_x("r", |_| {})]),
+            with_requests([apply_x("r", status)]),
+        ]
+        .map(|output| {
+            let result = check(&output, rules);
+            result.map_or_else(|fault| format!("{fault}\n"), |()| "ok\n".into())
         });
         expected.assert_eq(&lines.concat());
     };

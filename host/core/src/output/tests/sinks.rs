@@ -141,14 +141,14 @@ fn a_config_operation_that_writes_has_a_value() {
 
 #[test]
 fn a_transaction_has_1_to_100_operations() {
-    let of = |count| to_config(vec![basic(ConfigVerb::Get, None); count]);
+    let transaction = |count| to_config(vec![basic(ConfigVerb::Get, None); count]);
     let mut bad_last = vec![basic(ConfigVerb::Get, None); 3];
     bad_last.push(basic(ConfigVerb::Update, None));
     check_table(
         [
-            ("none", of(0)),
-            ("100", of(100)),
-            ("101", of(101)),
+            ("none", transaction(0)),
+            ("100", transaction(100)),
+            ("101", transaction(101)),
             ("the last without its value", to_config(bad_last)),
         ],
         expect![[r#"
@@ -162,11 +162,11 @@ fn a_transaction_has_1_to_100_operations() {
 
 #[test]
 fn a_secret_has_a_name() {
-    let nameless = with(secret(SecretVerb::Create, ""), |request| {
+    let nameless = modified(secret(SecretVerb::Create, ""), |request| {
         request.name = "r".into()
     });
     check_one(
-        &asks([nameless]),
+        &with_requests([nameless]),
         expect![[r#"ResourceGeneric: request "r": the output is invalid: `secret-name` is empty"#]],
     );
 }
@@ -212,12 +212,12 @@ fn an_http_request_has_a_method_and_a_url() {
 
 #[test]
 fn credentials_in_a_url_are_not_shown() {
-    let message = verdict(&to_http("GET", "https://user:password@a.example"), false);
+    let message = check_result(&to_http("GET", "https://user:password@a.example"), false);
     assert!(!message.contains("password"), "{message}");
 }
 
 #[test]
-fn the_namespace_of_app_conf_is_that_of_its_object() {
+fn app_conf_defaults_to_the_namespace_of_its_object() {
     let app_conf = Operation::Config(ConfigRequest {
         is_transaction: false,
         operations: vec![ConfigOperation::AppConf(ConfigAppConf {
@@ -235,7 +235,7 @@ fn the_namespace_of_app_conf_is_that_of_its_object() {
     };
     let members = [cluster_scoped, key("a")];
     let check = |of: Option<ObjectRef>, expected: Expect| {
-        let request = with(Request::new("r", app_conf.clone()), |request| {
+        let request = modified(Request::new("r", app_conf.clone()), |request| {
             request.of = of
         });
         let rules = OutputRules {
@@ -248,8 +248,8 @@ fn the_namespace_of_app_conf_is_that_of_its_object() {
             sets: SetRule::Undeclared,
             partition: "ns",
         };
-        let verdict = crate::output::check(&asks([request]), rules);
-        expected.assert_eq(&verdict.map_or_else(|fault| fault.to_string(), |()| "ok".into()));
+        let result = crate::output::check(&with_requests([request]), rules);
+        expected.assert_eq(&result.map_or_else(|fault| fault.to_string(), |()| "ok".into()));
     };
     check(Some(key("a")), expect!["ok"]);
     check(

@@ -13,14 +13,14 @@ fn settled_request() -> impl Strategy<Value = (Request, Option<FaultKind>)> {
     ]));
     let fault = prop::option::weighted(0.4, prop::sample::select(FaultKind::ALL.to_vec()));
     (0..4u8, group, of, on_error, any::<bool>(), fault).prop_map(
-        |(what, group, of, on_error, bootstrap_dep, fault)| {
-            let request = match what {
+        |(kind, group, of, on_error, bootstrap_dep, fault)| {
+            let request = match kind {
                 0 => get("r"),
                 1 => apply("r"),
                 2 => put("r", "1"),
                 _ => secret(SecretVerb::Get, "r"),
             };
-            let request = with(request, |request| {
+            let request = modified(request, |request| {
                 request.group_by = group.map(Into::into);
                 request.of = of.map(key);
                 request.on_error = on_error;
@@ -41,7 +41,7 @@ fn settled_requests() -> impl Strategy<Value = Vec<(Request, Option<FaultKind>)>
 }
 
 /// Returns the index in the request list that a result name refers to.
-fn place(name: &str) -> usize {
+fn position(name: &str) -> usize {
     name.trim_start_matches('r').parse().unwrap()
 }
 
@@ -61,14 +61,14 @@ proptest! {
                     std::slice::from_ref(result)
                 }
                 ResultEntry::Group(members) => {
-                    let places: Vec<usize> =
-                        members.iter().map(|member| place(&member.request_name)).collect();
-                    prop_assert!(places.is_sorted(), "{} is out of order: {:?}", key, places);
+                    let positions: Vec<usize> =
+                        members.iter().map(|member| position(&member.request_name)).collect();
+                    prop_assert!(positions.is_sorted(), "{} is out of order: {:?}", key, positions);
                     members.as_slice()
                 }
             };
             for member in members {
-                let (request, _) = &settled[place(&member.request_name)];
+                let (request, _) = &settled[position(&member.request_name)];
                 prop_assert_eq!(request.group_by.as_ref().unwrap_or(&request.name), key);
                 prop_assert!(seen.insert(&member.request_name), "{} twice", member.request_name);
             }
@@ -87,8 +87,8 @@ proptest! {
                 !is_charged && request.group_by.as_ref().unwrap_or(&request.name) == key
             })
         };
-        let places: Vec<_> = conclusion.entries.iter().map(|(key, _)| first_member(key)).collect();
-        prop_assert!(places.is_sorted(), "{:?}", places);
+        let positions: Vec<_> = conclusion.entries.iter().map(|(key, _)| first_member(key)).collect();
+        prop_assert!(positions.is_sorted(), "{:?}", positions);
     }
 
     #[test]
@@ -104,7 +104,7 @@ proptest! {
                     OnError::DropError => false,
                 })
         };
-        let strength = |reaction| match reaction {
+        let severity = |reaction| match reaction {
             Reaction::Resend => 0,
             Reaction::Restart => 1,
             Reaction::Park => 2,
@@ -116,40 +116,40 @@ proptest! {
             let Some(fault) = fault.filter(|fault| uncaught(request, *fault)) else { continue };
             match &request.of {
                 Some(of) if is_batch => {
-                    charged.entry(of.clone()).or_default().push(strength(fault.reaction()));
+                    charged.entry(of.clone()).or_default().push(severity(fault.reaction()));
                 }
-                _ => common.push(strength(fault.reaction())),
+                _ => common.push(severity(fault.reaction())),
             }
         }
-        let found = conclusion.failure.as_ref().map(|failure| strength(failure.reaction));
+        let found = conclusion.failure.as_ref().map(|failure| severity(failure.reaction));
         prop_assert_eq!(found, common.into_iter().max());
         let found: BTreeMap<ObjectRef, u8> = conclusion
             .charged
             .iter()
-            .map(|(of, failure)| (of.clone(), strength(failure.reaction)))
+            .map(|(of, failure)| (of.clone(), severity(failure.reaction)))
             .collect();
-        let strongest = charged.into_iter().map(|(of, all)| (of, all.into_iter().max().unwrap()));
-        prop_assert_eq!(found, strongest.collect::<BTreeMap<_, _>>());
+        let most_severe = charged.into_iter().map(|(of, all)| (of, all.into_iter().max().unwrap()));
+        prop_assert_eq!(found, most_severe.collect::<BTreeMap<_, _>>());
     }
 
     #[test]
-    fn what_is_kept_is_a_success_of_the_same_change(
+    fn only_successes_of_the_same_mutation_are_reused(
         before in settled_requests(), now in settled_requests(),
     ) {
         let sent: Vec<Request> = before.iter().map(|(request, _)| request.clone()).collect();
-        let earlier = free(requests(sent));
+        let earlier = unrestricted_plan(requests(sent));
         let results: Vec<RequestResult> = before
             .iter()
             .map(|(request, fault)| match fault {
-                None => answered(request),
+                None => result_for(request),
                 Some(kind) => failed_with(request, *kind),
             })
             .collect();
-        let mut kept = Kept::new();
-        keep_successes(&earlier, &results, &mut kept);
+        let mut kept = EarlierSuccesses::new();
+        record_successes(&earlier, &results, &mut kept);
         let everything = Capabilities::everything();
-        let asked: Vec<Request> = now.into_iter().map(|(request, _)| request).collect();
-        let plan = planned(requests(asked), &kept, &everything, &everything);
+        let requested: Vec<Request> = now.into_iter().map(|(request, _)| request).collect();
+        let plan = planned(requests(requested), &kept, &everything, &everything);
         for (n, step) in plan.steps.iter().enumerate() {
             let twin = before.get(n).filter(|(twin, fault)| {
                 fault.is_none()
@@ -158,7 +158,7 @@ proptest! {
             });
             match (&step.action, twin) {
                 (PlannedAction::Keep(result), Some((twin, _))) => {
-                    prop_assert_eq!(result, &answered(twin));
+                    prop_assert_eq!(result, &result_for(twin));
                 }
                 (PlannedAction::Send(_), None) => {}
                 (action, twin) => prop_assert!(false, "{:?} for {:?}", action, twin),
@@ -167,9 +167,9 @@ proptest! {
     }
 
     #[test]
-    fn the_waves_hold_every_step_once_and_the_order_of_each(settled in settled_requests()) {
-        let asked: Vec<Request> = settled.into_iter().map(|(request, _)| request).collect();
-        let plan = free(requests(asked));
+    fn waves_contain_every_step_once_and_in_order(settled in settled_requests()) {
+        let requested: Vec<Request> = settled.into_iter().map(|(request, _)| request).collect();
+        let plan = unrestricted_plan(requests(requested));
         let waves = plan.waves();
         prop_assert!(waves.len() <= 2);
         prop_assert!(waves.iter().all(|wave| !wave.is_empty() && wave.is_sorted()));

@@ -5,17 +5,17 @@ use super::*;
 /// The canary percentage. Among the objects `a` to `h`, it selects `c`, `d`, `e` and `h`.
 const PERCENT: u8 = 40;
 
-impl Bench {
+impl Harness {
     fn renew(&mut self) -> &mut Self {
         let actions = self.queue.renew(|_| true, self.now);
-        self.note(actions)
+        self.record(actions)
     }
 
     fn start_canary(&mut self, percent: u8) -> &mut Self {
         let canary = Fraction::new(percent);
         self.queue.set_canary(Some(canary), self.now);
         let actions = self.queue.renew(|uid| canary.contains(uid), self.now);
-        self.note(actions)
+        self.record(actions)
     }
 
     fn awaited(&self) -> (u32, u32) {
@@ -41,13 +41,13 @@ fn batched(max_size: usize) -> Configurator {
 }
 
 #[test]
-fn each_object_has_one_more_run_and_no_more() {
-    Bench::listed(configurator())
-        .see("a", 1)
+fn a_renewal_gives_each_object_exactly_one_more_run() {
+    Harness::listed(configurator())
+        .observe("a", 1)
         .succeed("a")
-        .see("b", 1)
-        .see("c", 1)
-        .see("d", 1)
+        .observe("b", 1)
+        .observe("c", 1)
+        .observe("d", 1)
         .check(expect![[r#"
             start Phases a:Added after 0 failures
             start Phases b:Added after 0 failures
@@ -71,25 +71,25 @@ fn each_object_has_one_more_run_and_no_more() {
 }
 
 #[test]
-fn one_more_run_is_not_lost_by_a_change_that_starts_none() {
+fn a_renewal_survives_a_change_that_starts_no_run() {
     let fail = || Finish::Failed {
         failure: failure(FaultKind::ResourcePermission),
         failures: 1,
     };
     for end in [Finish::Succeeded, fail()] {
-        let mut bench = Bench::listed(only_added());
-        bench.see("a", 1).see("a", 2).renew();
-        bench.text.clear();
-        bench.end("a", end);
-        assert!(bench.text.contains("start Phases a:Resync"));
+        let mut harness = Harness::listed(only_added());
+        harness.observe("a", 1).observe("a", 2).renew();
+        harness.text.clear();
+        harness.end("a", end);
+        assert!(harness.text.contains("start Phases a:Resync"));
     }
 }
 
 #[test]
-fn another_attempt_is_not_lost_by_a_change_that_starts_none() {
-    Bench::listed(only_added())
-        .see("a", 1)
-        .see("a", 2)
+fn a_retry_survives_a_change_that_starts_no_run() {
+    Harness::listed(only_added())
+        .observe("a", 1)
+        .observe("a", 2)
         .end("a", restart(1))
         .wait(1000)
         .check(expect![[r#"
@@ -99,12 +99,12 @@ fn another_attempt_is_not_lost_by_a_change_that_starts_none() {
 }
 
 #[test]
-fn what_an_object_goes_back_to_during_a_run_is_run_again() {
-    Bench::listed(configurator())
-        .see("a", 1)
+fn an_object_that_reverts_during_a_run_runs_again() {
+    Harness::listed(configurator())
+        .observe("a", 1)
         .succeed("a")
-        .see("a", 2)
-        .see("a", 1)
+        .observe("a", 2)
+        .observe("a", 1)
         .succeed("a")
         .check(expect![[r#"
             start Phases a:Added after 0 failures
@@ -115,15 +115,15 @@ fn what_an_object_goes_back_to_during_a_run_is_run_again() {
 
 #[test]
 fn batches_that_wait_are_split_when_a_canary_starts() {
-    let mut bench = Bench::listed(batched(2));
+    let mut harness = Harness::listed(batched(2));
     // One batch is running, two are full, and one is open.
     for name in ["a", "b", "c", "f", "d", "g", "e"] {
-        bench.see(name, 1);
+        harness.observe(name, 1);
     }
-    bench.check(expect![[r#"
+    harness.check(expect![[r#"
         start Phases a:Added b:Added after 0 failures
     "#]]);
-    bench
+    harness
         .start_canary(PERCENT)
         .succeed("a")
         .succeed("c")
@@ -142,19 +142,23 @@ fn batches_that_wait_are_split_when_a_canary_starts() {
 
 #[test]
 fn a_batch_that_is_halved_is_split_when_a_canary_starts() {
-    let mut bench = Bench::listed(batched(4));
+    let mut harness = Harness::listed(batched(4));
     // The canary handles one object of each half.
-    bench.see("a", 1).see("c", 1).see("d", 1).see("f", 1);
-    bench.start_canary(PERCENT);
-    bench.text.clear();
+    harness
+        .observe("a", 1)
+        .observe("c", 1)
+        .observe("d", 1)
+        .observe("f", 1);
+    harness.start_canary(PERCENT);
+    harness.text.clear();
     let split = Finish::Split {
         failure: failure(FaultKind::ResourceGeneric),
     };
-    bench.end("a", split);
+    harness.end("a", split);
     for name in ["a", "c", "f"] {
-        bench.succeed(name);
+        harness.succeed(name);
     }
-    bench.check(expect![[r#"
+    harness.check(expect![[r#"
         start Phases a:Added after 0 failures
         start Phases c:Added after 0 failures
         start Phases f:Added after 0 failures
@@ -164,54 +168,62 @@ fn a_batch_that_is_halved_is_split_when_a_canary_starts() {
 
 #[test]
 fn each_canary_object_is_awaited_until_it_has_finished_a_run() {
-    let mut bench = Bench::listed(configurator());
-    bench.see("a", 1).succeed("a").see("c", 1).see("d", 1);
-    assert_eq!(bench.queue.canary_objects(), None);
-    bench.start_canary(PERCENT);
-    assert_eq!(bench.awaited(), (2, 2));
+    let mut harness = Harness::listed(configurator());
+    harness
+        .observe("a", 1)
+        .succeed("a")
+        .observe("c", 1)
+        .observe("d", 1);
+    assert_eq!(harness.queue.canary_objects(), None);
+    harness.start_canary(PERCENT);
+    assert_eq!(harness.awaited(), (2, 2));
     // The runs in progress use the previous module.
-    bench.succeed("c").succeed("d");
-    assert_eq!(bench.awaited(), (2, 2));
-    bench.succeed("c").end("d", restart(1));
-    assert_eq!(bench.awaited(), (2, 1));
-    bench.wait(1000).succeed("d");
-    assert_eq!(bench.awaited(), (2, 0));
+    harness.succeed("c").succeed("d");
+    assert_eq!(harness.awaited(), (2, 2));
+    harness.succeed("c").end("d", restart(1));
+    assert_eq!(harness.awaited(), (2, 1));
+    harness.wait(1000).succeed("d");
+    assert_eq!(harness.awaited(), (2, 0));
     // A second run is not awaited, but a new object is.
-    bench.see("c", 2).see("e", 1);
-    assert_eq!(bench.awaited(), (3, 1));
-    bench.gone("e");
-    assert_eq!(bench.awaited(), (2, 0));
-    bench.queue.set_canary(None, bench.now);
-    assert_eq!(bench.queue.canary_objects(), None);
+    harness.observe("c", 2).observe("e", 1);
+    assert_eq!(harness.awaited(), (3, 1));
+    harness.gone("e");
+    assert_eq!(harness.awaited(), (2, 0));
+    harness.queue.set_canary(None, harness.now);
+    assert_eq!(harness.queue.canary_objects(), None);
 }
 
 #[test]
 fn an_object_that_has_no_run_is_not_awaited() {
     let mut only_modified = configurator();
     only_modified.watch.events = vec![WatchEvent::Modified];
-    let mut bench = Bench::listed(only_modified);
-    bench.start_canary(PERCENT).see("c", 1);
-    assert_eq!(bench.awaited(), (1, 0));
+    let mut harness = Harness::listed(only_modified);
+    harness.start_canary(PERCENT).observe("c", 1);
+    assert_eq!(harness.awaited(), (1, 0));
 }
 
 /// The previous module's set, or the objects that it requested, may never become ready.
 #[test]
-fn a_run_that_waits_for_objects_is_made_again_with_the_new_module() {
+fn a_run_that_waits_for_objects_restarts_with_the_new_module() {
     let unready = || Pause::Unready {
         after: Duration::from_secs(1),
         reason: "a is not ready".to_owned(),
     };
-    let mut bench = Bench::listed(configurator());
-    bench.see("a", 1).see("b", 1).see("c", 1).see("d", 1);
-    await_members(&mut bench, "a", None);
-    pause(&mut bench, "b", unready());
-    bench.renew();
+    let mut harness = Harness::listed(configurator());
+    harness
+        .observe("a", 1)
+        .observe("b", 1)
+        .observe("c", 1)
+        .observe("d", 1);
+    await_members(&mut harness, "a", None);
+    pause(&mut harness, "b", unready());
+    harness.renew();
     // The new module arrived during this run.
-    await_members(&mut bench, "c", None);
-    bench.succeed("d");
-    await_members(&mut bench, "a", None);
-    let actions = bench.queue.renew_waiting(|_| true, bench.now);
-    bench.note(actions).succeed("b").check(expect![[r#"
+    await_members(&mut harness, "c", None);
+    harness.succeed("d");
+    await_members(&mut harness, "a", None);
+    let actions = harness.queue.renew_waiting(|_| true, harness.now);
+    harness.record(actions).succeed("b").check(expect![[r#"
         start Phases a:Added after 0 failures
         start Phases b:Added after 0 failures
         start Phases c:Added after 0 failures

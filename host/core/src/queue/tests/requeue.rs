@@ -4,21 +4,21 @@ use super::*;
 use crate::related::Affected;
 
 /// Runs an object once. The run ends with `end`, and requests a requeue after five seconds.
-fn requeued(end: RunEnd) -> Bench {
-    let mut bench = Bench::listed(configurator());
-    let ticket = bench.see("a", 1).ticket_of("a");
+fn requeued(end: RunEnd) -> Harness {
+    let mut harness = Harness::listed(configurator());
+    let ticket = harness.observe("a", 1).ticket_of("a");
     let outcome = RunOutcome {
         end,
         requeue_at: Some(at(5000)),
-        ..bench.finished(ticket, Finish::Succeeded)
+        ..harness.finished(ticket, Finish::Succeeded)
     };
-    let actions = bench.queue.end(ticket, outcome, bench.now);
-    bench.note(actions);
-    bench
+    let actions = harness.queue.end(ticket, outcome, harness.now);
+    harness.record(actions);
+    harness
 }
 
-fn is_running(bench: &Bench) -> bool {
-    bench.queue.is_running(&key("a"))
+fn is_running(harness: &Harness) -> bool {
+    harness.queue.is_running(&key("a"))
 }
 
 #[test]
@@ -27,10 +27,10 @@ fn a_requeue_starts_a_new_run_even_if_the_last_one_waits_for_members() {
         RunEnd::Finished(Finish::Succeeded),
         RunEnd::Paused(Pause::Members { after: None }),
     ] {
-        let mut bench = requeued(end);
-        assert!(bench.queue.is_settled());
-        assert!(!is_running(bench.wait(4999)));
-        bench.wait(1).check(expect![[r#"
+        let mut harness = requeued(end);
+        assert!(harness.queue.is_settled());
+        assert!(!is_running(harness.wait(4999)));
+        harness.wait(1).check(expect![[r#"
             start Phases a:Added after 0 failures
             start Phases a:Resync after 0 failures
         "#]]);
@@ -39,33 +39,33 @@ fn a_requeue_starts_a_new_run_even_if_the_last_one_waits_for_members() {
 
 #[test]
 fn a_later_run_cancels_the_requeue() {
-    let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
-    assert!(!is_running(bench.see("a", 2).succeed("a").wait(5000)));
+    let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+    assert!(!is_running(harness.observe("a", 2).succeed("a").wait(5000)));
 }
 
 #[test]
 fn a_deleted_object_leaves_no_timer() {
-    let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
-    assert_eq!(bench.gone("a").queue.next_deadline(), None);
+    let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+    assert_eq!(harness.gone("a").queue.next_deadline(), None);
 }
 
 #[test]
 fn a_requeue_does_not_shorten_a_backoff() {
-    let mut bench = requeued(RunEnd::Finished(Finish::Restart {
+    let mut harness = requeued(RunEnd::Finished(Finish::Restart {
         after: Duration::from_secs(9),
         failure: failure(FaultKind::ResourceConflict),
-        tries: Tries::default(),
+        attempts: Attempts::default(),
     }));
-    assert!(!is_running(bench.wait(8999)));
-    assert!(is_running(bench.wait(1)));
+    assert!(!is_running(harness.wait(8999)));
+    assert!(is_running(harness.wait(1)));
 }
 
-fn with_reruns() -> Bench {
+fn with_reruns() -> Harness {
     let sets = Some(Box::new(SetOptions {
         rerun_on_member_change: true,
         ..set_options()
     }));
-    Bench::listed(Configurator {
+    Harness::listed(Configurator {
         sets,
         ..configurator()
     })
@@ -73,11 +73,11 @@ fn with_reruns() -> Bench {
 
 #[test]
 fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
-    let mut bench = with_reruns();
-    await_members(bench.see("a", 1), "a", None);
-    change_members(&mut bench, "a");
-    assert!(!is_running(bench.wait(999)));
-    bench.wait(1).check(expect![[r#"
+    let mut harness = with_reruns();
+    await_members(harness.observe("a", 1), "a", None);
+    change_members(&mut harness, "a");
+    assert!(!is_running(harness.wait(999)));
+    harness.wait(1).check(expect![[r#"
         start Phases a:Added after 0 failures
         start Phases a:Resync after 0 failures
     "#]]);
@@ -85,31 +85,31 @@ fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
 
 #[test]
 fn a_member_change_during_an_outage_gets_a_run_afterwards() {
-    let mut bench = with_reruns();
-    park_at_store(bench.see("a", 1), "a");
-    change_members(&mut bench, "a");
-    let paused = bench.queue.paused.iter().next();
+    let mut harness = with_reruns();
+    park_at_store(harness.observe("a", 1), "a");
+    change_members(&mut harness, "a");
+    let paused = harness.queue.paused.iter().next();
     let (ticket, members) = paused
         .map(|(ticket, run)| (*ticket, run.members.clone()))
         .unwrap();
-    assert!(is_running(bench.wait(1000)));
+    assert!(is_running(harness.wait(1000)));
     let outcome = RunOutcome::new(RunEnd::Finished(Finish::Succeeded), (), members);
-    bench.queue.end(ticket, outcome, bench.now);
-    assert!(is_running(&bench));
+    harness.queue.end(ticket, outcome, harness.now);
+    assert!(is_running(&harness));
 }
 
 #[test]
 fn a_permanent_failure_cancels_the_requeue() {
-    let mut bench = requeued(RunEnd::Finished(Finish::Failed {
+    let mut harness = requeued(RunEnd::Finished(Finish::Failed {
         failure: failure(FaultKind::ResourcePermission),
         failures: 1,
     }));
-    assert!(!is_running(bench.wait(5000)));
+    assert!(!is_running(harness.wait(5000)));
 }
 
-fn change_related(bench: &mut Bench, affected: Affected) {
-    let actions = bench.queue.on_related([affected].into(), bench.now);
-    bench.note(actions);
+fn change_related(harness: &mut Harness, affected: Affected) {
+    let actions = harness.queue.on_related([affected].into(), harness.now);
+    harness.record(actions);
 }
 
 #[test]
@@ -121,18 +121,18 @@ fn a_related_change_runs_only_the_affected_objects() {
         (Affected::Object(key("a")), true),
         (Affected::Object(key("b")), false),
     ] {
-        let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
-        change_related(&mut bench, affected.clone());
-        assert_eq!(is_running(&bench), runs, "{affected:?}");
+        let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
+        change_related(&mut harness, affected.clone());
+        assert_eq!(is_running(&harness), runs, "{affected:?}");
     }
 }
 
 #[test]
 fn related_changes_during_a_run_cause_one_more_run() {
-    let mut bench = Bench::listed(configurator());
-    bench.see("a", 1);
-    change_related(&mut bench, Affected::All);
-    change_related(&mut bench, Affected::All);
-    assert!(is_running(bench.succeed("a")));
-    assert!(!is_running(bench.succeed("a")));
+    let mut harness = Harness::listed(configurator());
+    harness.observe("a", 1);
+    change_related(&mut harness, Affected::All);
+    change_related(&mut harness, Affected::All);
+    assert!(is_running(harness.succeed("a")));
+    assert!(!is_running(harness.succeed("a")));
 }

@@ -3,28 +3,29 @@
 use super::*;
 
 /// Returns a `put`, a status and an Event for each remaining object, all named after that object.
-fn for_each(call: &Call, left: &[&str]) -> HandlerOutput {
+fn output_for_each(call: &Call, remaining: &[&str]) -> HandlerOutput {
     let ResourceObject::Batch(objects) = &call.input.resource_object else {
         panic!("no batch")
     };
-    assert_eq!(objects.len(), left.len());
+    assert_eq!(objects.len(), remaining.len());
     HandlerOutput {
-        statuses: left
+        statuses: remaining
             .iter()
             .map(|name| StatusUpdate {
                 of: Some(key(name)),
                 status: document(&format!("{{{name:?}: 1}}")),
             })
             .collect(),
-        events: left
+        events: remaining
             .iter()
             .map(|name| Event {
                 of: Some(key(name)),
                 ..event(name)
             })
             .collect(),
-        ..asks(
-            left.iter()
+        ..with_requests(
+            remaining
+                .iter()
                 .map(|name| of(put(name, "1"), name))
                 .collect::<Vec<_>>(),
         )
@@ -32,16 +33,16 @@ fn for_each(call: &Call, left: &[&str]) -> HandlerOutput {
 }
 
 #[test]
-fn an_object_that_fails_leaves_its_batch_and_the_others_go_on() {
+fn an_object_that_fails_leaves_its_batch_and_the_others_continue() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => for_each(call, &["a", "b", "c"]),
-            _ => for_each(call, &["a", "c"]),
+            "root" => output_for_each(call, &["a", "b", "c"]),
+            _ => output_for_each(call, &["a", "c"]),
         })
     };
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b", "c"], handler)
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b", "c"], handler)
         .failing(&[("b", &[FaultKind::ResourcePermission])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a
           b: ResourcePermission
@@ -52,27 +53,27 @@ fn an_object_that_fails_leaves_its_batch_and_the_others_go_on() {
           c
         succeeded
     "#]]);
-    assert_eq!(stage.departed.len(), 1);
-    assert_eq!(stage.departed[0].member.uid, "b-uid");
+    assert_eq!(harness.departed.len(), 1);
+    assert_eq!(harness.departed[0].member.uid, "b-uid");
     assert!(
-        stage.run.take_departed().is_empty(),
+        harness.run.take_departed().is_empty(),
         "departures are taken once"
     );
     assert_eq!(
-        stage.statuses(),
+        harness.statuses(),
         [r#"{"a": 1}"#, r#"{"c": 1}"#, r#"{"a": 1}"#, r#"{"c": 1}"#]
     );
-    assert_eq!(stage.events(), ["a", "c", "a", "c"]);
+    assert_eq!(harness.events(), ["a", "c", "a", "c"]);
 }
 
 #[test]
-fn a_batch_that_everybody_has_left_is_over() {
-    let handler = |call: &Call| Ok(for_each(call, &["a", "b"]));
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b"], handler).failing(&[
+fn a_batch_finishes_when_all_objects_have_left() {
+    let handler = |call: &Call| Ok(output_for_each(call, &["a", "b"]));
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b"], handler).failing(&[
         ("a", &[FaultKind::ResourceConflict]),
         ("b", &[FaultKind::ResourceMutation]),
     ]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a: ResourceConflict
           b: ResourceMutation
@@ -80,21 +81,21 @@ fn a_batch_that_everybody_has_left_is_over() {
         ns/b leaves, b: ResourceMutation
         succeeded
     "#]]);
-    assert!(stage.run.members().is_empty());
-    assert_eq!((stage.statuses().len(), stage.events().len()), (0, 0));
+    assert!(harness.run.members().is_empty());
+    assert_eq!((harness.statuses().len(), harness.events().len()), (0, 0));
 }
 
 #[test]
-fn a_member_that_is_refused_for_now_leaves_and_the_others_go_on() {
+fn a_temporarily_refused_member_leaves_and_the_others_continue() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => for_each(call, &["a", "b"]),
-            _ => nothing(),
+            "root" => output_for_each(call, &["a", "b"]),
+            _ => empty_output(),
         })
     };
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b"], handler)
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b"], handler)
         .failing(&[("b", &[FaultKind::ConfigstoreUnavailable])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a
           b: ConfigstoreUnavailable
@@ -105,18 +106,18 @@ fn a_member_that_is_refused_for_now_leaves_and_the_others_go_on() {
 }
 
 #[test]
-fn a_batch_whose_members_are_all_refused_for_now_waits_as_a_whole() {
+fn a_batch_waits_as_a_whole_if_all_members_are_temporarily_refused() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => for_each(call, &["a", "b"]),
-            _ => nothing(),
+            "root" => output_for_each(call, &["a", "b"]),
+            _ => empty_output(),
         })
     };
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b"], handler).failing(&[
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b"], handler).failing(&[
         ("a", &[FaultKind::ConfigstoreUnavailable]),
         ("b", &[FaultKind::ConfigstoreUnavailable]),
     ]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a: ConfigstoreUnavailable
           b: ConfigstoreUnavailable
@@ -127,24 +128,25 @@ fn a_batch_whose_members_are_all_refused_for_now_waits_as_a_whole() {
         write (attempt 1) a:ok b:ok
         succeeded
     "#]]);
-    assert!(stage.departed.is_empty());
+    assert!(harness.departed.is_empty());
 }
 
 #[test]
-fn a_failure_that_is_nobodys_halves_the_batch() {
-    let shared = |_: &Call| Ok(asks([of(put("a", "1"), "a"), put("shared", "1")]));
+fn an_unattributed_failure_splits_the_batch() {
+    let shared = |_: &Call| Ok(with_requests([of(put("a", "1"), "a"), put("shared", "1")]));
     for kind in [
         FaultKind::ResourceMutation,
         FaultKind::ResourceConflict,
         FaultKind::ResourceGeneric,
     ] {
         let script: &[(&str, &[FaultKind])] = &[("shared", &[kind])];
-        let mut batch = Stage::new(in_batches(configurator()), &["a", "b"], shared).failing(script);
-        assert!(matches!(batch.play(), Finish::Split { .. }));
+        let mut batch =
+            Harness::new(in_batches(configurator()), &["a", "b"], shared).failing(script);
+        assert!(matches!(batch.run_to_end(), Finish::Split { .. }));
         assert_eq!((batch.run.members().len(), batch.run.failures()), (2, 0));
 
-        let mut alone = Stage::new(in_batches(phases(&["root"])), &["a"], shared).failing(script);
-        assert!(!matches!(alone.play(), Finish::Split { .. }));
+        let mut alone = Harness::new(in_batches(phases(&["root"])), &["a"], shared).failing(script);
+        assert!(!matches!(alone.run_to_end(), Finish::Split { .. }));
         assert_eq!(
             alone.run.failures(),
             1,
@@ -154,23 +156,23 @@ fn a_failure_that_is_nobodys_halves_the_batch() {
 }
 
 #[test]
-fn one_who_is_left_alone_follows_the_rules_of_one_object() {
+fn the_last_object_of_a_batch_is_retried_like_a_single_object() {
     let handler = |call: &Call| {
         let ResourceObject::Batch(objects) = &call.input.resource_object else {
             panic!("no batch")
         };
         let a = (objects.len() == 2).then(|| of(put("a", "1"), "a"));
-        Ok(asks(
+        Ok(with_requests(
             a.into_iter()
                 .chain([of(put("b", "1"), "b"), put("shared", "1")])
                 .collect::<Vec<_>>(),
         ))
     };
-    let mut stage = Stage::new(in_batches(phases(&["root"])), &["a", "b"], handler).failing(&[
+    let mut harness = Harness::new(in_batches(phases(&["root"])), &["a", "b"], handler).failing(&[
         ("a", &[FaultKind::ResourceMutation]),
         ("shared", &[FaultKind::ResourceMutation]),
     ]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a: ResourceMutation
           b
@@ -185,11 +187,11 @@ fn one_who_is_left_alone_follows_the_rules_of_one_object() {
 }
 
 #[test]
-fn an_object_whose_requests_were_not_sent_is_tried_again() {
-    let handler = |call: &Call| Ok(serial(for_each(call, &["a", "b", "c"])));
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b", "c"], handler)
+fn an_object_whose_requests_were_not_sent_is_retried() {
+    let handler = |call: &Call| Ok(serial(output_for_each(call, &["a", "b", "c"])));
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b", "c"], handler)
         .failing(&[("b", &[FaultKind::ResourceMutation])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a
           b: ResourceMutation
@@ -197,31 +199,31 @@ fn an_object_whose_requests_were_not_sent_is_tried_again() {
         ns/b leaves, b: ResourceMutation
         split, b: ResourceMutation
     "#]]);
-    let left: Vec<&str> = stage
+    let remaining: Vec<&str> = harness
         .run
         .members()
         .iter()
         .map(|it| it.key.name.as_str())
         .collect();
-    assert_eq!(left, ["a", "c"]);
-    assert_eq!((stage.statuses().len(), stage.events().len()), (0, 0));
+    assert_eq!(remaining, ["a", "c"]);
+    assert_eq!((harness.statuses().len(), harness.events().len()), (0, 0));
 }
 
 #[test]
-fn the_others_go_on_when_all_of_their_requests_were_sent() {
+fn the_other_objects_continue_if_all_their_requests_were_sent() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => serial(asks([
+            "root" => serial(with_requests([
                 of(put("b", "1"), "b"),
                 of(put("a", "1"), "a"),
                 of(put("a2", "1"), "a"),
             ])),
-            _ => nothing(),
+            _ => empty_output(),
         })
     };
-    let mut stage = Stage::new(in_batches(configurator()), &["a", "b"], handler)
+    let mut harness = Harness::new(in_batches(configurator()), &["a", "b"], handler)
         .failing(&[("a", &[FaultKind::ResourceMutation])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           b
           a: ResourceMutation
@@ -233,19 +235,19 @@ fn the_others_go_on_when_all_of_their_requests_were_sent() {
 }
 
 #[test]
-fn what_one_object_may_not_do_is_tried_again_without_it() {
+fn a_batch_is_retried_without_the_object_whose_request_is_forbidden() {
     let mut start = start(in_batches(configurator()), &["a", "b"]);
     Arc::make_mut(&mut start.configurator)
         .capabilities
         .secretstore
         .clear();
     let handler = |_: &Call| {
-        Ok(asks([
+        Ok(with_requests([
             of(secret(SecretVerb::Get, "s"), "a"),
             of(put("b", "1"), "b"),
         ]))
     };
-    Stage::of(start, handler).check(expect![[r#"
+    Harness::of(start, handler).check(expect![[r#"
         root (attempt 1)
         ns/a leaves, s: ResourcePermission
         split, s: ResourcePermission
@@ -261,16 +263,16 @@ fn the_culprit_of_a_batch_ends_up_alone() {
         runs += 1;
         let members: Vec<&str> = batch.iter().map(String::as_str).collect();
         let has_culprit = members.contains(&"m37");
-        let mut stage = Stage::new(in_batches(configurator()), &members, |_| {
+        let mut harness = Harness::new(in_batches(configurator()), &members, |_| {
             if has_culprit {
                 Err(CallFault::Trap {
                     message: "m37".into(),
                 })
             } else {
-                Ok(nothing())
+                Ok(empty_output())
             }
         });
-        match stage.play() {
+        match harness.run_to_end() {
             Finish::Split { .. } => {
                 let (left, right) = batch.split_at(batch.len() / 2);
                 waiting.extend([left.to_vec(), right.to_vec()]);

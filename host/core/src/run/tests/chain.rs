@@ -4,12 +4,12 @@ use super::*;
 
 #[test]
 fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
-    let grouped = |request| with(request, |request| request.group_by = Some("layers".into()));
-    let mut stage = Stage::new(phases(&["root", "write", "check"]), &["a"], |call| {
+    let grouped = |request| modified(request, |request| request.group_by = Some("layers".into()));
+    let mut harness = Harness::new(phases(&["root", "write", "check"]), &["a"], |call| {
         Ok(match call.handler.as_str() {
             "root" => HandlerOutput {
                 pass_through_args: vec![("x".into(), document("1")), ("y".into(), document("[2]"))],
-                ..asks([
+                ..with_requests([
                     grouped(get("node")),
                     secret(SecretVerb::Get, "s"),
                     grouped(get("space")),
@@ -17,13 +17,13 @@ fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
             },
             "write" => HandlerOutput {
                 pass_through_args: vec![("z".into(), document("3"))],
-                ..asks([put("value", "1")])
+                ..with_requests([put("value", "1")])
             },
-            _ => nothing(),
+            _ => empty_output(),
         })
     })
     .failing(&[("space", &[FaultKind::ResourceNotFound])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           node
           s
@@ -33,8 +33,8 @@ fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
         check (attempt 1) z=3 value:ok
         succeeded
     "#]]);
-    assert_eq!(stage.run.phase(), "check");
-    let contexts = stage.calls.iter().map(|call| &call.input.context);
+    assert_eq!(harness.run.phase(), "check");
+    let contexts = harness.calls.iter().map(|call| &call.input.context);
     let facts: String = contexts
         .map(|it| {
             format!(
@@ -52,14 +52,14 @@ fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
 }
 
 #[test]
-fn a_handler_that_asks_for_nothing_passes_on_at_once() {
+fn a_handler_without_requests_advances_immediately() {
     let handler = |call: &Call| {
         Ok(HandlerOutput {
             pass_through_args: vec![(call.handler.clone(), document("1"))],
-            ..nothing()
+            ..empty_output()
         })
     };
-    Stage::new(configurator(), &["a"], handler).check(expect![[r#"
+    Harness::new(configurator(), &["a"], handler).check(expect![[r#"
         root (attempt 1)
         write (attempt 1) root=1
         succeeded
@@ -72,13 +72,13 @@ fn the_deletion_chain_has_phases_of_its_own() {
         chain: Chain::Deletion,
         ..start(configurator(), &["a"])
     };
-    let mut stage = Stage::of(deletion, |_| Ok(asks([put("gone", "1")])));
-    stage.check(expect![[r#"
+    let mut harness = Harness::of(deletion, |_| Ok(with_requests([put("gone", "1")])));
+    harness.check(expect![[r#"
         cleanup (attempt 1)
           gone
         succeeded
     "#]]);
-    assert_eq!(stage.run.chain(), Chain::Deletion);
+    assert_eq!(harness.run.chain(), Chain::Deletion);
 }
 
 #[test]
@@ -100,13 +100,13 @@ fn a_chain_without_phases_and_a_run_without_objects_have_succeeded() {
 
 #[test]
 fn a_handler_gets_one_object_or_a_batch() {
-    let one = Stage::new(configurator(), &["a"], |_| Ok(nothing()));
-    let Some(Step::Call(call)) = one.step else {
+    let single = Harness::new(configurator(), &["a"], |_| Ok(empty_output()));
+    let Some(Step::Call(call)) = single.step else {
         panic!("a run begins with a call")
     };
     assert!(matches!(call.input.resource_object, ResourceObject::One(_)));
 
-    let batch = Stage::new(in_batches(configurator()), &["a"], |_| Ok(nothing()));
+    let batch = Harness::new(in_batches(configurator()), &["a"], |_| Ok(empty_output()));
     let Some(Step::Call(call)) = batch.step else {
         panic!("a run begins with a call")
     };
@@ -114,12 +114,18 @@ fn a_handler_gets_one_object_or_a_batch() {
 }
 
 #[test]
-fn readiness_comes_first_and_a_failure_there_stops_the_rest() {
-    let first = |name: &str| with(put(name, "1"), |request| request.bootstrap_dep = true);
-    let handler = |_: &Call| Ok(asks([put("late", "1"), first("early"), first("other")]));
-    let mut stage = Stage::new(phases(&["root"]), &["a"], handler)
+fn bootstrap_dependencies_run_first_and_their_failure_stops_the_rest() {
+    let first = |name: &str| modified(put(name, "1"), |request| request.bootstrap_dep = true);
+    let handler = |_: &Call| {
+        Ok(with_requests([
+            put("late", "1"),
+            first("early"),
+            first("other"),
+        ]))
+    };
+    let mut harness = Harness::new(phases(&["root"]), &["a"], handler)
         .failing(&[("early", &[FaultKind::ResourceMutation])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           early: ResourceMutation
           other
@@ -134,7 +140,7 @@ fn readiness_comes_first_and_a_failure_there_stops_the_rest() {
 }
 
 #[test]
-fn a_run_is_named_by_what_it_is_about() {
+fn the_run_id_depends_on_the_configurator_chain_and_objects() {
     let id = |start: RunStart| Run::start(start, at(0)).0.id().to_owned();
     let two = || start(in_batches(configurator()), &["a", "b"]);
     let base = id(two());
@@ -145,7 +151,7 @@ fn a_run_is_named_by_what_it_is_about() {
     );
 
     let mut later = two();
-    later.tries.failures = 7;
+    later.attempts.failures = 7;
     later.members[0].event = WatchEvent::Resync;
     Arc::make_mut(&mut later.configurator).generation += 1;
     assert_eq!(Run::start(later, at(99)).0.id(), base);
@@ -170,11 +176,11 @@ fn a_run_is_named_by_what_it_is_about() {
 }
 
 #[test]
-fn chance_is_of_the_run_and_the_phase() {
+fn the_seed_depends_on_the_run_and_the_phase() {
     let seeds = |name: &str| {
-        let mut stage = Stage::new(configurator(), &[name], |_| Ok(nothing()));
-        stage.play();
-        stage
+        let mut harness = Harness::new(configurator(), &[name], |_| Ok(empty_output()));
+        harness.run_to_end();
+        harness
             .calls
             .iter()
             .map(|call| call.input.context.seed)
@@ -187,9 +193,9 @@ fn chance_is_of_the_run_and_the_phase() {
 
 #[test]
 fn two_phases_do_not_apply_to_one_object() {
-    let handler = |call: &Call| Ok(asks([apply("x"), apply(&call.handler)]));
-    let mut stage = Stage::new(configurator(), &["a"], handler);
-    let Finish::Failed { failure, .. } = stage.check(expect![[r#"
+    let handler = |call: &Call| Ok(with_requests([apply("x"), apply(&call.handler)]));
+    let mut harness = Harness::new(configurator(), &["a"], handler);
+    let Finish::Failed { failure, .. } = harness.check(expect![[r#"
         root (attempt 1)
           x
           root
@@ -203,10 +209,10 @@ fn two_phases_do_not_apply_to_one_object() {
 
 #[test]
 fn a_phase_that_is_called_again_may_apply_again() {
-    let handler = |call: &Call| Ok(asks([apply(&call.handler), get("seen")]));
-    let mut stage = Stage::new(configurator(), &["a"], handler)
+    let handler = |call: &Call| Ok(with_requests([apply(&call.handler), get("seen")]));
+    let mut harness = Harness::new(configurator(), &["a"], handler)
         .failing(&[("seen", &[FaultKind::ResourceNotFound])]);
-    assert_eq!(stage.play(), Finish::Succeeded);
+    assert_eq!(harness.run_to_end(), Finish::Succeeded);
 }
 
 #[test]
@@ -214,8 +220,11 @@ fn one_phase_applies_to_an_object_and_the_next_to_its_status() {
     let handler = |call: &Call| {
         let mut request = crate::fixtures::kubernetes(KubernetesVerb::Apply, "x");
         request.subresource = (call.handler != "root").then(|| "status".into());
-        Ok(asks([Request::new("r", Operation::Kubernetes(request))]))
+        Ok(with_requests([Request::new(
+            "r",
+            Operation::Kubernetes(request),
+        )]))
     };
-    let mut stage = Stage::new(configurator(), &["a"], handler);
-    assert_eq!(stage.play(), Finish::Succeeded);
+    let mut harness = Harness::new(configurator(), &["a"], handler);
+    assert_eq!(harness.run_to_end(), Finish::Succeeded);
 }

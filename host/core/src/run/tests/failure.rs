@@ -4,18 +4,18 @@ use super::*;
 use crate::capability::Capabilities;
 
 #[test]
-fn a_resend_asks_again_with_the_same_input() {
+fn a_resend_calls_the_handler_again_with_the_same_input() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => asks([get("node")]),
-            _ => asks([put("value", "1"), get("seen"), put("late", "1")]),
+            "root" => with_requests([get("node")]),
+            _ => with_requests([put("value", "1"), get("seen"), put("late", "1")]),
         })
     };
-    let mut stage = Stage::new(configurator(), &["a"], handler).failing(&[(
+    let mut harness = Harness::new(configurator(), &["a"], handler).failing(&[(
         "late",
         &[FaultKind::ResourceMutation, FaultKind::ResourceNotFound],
     )]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           node
         write (attempt 1) node:ok
@@ -34,7 +34,7 @@ fn a_resend_asks_again_with_the_same_input() {
           late
         succeeded
     "#]]);
-    let [_, first, second, third] = stage.calls.as_slice() else {
+    let [_, first, second, third] = harness.calls.as_slice() else {
         panic!("expected four calls")
     };
     for (again, attempt) in [(second, 2), (third, 3)] {
@@ -47,10 +47,10 @@ fn a_resend_asks_again_with_the_same_input() {
 }
 
 #[test]
-fn what_has_changed_is_sent_again() {
+fn a_resend_sends_changed_requests_again() {
     let handler = |call: &Call| {
         let value = call.input.context.attempt.to_string();
-        Ok(asks([
+        Ok(with_requests([
             put("changes", &value),
             put("stays", "1"),
             post("call"),
@@ -58,9 +58,9 @@ fn what_has_changed_is_sent_again() {
             put("bad", "1"),
         ]))
     };
-    let mut stage = Stage::new(phases(&["root"]), &["a"], handler)
+    let mut harness = Harness::new(phases(&["root"]), &["a"], handler)
         .failing(&[("bad", &[FaultKind::ResourceMutation])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           changes
           stays
@@ -80,11 +80,11 @@ fn what_has_changed_is_sent_again() {
 
 #[test]
 fn a_declarative_request_is_handed_over_once() {
-    let declared = |name: &str| with(apply(name), |request| request.is_declarative = true);
-    let handler = |_: &Call| Ok(asks([declared("config-map"), put("bad", "1")]));
-    let mut stage = Stage::new(phases(&["root"]), &["a"], handler)
+    let declared = |name: &str| modified(apply(name), |request| request.is_declarative = true);
+    let handler = |_: &Call| Ok(with_requests([declared("config-map"), put("bad", "1")]));
+    let mut harness = Harness::new(phases(&["root"]), &["a"], handler)
         .failing(&[("bad", &[FaultKind::ResourceMutation])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           config-map
           bad: ResourceMutation
@@ -98,8 +98,8 @@ fn a_declarative_request_is_handed_over_once() {
 
 #[test]
 fn the_next_phase_keeps_nothing_of_the_one_before() {
-    let handler = |_: &Call| Ok(asks([put("same", "1")]));
-    Stage::new(configurator(), &["a"], handler).check(expect![[r#"
+    let handler = |_: &Call| Ok(with_requests([put("same", "1")]));
+    Harness::new(configurator(), &["a"], handler).check(expect![[r#"
         root (attempt 1)
           same
         write (attempt 1) same:ok
@@ -109,11 +109,11 @@ fn the_next_phase_keeps_nothing_of_the_one_before() {
 }
 
 #[test]
-fn a_conflict_begins_again_at_the_root_phase() {
-    let handler = |_: &Call| Ok(asks([put("value", "1")]));
-    let mut stage = Stage::new(configurator(), &["a"], handler)
+fn a_conflict_restarts_at_the_root_phase() {
+    let handler = |_: &Call| Ok(with_requests([put("value", "1")]));
+    let mut harness = Harness::new(configurator(), &["a"], handler)
         .failing(&[("value", &[FaultKind::ResourceConflict])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           value: ResourceConflict
         restart after 752 ms, 1 failed, value: ResourceConflict
@@ -122,12 +122,12 @@ fn a_conflict_begins_again_at_the_root_phase() {
 
 #[test]
 fn a_failure_that_cannot_be_retried_ends_the_run() {
-    let handler = |_: &Call| Ok(asks([put("value", "1"), put("other", "1")]));
-    let mut stage = Stage::new(configurator(), &["a"], handler).failing(&[
+    let handler = |_: &Call| Ok(with_requests([put("value", "1"), put("other", "1")]));
+    let mut harness = Harness::new(configurator(), &["a"], handler).failing(&[
         ("value", &[FaultKind::ResourceMutation]),
         ("other", &[FaultKind::ResourcePermission]),
     ]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           value: ResourceMutation
           other: ResourcePermission
@@ -139,14 +139,14 @@ fn a_failure_that_cannot_be_retried_ends_the_run() {
 fn an_outage_of_any_length_consumes_no_attempt() {
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => asks([put("value", "1"), secret(SecretVerb::Get, "s")]),
-            _ => nothing(),
+            "root" => with_requests([put("value", "1"), secret(SecretVerb::Get, "s")]),
+            _ => empty_output(),
         })
     };
-    let mut stage = Stage::new(attempts(1), &["a"], handler)
+    let mut harness = Harness::new(with_max_attempts(1), &["a"], handler)
         .failing(&[("s", &[FaultKind::SecretstoreUnavailable; 50])]);
-    assert_eq!(stage.play(), Finish::Succeeded);
-    let (write, root) = stage.calls.split_last().unwrap();
+    assert_eq!(harness.run_to_end(), Finish::Succeeded);
+    let (write, root) = harness.calls.split_last().unwrap();
     assert_eq!(root.len(), 51);
     assert!(
         root.iter().all(|call| call == &root[0]),
@@ -158,14 +158,14 @@ fn an_outage_of_any_length_consumes_no_attempt() {
 #[test]
 fn a_run_pauses_at_an_unavailable_sink() {
     let handler = |_: &Call| {
-        Ok(asks([
+        Ok(with_requests([
             get("k"),
             put("c", "1"),
             secret(SecretVerb::Get, "s"),
             post("h"),
         ]))
     };
-    let mut stage = Stage::new(phases(&["root"]), &["a"], handler).failing(&[
+    let mut harness = Harness::new(phases(&["root"]), &["a"], handler).failing(&[
         ("k", &[FaultKind::ApiServerUnavailable]),
         (
             "c",
@@ -183,14 +183,19 @@ fn a_run_pauses_at_an_unavailable_sink() {
             ],
         ),
     ]);
-    let patience = Fault::new(FaultKind::HttpUnavailable, "busy")
+    let with_retry_after = Fault::new(FaultKind::HttpUnavailable, "busy")
         .with_retry_after(Some(Duration::from_secs(40)));
-    let fine = || Fault::new(FaultKind::ResourceNotFound, "weaker");
-    stage
-        .sinks
-        .faults
-        .insert("h".into(), vec![fine(), fine(), fine(), patience]);
-    stage.check(expect![[r#"
+    let less_severe = || Fault::new(FaultKind::ResourceNotFound, "weaker");
+    harness.sinks.faults.insert(
+        "h".into(),
+        vec![
+            less_severe(),
+            less_severe(),
+            less_severe(),
+            with_retry_after,
+        ],
+    );
+    harness.check(expect![[r#"
         root (attempt 1)
           k: ApiServerUnavailable
           c: ResourceConflict
@@ -226,12 +231,12 @@ fn a_run_pauses_at_an_unavailable_sink() {
 
 #[test]
 fn attempts_are_counted_over_every_phase_and_run_out() {
-    let handler = |call: &Call| Ok(asks([put(&call.handler, "1")]));
-    let mut stage = Stage::new(attempts(4), &["a"], handler).failing(&[
+    let handler = |call: &Call| Ok(with_requests([put(&call.handler, "1")]));
+    let mut harness = Harness::new(with_max_attempts(4), &["a"], handler).failing(&[
         ("root", &[FaultKind::ResourceMutation; 2]),
         ("write", &[FaultKind::ResourceMutation; 2]),
     ]);
-    let Finish::Failed { failure, failures } = stage.check(expect![[r#"
+    let Finish::Failed { failure, failures } = harness.check(expect![[r#"
         root (attempt 1)
           root: ResourceMutation
         resend after 752 ms, root: ResourceMutation
@@ -283,13 +288,13 @@ fn attempts_of_earlier_runs_count() {
         "#]],
         ),
     ] {
-        Stage::of(
+        Harness::of(
             RunStart {
-                tries: Tries {
+                attempts: Attempts {
                     failures,
                     refusals: 0,
                 },
-                ..start(attempts(3), &["a"])
+                ..start(with_max_attempts(3), &["a"])
             },
             handler,
         )
@@ -299,15 +304,16 @@ fn attempts_of_earlier_runs_count() {
 
 #[test]
 fn retry_after_replaces_the_backoff() {
-    let handler = |_: &Call| Ok(asks([put("value", "1")]));
-    let mut stage = Stage::new(phases(&["root"]), &["a"], handler);
-    let patience = |kind| Fault::new(kind, "later").with_retry_after(Some(Duration::from_secs(99)));
+    let handler = |_: &Call| Ok(with_requests([put("value", "1")]));
+    let mut harness = Harness::new(phases(&["root"]), &["a"], handler);
+    let with_retry_after =
+        |kind| Fault::new(kind, "later").with_retry_after(Some(Duration::from_secs(99)));
     let faults = vec![
-        patience(FaultKind::ResourceMutation),
-        patience(FaultKind::ResourceConflict),
+        with_retry_after(FaultKind::ResourceMutation),
+        with_retry_after(FaultKind::ResourceConflict),
     ];
-    stage.sinks.faults.insert("value".into(), faults);
-    stage.check(expect![[r#"
+    harness.sinks.faults.insert("value".into(), faults);
+    harness.check(expect![[r#"
         root (attempt 1)
           value: ResourceMutation
         resend after 99000 ms, value: ResourceMutation
@@ -318,7 +324,7 @@ fn retry_after_replaces_the_backoff() {
 }
 
 #[test]
-fn what_becomes_of_a_call_without_output() {
+fn each_call_fault_restarts_or_fails_the_run() {
     let message = || "boom".to_owned();
     let faults = [
         CallFault::Handler(handler_error(false, None)),
@@ -347,8 +353,8 @@ fn what_becomes_of_a_call_without_output() {
     ];
     let mut table = String::new();
     for fault in faults {
-        let mut stage = Stage::new(configurator(), &["a"], |_| Err(fault.clone()));
-        let (end, failure) = match stage.play() {
+        let mut harness = Harness::new(configurator(), &["a"], |_| Err(fault.clone()));
+        let (end, failure) = match harness.run_to_end() {
             Finish::Restart { after, failure, .. } => {
                 (format!("restart after {}", millis(after)), failure)
             }
@@ -356,10 +362,10 @@ fn what_becomes_of_a_call_without_output() {
             other => panic!("{other:?}"),
         };
         table += &format!("{end}: {}\n", failure.fault);
-        let mut batch = Stage::new(in_batches(configurator()), &["a", "b"], |_| {
+        let mut batch = Harness::new(in_batches(configurator()), &["a", "b"], |_| {
             Err(fault.clone())
         });
-        assert!(matches!(batch.play(), Finish::Split { .. }));
+        assert!(matches!(batch.run_to_end(), Finish::Split { .. }));
         assert_eq!(batch.run.failures(), 0);
     }
     expect![[r#"
@@ -381,10 +387,10 @@ fn what_becomes_of_a_call_without_output() {
 }
 
 #[test]
-fn nothing_of_an_invalid_output_is_done() {
+fn no_part_of_an_invalid_output_is_executed() {
     for (output, expected) in [
         (
-            asks([get("a"), get("a")]),
+            with_requests([get("a"), get("a")]),
             expect![[r#"
             root (attempt 1)
             failed, 1 failed, the handler: ResourceGeneric
@@ -393,7 +399,7 @@ fn nothing_of_an_invalid_output_is_done() {
         (
             HandlerOutput {
                 next: Some("write".into()),
-                ..asks([put("a", "1")])
+                ..with_requests([put("a", "1")])
             },
             expect![[r#"
                 root (attempt 1)
@@ -406,23 +412,23 @@ fn nothing_of_an_invalid_output_is_done() {
             events: vec![event("Said")],
             ..output
         };
-        let mut stage = Stage::new(configurator(), &["a"], |_| Ok(output.clone()));
-        stage.check(expected);
-        assert_eq!((stage.statuses().len(), stage.events().len()), (0, 0));
+        let mut harness = Harness::new(configurator(), &["a"], |_| Ok(output.clone()));
+        harness.check(expected);
+        assert_eq!((harness.statuses().len(), harness.events().len()), (0, 0));
     }
 }
 
 #[test]
-fn one_request_that_may_not_be_sent_stops_them_all() {
+fn one_forbidden_request_stops_all_requests() {
     let read_only = Capabilities {
         configstore: Vec::new(),
         ..Capabilities::everything()
     };
-    let asking = |_: &Call| Ok(asks([apply("a"), put("b", "1"), get("c")]));
+    let handler = |_: &Call| Ok(with_requests([apply("a"), put("b", "1"), get("c")]));
 
-    let mut own = start(configurator(), &["a"]);
-    Arc::make_mut(&mut own.configurator).capabilities = read_only.clone();
-    Stage::of(own, asking).check(expect![[r#"
+    let mut limited = start(configurator(), &["a"]);
+    Arc::make_mut(&mut limited.configurator).capabilities = read_only.clone();
+    Harness::of(limited, handler).check(expect![[r#"
         root (attempt 1)
         failed, 1 failed, b: ResourcePermission
     "#]]);
@@ -431,7 +437,7 @@ fn one_request_that_may_not_be_sent_stops_them_all() {
         ceiling: Arc::new(Ceiling::of_host(Arc::new(read_only))),
         ..start(configurator(), &["a"])
     };
-    Stage::of(ceiling, asking).check(expect![[r#"
+    Harness::of(ceiling, handler).check(expect![[r#"
         root (attempt 1)
         failed, 1 failed, b: ResourcePermission
     "#]]);
@@ -439,11 +445,11 @@ fn one_request_that_may_not_be_sent_stops_them_all() {
 
 #[test]
 fn a_failure_caught_in_the_last_phase_fails_it() {
-    let caught = |request| with(request, |it| it.on_error = Some(OnError::CatchError));
-    let handler = |_: &Call| Ok(asks([caught(get("a"))]));
-    let mut stage = Stage::new(attempts(2), &["a"], handler)
+    let caught = |request| modified(request, |it| it.on_error = Some(OnError::CatchError));
+    let handler = |_: &Call| Ok(with_requests([caught(get("a"))]));
+    let mut harness = Harness::new(with_max_attempts(2), &["a"], handler)
         .failing(&[("a", &[FaultKind::ResourceNotFound; 3])]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a: ResourceNotFound
         write (attempt 1) a:ResourceNotFound
@@ -457,18 +463,22 @@ fn a_failure_caught_in_the_last_phase_fails_it() {
 
 #[test]
 fn a_serial_phase_stops_at_the_first_failure_that_nothing_catches() {
-    let caught = |request| with(request, |it| it.on_error = Some(OnError::CatchError));
+    let caught = |request| modified(request, |it| it.on_error = Some(OnError::CatchError));
     let handler = |call: &Call| {
         Ok(match call.handler.as_str() {
-            "root" => serial(asks([caught(put("a", "1")), put("b", "1"), put("c", "1")])),
-            _ => nothing(),
+            "root" => serial(with_requests([
+                caught(put("a", "1")),
+                put("b", "1"),
+                put("c", "1"),
+            ])),
+            _ => empty_output(),
         })
     };
-    let mut stage = Stage::new(configurator(), &["a"], handler).failing(&[
+    let mut harness = Harness::new(configurator(), &["a"], handler).failing(&[
         ("a", &[FaultKind::ResourcePermission; 2]),
         ("b", &[FaultKind::ResourceMutation]),
     ]);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         root (attempt 1)
           a: ResourcePermission
           b: ResourceMutation
@@ -494,7 +504,7 @@ fn unrequested_results_fail_the_run() {
 }
 
 #[test]
-fn a_failure_of_the_host_waits_as_long_as_the_server_asked() {
+fn a_host_failure_honors_retry_after() {
     let failing = |kind: FaultKind, retry_after| {
         let fault = Fault::new(kind, "later").with_retry_after(retry_after);
         plan::Failure::of_request("status", fault)
@@ -522,7 +532,7 @@ fn a_failure_of_the_host_waits_as_long_as_the_server_asked() {
             }
             other => format!("{other:?}"),
         };
-        let last = text(&after.begin_again(failing(kind, retry_after)));
+        let last = text(&after.restart(failing(kind, retry_after)));
         table += &format!("{kind}: before its requests {first}; after them {last}\n");
     }
     expect![[r#"
@@ -535,7 +545,7 @@ fn a_failure_of_the_host_waits_as_long_as_the_server_asked() {
 }
 
 #[test]
-fn phases_that_cannot_rest_begin_again_after_the_same_wait() {
+fn a_chain_that_cannot_pause_restarts_after_the_same_delay() {
     let (mut run, _) = Run::start(start(configurator(), &["a"]), at(0));
     let fault = Fault::new(FaultKind::ConfigstoreUnavailable, "away");
     let failure = host_failure(fault, Reaction::Park);
@@ -544,19 +554,19 @@ fn phases_that_cannot_rest_begin_again_after_the_same_wait() {
         Pause::Park {
             after,
             failure: failure.clone(),
-            tries: run.tries(),
+            attempts: run.attempts(),
         },
         Pause::Resend {
             after,
             failure: failure.clone(),
-            tries: run.tries(),
+            attempts: run.attempts(),
         },
     ] {
         let expected = Finish::Restart {
             after,
             failure: failure.clone(),
-            tries: run.tries(),
+            attempts: run.attempts(),
         };
-        assert_eq!(run.end_in_place_of(pause), expected);
+        assert_eq!(run.finish_instead_of(pause), expected);
     }
 }

@@ -4,44 +4,44 @@ use super::*;
 
 /// Makes a request depend on the named requests.
 fn after(request: Request, names: &[&str]) -> Request {
-    with(request, |request| {
+    modified(request, |request| {
         request.depends_on = names.iter().map(|name| (*name).to_owned()).collect();
     })
 }
 
 fn graph(requests: Vec<Request>) -> HandlerOutput {
-    let mut output = asks(requests);
+    let mut output = with_requests(requests);
     output.requests.execute_strategy = ExecuteStrategy::Graph;
     output
 }
 
 /// Creates a harness whose root phase sends these requests as a graph. The next phase sends nothing.
-fn stage<'a>(requests: Vec<Request>) -> Stage<'a> {
-    Stage::new(configurator(), &["x"], move |call: &Call| {
+fn harness<'a>(requests: Vec<Request>) -> Harness<'a> {
+    Harness::new(configurator(), &["x"], move |call: &Call| {
         Ok(match call.handler.as_str() {
             "root" => graph(requests.clone()),
-            _ => nothing(),
+            _ => empty_output(),
         })
     })
 }
 
-fn unready<'a>(mut stage: Stage<'a>, names: &[(&str, u32)]) -> Stage<'a> {
+fn unready<'a>(mut harness: Harness<'a>, names: &[(&str, u32)]) -> Harness<'a> {
     let names = names
         .iter()
         .map(|(name, times)| ((*name).to_owned(), *times));
-    stage.sinks.unready = names.collect();
-    stage
+    harness.sinks.unready = names.collect();
+    harness
 }
 
 #[test]
-fn requests_follow_those_that_they_depend_on() {
+fn requests_are_sent_after_their_dependencies() {
     let requests = vec![
         after(put("d", "1"), &["b", "c"]),
         after(apply("b"), &["a"]),
         after(get("c"), &["a"]),
         put("a", "1"),
     ];
-    stage(requests).check(expect![[r#"
+    harness(requests).check(expect![[r#"
         root (attempt 1)
           a
           b
@@ -53,10 +53,10 @@ fn requests_follow_those_that_they_depend_on() {
 }
 
 #[test]
-fn a_run_rests_until_an_object_is_ready_and_calls_no_handler_meanwhile() {
+fn a_run_pauses_until_an_object_is_ready_without_calling_a_handler() {
     let requests = vec![apply("a"), after(put("b", "1"), &["a"]), put("c", "1")];
-    let mut stage = unready(stage(requests), &[("a", 7)]);
-    stage.check(expect![[r#"
+    let mut harness = unready(harness(requests), &[("a", 7)]);
+    harness.check(expect![[r#"
         root (attempt 1)
           a
           a is not ready
@@ -85,7 +85,7 @@ fn a_run_rests_until_an_object_is_ready_and_calls_no_handler_meanwhile() {
         write (attempt 1) a:ok b:ok c:ok
         succeeded
     "#]]);
-    assert_eq!(stage.calls.len(), 2);
+    assert_eq!(harness.calls.len(), 2);
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn each_wait_restarts_when_something_becomes_ready() {
         after(apply("b"), &["a"]),
         after(put("c", "1"), &["b"]),
     ];
-    unready(stage(requests), &[("a", 2), ("b", 2)]).check(expect![[r#"
+    unready(harness(requests), &[("a", 2), ("b", 2)]).check(expect![[r#"
         root (attempt 1)
           a
           a is not ready
@@ -116,7 +116,7 @@ fn each_wait_restarts_when_something_becomes_ready() {
 }
 
 #[test]
-fn what_depends_on_a_failure_is_not_sent_and_other_branches_are() {
+fn a_failure_blocks_its_dependents_but_not_other_branches() {
     let requests = vec![
         put("a", "1"),
         after(put("b", "1"), &["a"]),
@@ -124,8 +124,8 @@ fn what_depends_on_a_failure_is_not_sent_and_other_branches_are() {
         put("d", "1"),
         after(put("e", "1"), &["d"]),
     ];
-    let mut stage = stage(requests).failing(&[("b", &[FaultKind::ResourceGeneric])]);
-    stage.check(expect![[r#"
+    let mut harness = harness(requests).failing(&[("b", &[FaultKind::ResourceGeneric])]);
+    harness.check(expect![[r#"
         root (attempt 1)
           a
           b: ResourceGeneric
@@ -143,8 +143,8 @@ fn a_failure_ends_the_wait_and_a_retry_sends_nothing_twice() {
         put("c", "1"),
         after(put("d", "1"), &["c"]),
     ];
-    let stage = stage(requests).failing(&[("c", &[FaultKind::ResourceMutation])]);
-    unready(stage, &[("a", 2)]).check(expect![[r#"
+    let harness = harness(requests).failing(&[("c", &[FaultKind::ResourceMutation])]);
+    unready(harness, &[("a", 2)]).check(expect![[r#"
         root (attempt 1)
           a
           a is not ready
@@ -164,20 +164,20 @@ fn a_failure_ends_the_wait_and_a_retry_sends_nothing_twice() {
 }
 
 #[test]
-fn what_depends_on_a_failure_that_is_caught_is_caught_with_it() {
+fn dependents_of_a_caught_failure_count_as_caught() {
     let requests = vec![
-        with(put("a", "1"), |request| {
+        modified(put("a", "1"), |request| {
             request.on_error = Some(OnError::CatchError);
         }),
         after(put("b", "1"), &["a"]),
-        with(after(put("c", "1"), &["b"]), |request| {
+        modified(after(put("c", "1"), &["b"]), |request| {
             request.on_error = Some(OnError::DropError);
         }),
         apply("d"),
         after(put("e", "1"), &["d"]),
     ];
-    let stage = stage(requests).failing(&[("a", &[FaultKind::ResourceGeneric])]);
-    unready(stage, &[("d", 1)]).check(expect![[r#"
+    let harness = harness(requests).failing(&[("a", &[FaultKind::ResourceGeneric])]);
+    unready(harness, &[("d", 1)]).check(expect![[r#"
         root (attempt 1)
           a: ResourceGeneric
           d
@@ -191,23 +191,23 @@ fn what_depends_on_a_failure_that_is_caught_is_caught_with_it() {
 }
 
 #[test]
-fn statuses_and_events_are_published_while_the_run_rests() {
-    let mut stage = Stage::new(configurator(), &["x"], |call: &Call| {
+fn statuses_and_events_are_published_while_the_run_is_paused() {
+    let mut harness = Harness::new(configurator(), &["x"], |call: &Call| {
         let mut output = match call.handler.as_str() {
             "root" => graph(vec![apply("a"), after(put("b", "1"), &["a"])]),
-            _ => nothing(),
+            _ => empty_output(),
         };
         output.statuses = vec![status(&format!("{{{:?}: 1}}", call.handler))];
         output.events = vec![event(&call.handler)];
         Ok(output)
     });
-    stage.sinks.unready.insert("a".to_owned(), 1);
-    while stage.text.lines().all(|line| !line.starts_with("rest")) {
-        stage.advance();
+    harness.sinks.unready.insert("a".to_owned(), 1);
+    while harness.text.lines().all(|line| !line.starts_with("rest")) {
+        harness.advance();
     }
-    assert_eq!(stage.statuses(), [r#"{"root": 1}"#]);
-    assert_eq!(stage.events(), ["root"]);
-    stage.play();
-    assert_eq!(stage.statuses(), [r#"{"write": 1}"#]);
-    assert_eq!(stage.events(), ["write"]);
+    assert_eq!(harness.statuses(), [r#"{"root": 1}"#]);
+    assert_eq!(harness.events(), ["root"]);
+    harness.run_to_end();
+    assert_eq!(harness.statuses(), [r#"{"write": 1}"#]);
+    assert_eq!(harness.events(), ["write"]);
 }

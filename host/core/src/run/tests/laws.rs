@@ -5,7 +5,7 @@ use super::*;
 /// One request of a random script.
 #[derive(Debug, Clone)]
 struct ScriptedRequest {
-    what: u8,
+    operation: u8,
     changes: bool,
     of: Option<usize>,
     on_error: Option<OnError>,
@@ -34,8 +34,8 @@ fn scripted_request() -> impl Strategy<Value = ScriptedRequest> {
         .into_iter()
         .filter(|kind| *kind != FaultKind::NotSent);
     // Favor retryable faults, because scripts would otherwise end early.
-    let worth = kinds.clone().filter(|kind| kind.is_retryable());
-    let kinds: Vec<FaultKind> = kinds.chain(worth.clone()).chain(worth).collect();
+    let retryable = kinds.clone().filter(|kind| kind.is_retryable());
+    let kinds: Vec<FaultKind> = kinds.chain(retryable.clone()).chain(retryable).collect();
     let faults = prop::collection::vec(prop::sample::select(kinds), 0..4);
     (
         0..5u8,
@@ -46,8 +46,8 @@ fn scripted_request() -> impl Strategy<Value = ScriptedRequest> {
         faults,
     )
         .prop_map(
-            |(what, changes, of, on_error, (group, bootstrap), faults)| ScriptedRequest {
-                what,
+            |(operation, changes, of, on_error, (group, bootstrap), faults)| ScriptedRequest {
+                operation,
                 changes,
                 of,
                 on_error,
@@ -83,7 +83,7 @@ fn scripted_phase() -> impl Strategy<Value = ScriptedPhase> {
 
 impl ScriptedPhase {
     /// Returns the output for the remaining objects. Request names encode their position, so they are unique.
-    fn output(&self, position: usize, call: usize, left: &[ObjectRef]) -> HandlerOutput {
+    fn output(&self, position: usize, call: usize, remaining: &[ObjectRef]) -> HandlerOutput {
         let request = |(n, scripted): (usize, &ScriptedRequest)| {
             let name = format!("p{position}r{n}");
             let value = if scripted.changes {
@@ -91,22 +91,22 @@ impl ScriptedPhase {
             } else {
                 "1".into()
             };
-            let request = match scripted.what {
+            let request = match scripted.operation {
                 0 => get(&name),
                 1 => apply(&name),
                 2 => put(&name, &value),
                 3 => post(&name),
                 _ => secret(SecretVerb::Get, &name),
             };
-            with(request, |request| {
+            modified(request, |request| {
                 let object = scripted.of.map(|n| key(["a", "b", "c"][n]));
-                request.of = object.filter(|object| left.contains(object));
+                request.of = object.filter(|object| remaining.contains(object));
                 request.on_error = scripted.on_error;
                 request.group_by = scripted.group.then(|| "group".into());
                 request.bootstrap_dep = scripted.bootstrap;
             })
         };
-        let mut output = asks(
+        let mut output = with_requests(
             self.requests
                 .iter()
                 .enumerate()
@@ -151,13 +151,13 @@ proptest! {
         }
         let mut pending = script.clone();
         let mut calls = 0;
-        let left = std::cell::RefCell::new(Vec::new());
-        let mut stage = Stage::new(configurator, names, |call| {
+        let remaining = std::cell::RefCell::new(Vec::new());
+        let mut harness = Harness::new(configurator, names, |call| {
             calls += 1;
             let position: usize = call.handler[1..].parse().unwrap();
             let phase = &mut pending[position];
             if phase.call_faults.is_empty() {
-                Ok(phase.output(position, calls, &left.borrow()))
+                Ok(phase.output(position, calls, &remaining.borrow()))
             } else {
                 Err(phase.call_faults.remove(0))
             }
@@ -165,7 +165,7 @@ proptest! {
         for (position, phase) in script.iter().enumerate() {
             for (n, request) in phase.requests.iter().enumerate() {
                 let faults = request.faults.iter().map(|kind| Fault::new(*kind, "it failed"));
-                stage.sinks.faults.insert(format!("p{position}r{n}"), faults.collect());
+                harness.sinks.faults.insert(format!("p{position}r{n}"), faults.collect());
             }
         }
         // Every call but the first of a phase follows a fault; a call takes at most three steps.
@@ -173,26 +173,26 @@ proptest! {
         let bound = 3 * (script.len() + faults) + 1;
         let mut finish = None;
         for _ in 0..bound {
-            *left.borrow_mut() = stage.run.members().iter().map(|it| it.key.clone()).collect();
-            finish = stage.advance();
+            *remaining.borrow_mut() = harness.run.members().iter().map(|it| it.key.clone()).collect();
+            finish = harness.advance();
             if finish.is_some() {
                 break;
             }
         }
         let Some(finish) = finish else {
-            return Err(TestCaseError::fail(format!("not finished after {bound} steps:\n{}", stage.text)));
+            return Err(TestCaseError::fail(format!("not finished after {bound} steps:\n{}", harness.text)));
         };
-        let accounted = stage.run.members().len() + stage.departed.len();
-        prop_assert_eq!(accounted, names.len(), "an object is lost:\n{}", stage.text);
-        prop_assert!(stage.run.failures() <= max_attempts);
+        let accounted = harness.run.members().len() + harness.departed.len();
+        prop_assert_eq!(accounted, names.len(), "an object is lost:\n{}", harness.text);
+        prop_assert!(harness.run.failures() <= max_attempts);
         match finish {
             Finish::Split { .. } => prop_assert!(is_batch),
-            Finish::Restart { tries, .. } => prop_assert!(tries.failures < max_attempts),
+            Finish::Restart { attempts, .. } => prop_assert!(attempts.failures < max_attempts),
             Finish::Failed { failures, .. } => prop_assert!(failures <= max_attempts),
-            Finish::Succeeded | Finish::Rest { .. } => {}
+            Finish::Succeeded | Finish::Idle { .. } => {}
         }
         if !is_batch {
-            prop_assert!(stage.departed.is_empty());
+            prop_assert!(harness.departed.is_empty());
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::*;
 use crate::handler::HandlerState;
 use crate::machine::action::Entry;
-use crate::machine::event::End;
+use crate::machine::event::EntryResult;
 
 pub(super) fn entry() -> Entry {
     Entry {
@@ -30,7 +30,7 @@ pub(super) fn entry() -> Entry {
 fn leaf<'a>(
     entry: Entry,
     handler: impl FnMut(&Call) -> Result<HandlerOutput, CallFault> + 'a,
-) -> Stage<'a> {
+) -> Harness<'a> {
     let start = start(
         Configurator {
             parameters: document(r#"{"b":0,"c":0}"#),
@@ -38,8 +38,8 @@ fn leaf<'a>(
         },
         &["a"],
     );
-    let results = vec![("eni".into(), ResultEntry::One(answered(&get("eni"))))];
-    Stage::at_step(
+    let results = vec![("eni".into(), ResultEntry::One(result_for(&get("eni"))))];
+    Harness::at_step(
         Run::enter_leaf(start, "InFlight", entry, results, at(0)),
         handler,
     )
@@ -47,22 +47,22 @@ fn leaf<'a>(
 
 /// Asserts the log of the run and the result of the entry.
 #[track_caller]
-fn check(stage: &mut Stage<'_>, expected: Expect) {
-    stage.play();
-    let (end, results) = stage.run.take_end().unwrap();
+fn check(harness: &mut Harness<'_>, expected: Expect) {
+    harness.run_to_end();
+    let (end, results) = harness.run.take_entry_result().unwrap();
     let names: Vec<&str> = results.iter().map(|(name, _)| name.as_str()).collect();
     let end = match end {
-        End::Output(output) => format!("{:?} {:?}", output.outcome, output.data),
-        End::Failed(failure) => format!("{failure:?}"),
+        EntryResult::Output(output) => format!("{:?} {:?}", output.outcome, output.data),
+        EntryResult::Failed(failure) => format!("{failure:?}"),
     };
-    expected.assert_eq(&format!("{}{end}\nresults {names:?}\n", stage.text));
+    expected.assert_eq(&format!("{}{end}\nresults {names:?}\n", harness.text));
 }
 
 #[test]
 fn a_leaf_receives_its_input_from_the_machine() {
-    let mut stage = leaf(entry(), |_| Ok(HandlerOutput::default()));
+    let mut harness = leaf(entry(), |_| Ok(HandlerOutput::default()));
     check(
-        &mut stage,
+        &mut harness,
         expect![[r#"
         attach-enis again (attempt 4) enis=3 eni:ok
         succeeded
@@ -70,7 +70,7 @@ fn a_leaf_receives_its_input_from_the_machine() {
         results []
     "#]],
     );
-    let input = &stage.calls[0].input;
+    let input = &harness.calls[0].input;
     assert_eq!(input.last, entry().last);
     assert_eq!(input.outputs, entry().outputs);
     assert_eq!(input.pass_through_args, entry().args);
@@ -93,17 +93,17 @@ fn a_leaf_receives_its_input_from_the_machine() {
 }
 
 #[test]
-fn it_may_ask_to_be_entered_again() {
-    let mut stage = leaf(entry(), |_| {
+fn a_leaf_may_request_another_entry() {
+    let mut harness = leaf(entry(), |_| {
         Ok(HandlerOutput {
             outcome: Outcome::Again(Some(Duration::from_secs(5))),
             next: Some("Elsewhere".into()),
             data: Some(document("4")),
-            ..asks([get("node"), put("value", "1")])
+            ..with_requests([get("node"), put("value", "1")])
         })
     });
     check(
-        &mut stage,
+        &mut harness,
         expect![[r#"
         attach-enis again (attempt 4) enis=3 eni:ok
           node
@@ -116,27 +116,27 @@ fn it_may_ask_to_be_entered_again() {
 }
 
 #[test]
-fn what_fails_ends_it_and_what_waits_for_a_sink_rests() {
+fn a_failure_ends_the_entry_and_an_outage_pauses_it() {
     for kind in [
         FaultKind::ResourceMutation,
         FaultKind::ResourceConflict,
         FaultKind::ResourcePermission,
         FaultKind::OutcomeUnknown,
     ] {
-        let mut stage =
-            leaf(entry(), |_| Ok(asks([put("value", "1")]))).failing(&[("value", &[kind])]);
-        stage.play();
-        let Some((End::Failed(failure), _)) = stage.run.take_end() else {
+        let mut harness = leaf(entry(), |_| Ok(with_requests([put("value", "1")])))
+            .failing(&[("value", &[kind])]);
+        harness.run_to_end();
+        let Some((EntryResult::Failed(failure), _)) = harness.run.take_entry_result() else {
             panic!("{kind} is a failure");
         };
         let is_fatal = kind.reaction() == Reaction::Fail;
         assert_eq!(failure.is_fatal, is_fatal, "{kind}");
         assert_eq!(failure.is_unknown, kind == FaultKind::OutcomeUnknown);
     }
-    let mut stage = leaf(entry(), |_| Ok(asks([put("value", "1")])))
+    let mut harness = leaf(entry(), |_| Ok(with_requests([put("value", "1")])))
         .failing(&[("value", &[FaultKind::ConfigstoreUnavailable])]);
     check(
-        &mut stage,
+        &mut harness,
         expect![[r#"
             attach-enis again (attempt 4) enis=3 eni:ok
               value: ConfigstoreUnavailable
@@ -158,9 +158,9 @@ fn an_error_of_the_handler_keeps_its_code() {
         retry_after: Some(Duration::from_secs(9)),
         code: Some("ENI_BUSY".into()),
     };
-    let mut stage = leaf(entry(), |_| Err(CallFault::Handler(error())));
+    let mut harness = leaf(entry(), |_| Err(CallFault::Handler(error())));
     check(
-        &mut stage,
+        &mut harness,
         expect![[r#"
         attach-enis again (attempt 4) enis=3 eni:ok
           the handler returned an error: the interface is busy
@@ -170,7 +170,7 @@ fn an_error_of_the_handler_keeps_its_code() {
     "#]],
     );
     // The outcome `failed` also keeps the handler's data.
-    let mut stage = leaf(entry(), |_| {
+    let mut harness = leaf(entry(), |_| {
         Ok(HandlerOutput {
             outcome: Outcome::Failed(error()),
             data: Some(document("5")),
@@ -178,7 +178,7 @@ fn an_error_of_the_handler_keeps_its_code() {
         })
     });
     check(
-        &mut stage,
+        &mut harness,
         expect![[r#"
         attach-enis again (attempt 4) enis=3 eni:ok
         failed, 4 failed, the handler: ResourceGeneric
@@ -189,25 +189,25 @@ fn an_error_of_the_handler_keeps_its_code() {
 }
 
 #[test]
-fn an_entry_that_cannot_rest_fails_and_may_be_made_again() {
-    let mut stage = leaf(entry(), |_| Ok(asks([put("value", "1")])));
-    let before: u64 = stage
+fn an_entry_that_cannot_pause_fails_and_may_be_retried() {
+    let mut harness = leaf(entry(), |_| Ok(with_requests([put("value", "1")])));
+    let before: u64 = harness
         .run
         .results
         .iter()
         .map(|(_, entry)| entry.size())
         .sum();
-    assert_eq!(stage.run.size_of_answers(), before);
+    assert_eq!(harness.run.size_of_responses(), before);
     assert!(before > 0);
     let fault = Fault::new(FaultKind::ConfigstoreUnavailable, "away");
     let pause = Pause::Park {
         after: Duration::from_secs(3),
         failure: host_failure(fault, Reaction::Park),
-        tries: stage.run.tries(),
+        attempts: harness.run.attempts(),
     };
-    let finish = stage.run.end_in_place_of(pause);
+    let finish = harness.run.finish_instead_of(pause);
     assert!(matches!(finish, Finish::Failed { failures: 4, .. }));
-    let Some((End::Failed(failure), _)) = stage.run.take_end() else {
+    let Some((EntryResult::Failed(failure), _)) = harness.run.take_entry_result() else {
         panic!("the entry has failed");
     };
     expect![[r#"
@@ -220,9 +220,16 @@ fn a_request_with_once_is_refused_unless_its_node_has_once() {
     for once in [false, true] {
         let mut request = get("a");
         request.once = true;
-        let mut stage = leaf(Entry { once, ..entry() }, |_| Ok(asks([request.clone()])));
-        stage.play();
-        let (end, _) = stage.run.take_end().unwrap();
-        assert_eq!(matches!(end, End::Output(_)), once, "{}", stage.text);
+        let mut harness = leaf(Entry { once, ..entry() }, |_| {
+            Ok(with_requests([request.clone()]))
+        });
+        harness.run_to_end();
+        let (end, _) = harness.run.take_entry_result().unwrap();
+        assert_eq!(
+            matches!(end, EntryResult::Output(_)),
+            once,
+            "{}",
+            harness.text
+        );
     }
 }

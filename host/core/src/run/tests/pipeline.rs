@@ -5,7 +5,7 @@ use super::*;
 use crate::desired::Termination;
 use crate::graph::entry::Orders;
 use crate::handler::Wake;
-use crate::machine::event::End;
+use crate::machine::event::EntryResult;
 use crate::machine::tree::{Node, NodeKind};
 use crate::pipeline::{MAX_READ_ROUNDS, PipelineStep};
 
@@ -32,47 +32,47 @@ fn script(outputs: Vec<HandlerOutput>) -> impl FnMut(&Call) -> Result<HandlerOut
     move |_| Ok(outputs.next().unwrap_or_default())
 }
 
-fn stage(outputs: impl Into<Vec<HandlerOutput>>) -> Stage<'static> {
-    Stage::new(declared(), &["a"], script(outputs.into()))
+fn harness(outputs: impl Into<Vec<HandlerOutput>>) -> Harness<'static> {
+    Harness::new(declared(), &["a"], script(outputs.into()))
 }
 
-fn ends(outcome: Outcome) -> HandlerOutput {
+fn with_outcome(outcome: Outcome) -> HandlerOutput {
     HandlerOutput {
         outcome,
-        ..nothing()
+        ..empty_output()
     }
 }
 
 fn again(seconds: u64) -> HandlerOutput {
-    ends(Outcome::Again(Some(Duration::from_secs(seconds))))
+    with_outcome(Outcome::Again(Some(Duration::from_secs(seconds))))
 }
 
 fn reads(request: Request) -> HandlerOutput {
     HandlerOutput {
         reads: vec![request],
-        ..ends(Outcome::Again(None))
+        ..with_outcome(Outcome::Again(None))
     }
 }
 
 fn desires(name: &str) -> HandlerOutput {
     HandlerOutput {
         desired: set_of(name),
-        ..nothing()
+        ..empty_output()
     }
 }
 
 fn removes(name: &str) -> HandlerOutput {
     HandlerOutput {
         remove_from_plan: vec![name.into()],
-        ..nothing()
+        ..empty_output()
     }
 }
 
 /// Drives the run until it asks the host to reconcile a set.
-fn until_set(stage: &mut Stage<'_>) -> Arc<SetRequest> {
+fn until_set(harness: &mut Harness<'_>) -> Arc<SetRequest> {
     loop {
-        assert_eq!(stage.advance(), None);
-        if let Some(Step::Reconcile(request)) = &stage.step {
+        assert_eq!(harness.advance(), None);
+        if let Some(Step::Reconcile(request)) = &harness.step {
             return request.clone();
         }
     }
@@ -80,23 +80,23 @@ fn until_set(stage: &mut Stage<'_>) -> Arc<SetRequest> {
 
 /// Checks that the run fails permanently without a write.
 #[track_caller]
-fn check_refused(stage: &mut Stage<'_>, expected: Expect) {
-    let Finish::Failed { failure, .. } = stage.play() else {
-        panic!("{}", stage.text)
+fn check_refused(harness: &mut Harness<'_>, expected: Expect) {
+    let Finish::Failed { failure, .. } = harness.run_to_end() else {
+        panic!("{}", harness.text)
     };
     expected.assert_eq(&failure.fault.message);
-    assert!(stage.done.is_empty() && !stage.text.contains("set of"));
+    assert!(harness.done.is_empty() && !harness.text.contains("set of"));
 }
 
 #[test]
 fn steps_edit_one_plan_that_is_executed_at_the_end() {
-    let first = asks([put("x", "1"), put("y", "1"), put("z", "1"), put("web", "1")]);
+    let first = with_requests([put("x", "1"), put("y", "1"), put("z", "1"), put("web", "1")]);
     let second = HandlerOutput {
         desired: set_of("web"),
-        ..asks([put("x", "2")])
+        ..with_requests([put("x", "2")])
     };
-    let mut stage = stage([first, second, removes("y")]);
-    stage.check(expect![[r#"
+    let mut harness = harness([first, second, removes("y")]);
+    harness.check(expect![[r#"
         a (attempt 1)
         b (attempt 1)
         c (attempt 1)
@@ -106,13 +106,13 @@ fn steps_edit_one_plan_that_is_executed_at_the_end() {
         write (attempt 1) x:ok z:ok
         succeeded
     "#]]);
-    let plan = stage.calls[2].input.plan.clone().unwrap();
+    let plan = harness.calls[2].input.plan.clone().unwrap();
     assert_eq!(
         plan.requests.resource_requests,
         [put("x", "2"), put("y", "1"), put("z", "1")]
     );
     assert_eq!(plan.desired, set_of("web"));
-    assert_eq!(stage.calls[3].input.plan, None);
+    assert_eq!(harness.calls[3].input.plan, None);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn a_later_set_keeps_the_settings_that_it_does_not_give() {
         .clone_from(&order);
     let set = second.desired.as_mut().unwrap();
     set.orders.get_or_insert_default().update.clone_from(&order);
-    let request = until_set(&mut stage([first, second]));
+    let request = until_set(&mut harness([first, second]));
     assert_eq!(request.set.termination_policy, policy);
     let orders = Orders {
         provision: order.clone(),
@@ -142,9 +142,9 @@ fn a_later_set_keeps_the_settings_that_it_does_not_give() {
 fn arguments_reach_all_later_steps_and_the_next_phase() {
     let passes = |name: &str, value| HandlerOutput {
         pass_through_args: vec![(name.into(), document(value))],
-        ..nothing()
+        ..empty_output()
     };
-    stage([passes("m", "1"), passes("n", "2"), passes("m", "3")]).check(expect![[r#"
+    harness([passes("m", "1"), passes("n", "2"), passes("m", "3")]).check(expect![[r#"
         a (attempt 1)
         b (attempt 1) m=1
         c (attempt 1) m=1 n=2
@@ -159,8 +159,8 @@ fn results_of_reads_and_notes_reach_only_the_same_step() {
         data: Some(document("7")),
         ..reads(get("x"))
     };
-    let mut stage = stage([noted, reads(get("y"))]);
-    stage.play();
+    let mut harness = harness([noted, reads(get("y"))]);
+    harness.run_to_end();
     let line = |call: &Call| {
         let (context, last) = (
             &call.input.context,
@@ -181,22 +181,25 @@ fn results_of_reads_and_notes_reach_only_the_same_step() {
         root/c 1 Entered {"step":"c"} [] null
         write 1 Entered {} [] null
     "#]]
-    .assert_eq(&stage.calls.iter().map(line).collect::<String>());
+    .assert_eq(&harness.calls.iter().map(line).collect::<String>());
 }
 
 #[test]
 fn a_secret_that_a_step_reads_is_known_for_redaction() {
-    let mut stage = stage([reads(secret(SecretVerb::Get, "key"))]);
-    let answer = vec![document(r#"{"value":"hunter22"}"#)];
-    stage.sinks.answers.insert("key".into(), answer.clone());
-    stage.play();
-    assert_eq!(stage.run.secrets(), answer);
+    let mut harness = harness([reads(secret(SecretVerb::Get, "key"))]);
+    let response = vec![document(r#"{"value":"hunter22"}"#)];
+    harness
+        .sinks
+        .responses
+        .insert("key".into(), response.clone());
+    harness.run_to_end();
+    assert_eq!(harness.run.secrets(), response);
 }
 
 #[test]
 fn an_outage_during_a_read_restarts_the_pipeline_with_an_empty_plan() {
     let read = reads(secret(SecretVerb::Get, "key"));
-    stage([asks([put("stale", "1")]), read])
+    harness([with_requests([put("stale", "1")]), read])
         .failing(&[("key", &[FaultKind::SecretstoreUnavailable])])
         .check(expect![[r#"
             a (attempt 1)
@@ -213,8 +216,8 @@ fn an_outage_during_a_read_restarts_the_pipeline_with_an_empty_plan() {
 
 #[test]
 fn a_resend_keeps_successes_and_forgets_the_set_of_the_failed_attempt() {
-    let both = || asks([put("x", "1"), put("y", "1")]);
-    stage([both(), desires("stale"), nothing(), both()])
+    let both = || with_requests([put("x", "1"), put("y", "1")]);
+    harness([both(), desires("stale"), empty_output(), both()])
         .failing(&[("y", &[FaultKind::ConfigstoreUnavailable])])
         .check(expect![[r#"
             a (attempt 1)
@@ -239,32 +242,32 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
         desired: set_of("web"),
         ..again(30)
     };
-    let mut stage = stage([first, ends(Outcome::Stop)]);
-    let request = until_set(&mut stage);
+    let mut harness = harness([first, with_outcome(Outcome::Stop)]);
+    let request = until_set(&mut harness);
     assert!(request.is_partial && request.set.allow_empty);
-    stage.check(expect![[r#"
+    harness.check(expect![[r#"
         a (attempt 1)
         b (attempt 1)
         set of web: ready
         write (attempt 1)
         succeeded
     "#]]);
-    assert_eq!(stage.run.requeue_at(), Some(at(32_000)));
+    assert_eq!(harness.run.requeue_at(), Some(at(32_000)));
 }
 
 #[test]
 fn a_stop_in_the_last_step_leaves_the_set_complete() {
-    let mut stage = stage([desires("web"), nothing(), ends(Outcome::Stop)]);
-    assert!(!until_set(&mut stage).is_partial);
+    let mut harness = harness([desires("web"), empty_output(), with_outcome(Outcome::Stop)]);
+    assert!(!until_set(&mut harness).is_partial);
 }
 
 #[test]
 fn the_shortest_requeue_wins_and_takes_at_least_a_second() {
     // The pipeline ends after three seconds.
     for (shortest, due) in [(5, 8_000), (0, 4_000)] {
-        let mut stage = stage([again(30), again(shortest), again(60)]);
-        assert_eq!(stage.play(), Finish::Succeeded);
-        assert_eq!(stage.run.requeue_at(), Some(at(due)));
+        let mut harness = harness([again(30), again(shortest), again(60)]);
+        assert_eq!(harness.run_to_end(), Finish::Succeeded);
+        assert_eq!(harness.run.requeue_at(), Some(at(due)));
     }
 }
 
@@ -273,23 +276,23 @@ fn a_failed_step_discards_the_plan_and_publishes_only_its_own_status() {
     let first = HandlerOutput {
         statuses: vec![status(r#"{"a":1}"#)],
         desired: set_of("web"),
-        ..asks([put("x", "1")])
+        ..with_requests([put("x", "1")])
     };
     let second = HandlerOutput {
         statuses: vec![status(r#"{"b":1}"#)],
-        ..ends(Outcome::Failed(handler_error(true, None)))
+        ..with_outcome(Outcome::Failed(handler_error(true, None)))
     };
-    let mut stage = stage([first, second]);
+    let mut harness = harness([first, second]);
     check_refused(
-        &mut stage,
+        &mut harness,
         expect![[r#"step "b": the handler returned an error: no node yet"#]],
     );
-    assert_eq!(stage.statuses(), [r#"{"b":1}"#]);
+    assert_eq!(harness.statuses(), [r#"{"b":1}"#]);
 }
 
 #[test]
 fn invalid_edits_fail_before_any_write() {
-    let second = |output| stage([asks([put("x", "1")]), output]);
+    let second = |output| harness([with_requests([put("x", "1")]), output]);
     check_refused(
         &mut second(removes("absent")),
         expect![[
@@ -297,7 +300,7 @@ fn invalid_edits_fail_before_any_write() {
         ]],
     );
     check_refused(
-        &mut second(asks([put("x", "1"), put("x", "2")])),
+        &mut second(with_requests([put("x", "1"), put("x", "2")])),
         expect![[r#"step "b": the output is invalid: two requests or entries are named "x""#]],
     );
     check_refused(
@@ -323,7 +326,7 @@ fn invalid_edits_fail_before_any_write() {
         ]],
     );
     check_refused(
-        &mut second(ends(Outcome::Wait(Wake::default()))),
+        &mut second(with_outcome(Outcome::Wait(Wake::default()))),
         expect![
             "the output asks for too much: the outcome `wait` is valid in nodes of a machine only"
         ],
@@ -334,9 +337,9 @@ fn invalid_edits_fail_before_any_write() {
 fn reads_need_capabilities() {
     let mut configurator = declared();
     configurator.capabilities.kubernetes.clear();
-    let mut stage = Stage::new(configurator, &["a"], script(vec![reads(get("x"))]));
+    let mut harness = Harness::new(configurator, &["a"], script(vec![reads(get("x"))]));
     check_refused(
-        &mut stage,
+        &mut harness,
         expect![[
             r#"step "a": spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [ns], names: [x], verbs: [get]}"#
         ]],
@@ -345,8 +348,8 @@ fn reads_need_capabilities() {
 
 #[test]
 fn rounds_of_reads_are_limited() {
-    let rounds = |count: u32| stage(vec![reads(get("x")); count as usize]);
-    assert_eq!(rounds(MAX_READ_ROUNDS).play(), Finish::Succeeded);
+    let rounds = |count: u32| harness(vec![reads(get("x")); count as usize]);
+    assert_eq!(rounds(MAX_READ_ROUNDS).run_to_end(), Finish::Succeeded);
     check_refused(
         &mut rounds(MAX_READ_ROUNDS + 1),
         expect![[
@@ -360,14 +363,17 @@ fn limits_hold_for_the_sum_of_all_steps() {
     let mut configurator = declared();
     configurator.max_requests = 1;
     configurator.limits.output_size = 1500;
-    let limited = |outputs| Stage::new(configurator.clone(), &["a"], script(outputs));
+    let limited = |outputs| Harness::new(configurator.clone(), &["a"], script(outputs));
     check_refused(
-        &mut limited(vec![asks([put("x", "1")]), asks([put("y", "1")])]),
+        &mut limited(vec![
+            with_requests([put("x", "1")]),
+            with_requests([put("y", "1")]),
+        ]),
         expect!["the output is invalid: 2 requests; limits.requests allows 1"],
     );
     let verbose = HandlerOutput {
         events: vec![event(&"x".repeat(1000))],
-        ..nothing()
+        ..empty_output()
     };
     check_refused(
         &mut limited(vec![verbose; 2]),
@@ -397,9 +403,9 @@ fn a_leaf_ends_with_the_merged_outcome() {
         ..Wake::default()
     };
     let outputs = vec![
-        ends(Outcome::Wait(wake.clone())),
+        with_outcome(Outcome::Wait(wake.clone())),
         again(30),
-        ends(Outcome::Stop),
+        with_outcome(Outcome::Stop),
     ];
     let entered = Run::enter_leaf(
         start(configurator(), &["a"]),
@@ -408,10 +414,10 @@ fn a_leaf_ends_with_the_merged_outcome() {
         Vec::new(),
         at(0),
     );
-    let mut stage = Stage::at_step(entered, script(outputs));
-    stage.play();
-    let Some((End::Output(output), _)) = stage.run.take_end() else {
-        panic!("{}", stage.text)
+    let mut harness = Harness::at_step(entered, script(outputs));
+    harness.run_to_end();
+    let Some((EntryResult::Output(output), _)) = harness.run.take_entry_result() else {
+        panic!("{}", harness.text)
     };
     let after = Some(Duration::from_secs(30));
     assert_eq!(output.outcome, Outcome::Wait(Wake { after, ..wake }));

@@ -26,7 +26,7 @@ fn root_returns_a_set(call: &Call) -> Result<HandlerOutput, CallFault> {
         "root" => HandlerOutput {
             desired: set_of("web"),
             pass_through_args: vec![("n".to_owned(), document("1"))],
-            ..asks([put("first", "1")])
+            ..with_requests([put("first", "1")])
         },
         _ => HandlerOutput::default(),
     })
@@ -38,10 +38,10 @@ fn check(
     outcomes: impl IntoIterator<Item = SetOutcome>,
     expected: Expect,
 ) {
-    let mut stage = Stage::new(with_sets(), &["a"], handler);
-    stage.sets.extend(outcomes);
-    stage.play();
-    expected.assert_eq(&stage.text);
+    let mut harness = Harness::new(with_sets(), &["a"], handler);
+    harness.sets.extend(outcomes);
+    harness.run_to_end();
+    expected.assert_eq(&harness.text);
 }
 
 fn waiting(seconds: Option<i64>) -> SetOutcome {
@@ -51,7 +51,7 @@ fn waiting(seconds: Option<i64>) -> SetOutcome {
 }
 
 #[test]
-fn requests_go_first_and_the_next_phase_begins_when_the_set_is_ready() {
+fn requests_run_first_and_the_next_phase_starts_when_the_set_is_ready() {
     let result = RequestResult {
         request_name: "web".to_owned(),
         sink: SinkName::Kubernetes,
@@ -120,14 +120,14 @@ fn a_run_has_one_set() {
 }
 
 #[test]
-fn the_members_of_a_deleted_object_go_after_the_phases_of_its_deletion() {
+fn the_members_of_a_deleted_object_are_deleted_after_the_deletion_phases() {
     let start = RunStart {
         chain: Chain::Deletion,
         ..start(with_sets(), &["a"])
     };
-    let mut stage = Stage::of(start, |_| Ok(HandlerOutput::default()));
-    stage.sets.extend([waiting(None)]);
-    stage.play();
+    let mut harness = Harness::of(start, |_| Ok(HandlerOutput::default()));
+    harness.sets.extend([waiting(None)]);
+    harness.run_to_end();
     expect![[r#"
         cleanup (attempt 1)
         dismantle: waiting
@@ -135,5 +135,5 @@ fn the_members_of_a_deleted_object_go_after_the_phases_of_its_deletion() {
         dismantle: ready
         succeeded
     "#]]
-    .assert_eq(&stage.text);
+    .assert_eq(&harness.text);
 }

@@ -9,10 +9,10 @@ use configurator_core::request as req;
 
 use super::super::bindings::configurator::handler::desired as wit;
 use super::requests::config_type;
-use super::{Read, Reader};
+use super::{ReadResult, Reader};
 
 impl Reader {
-    pub(super) fn desired_set(&mut self, set: wit::DesiredSet) -> Read<core::DesiredSet> {
+    pub(super) fn desired_set(&mut self, set: wit::DesiredSet) -> ReadResult<core::DesiredSet> {
         Ok(core::DesiredSet {
             entries: self.list(set.entries, Self::desired_entry)?,
             allow_empty: set.allow_empty,
@@ -22,7 +22,7 @@ impl Reader {
         })
     }
 
-    fn desired_entry(&mut self, entry: wit::DesiredEntry) -> Read<core::DesiredEntry> {
+    fn desired_entry(&mut self, entry: wit::DesiredEntry) -> ReadResult<core::DesiredEntry> {
         let name = self.text(entry.name)?;
         Ok(core::DesiredEntry {
             content: self.content(entry.content, &name)?,
@@ -53,7 +53,7 @@ impl Reader {
         })
     }
 
-    fn content(&mut self, content: wit::Content, entry: &str) -> Read<core::Content> {
+    fn content(&mut self, content: wit::Content, entry: &str) -> ReadResult<core::Content> {
         Ok(match content {
             wit::Content::Kubernetes(object) => {
                 core::Content::Kubernetes(self.json(object, || format!("entry {entry:?}: object"))?)
@@ -71,7 +71,11 @@ impl Reader {
     }
 
     /// Returns the operation that writes a value under a key.
-    fn config_write(&mut self, key: wit::ConfigKey, value: String) -> Read<req::ConfigOperation> {
+    fn config_write(
+        &mut self,
+        key: wit::ConfigKey,
+        value: String,
+    ) -> ReadResult<req::ConfigOperation> {
         let verb = req::ConfigVerb::Update;
         let value = Some(self.text(value)?);
         Ok(match key {
@@ -107,7 +111,7 @@ impl Reader {
         })
     }
 
-    fn termination(&mut self, termination: wit::Termination) -> Read<core::Termination> {
+    fn termination(&mut self, termination: wit::Termination) -> ReadResult<core::Termination> {
         use wit::TerminationPolicy as Wit;
         Ok(match termination {
             wit::Termination::Policy(policy) => core::Termination::Policy(match policy {
@@ -120,7 +124,7 @@ impl Reader {
         })
     }
 
-    fn orders(&mut self, orders: wit::Orders) -> Read<graph::Orders> {
+    fn orders(&mut self, orders: wit::Orders) -> ReadResult<graph::Orders> {
         Ok(graph::Orders {
             provision: self.list(orders.provision, Self::names)?,
             update: self.list(orders.update, Self::names)?,
@@ -128,7 +132,7 @@ impl Reader {
         })
     }
 
-    fn names(&mut self, names: Vec<String>) -> Read<Vec<String>> {
+    fn names(&mut self, names: Vec<String>) -> ReadResult<Vec<String>> {
         self.list(names, Self::text)
     }
 }

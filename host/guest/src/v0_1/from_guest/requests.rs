@@ -5,10 +5,13 @@ use std::time::Duration;
 use configurator_core::request as req;
 
 use super::super::bindings::configurator::handler::requests as wit_requests;
-use super::{Read, Reader, invalid};
+use super::{ReadResult, Reader, invalid};
 
 impl Reader {
-    pub(super) fn requests(&mut self, requests: wit_requests::Requests) -> Read<req::Requests> {
+    pub(super) fn requests(
+        &mut self,
+        requests: wit_requests::Requests,
+    ) -> ReadResult<req::Requests> {
         Ok(req::Requests {
             execute_strategy: match requests.execute_strategy {
                 Some(wit_requests::ExecuteStrategy::Serial) => req::ExecuteStrategy::Serial,
@@ -29,7 +32,10 @@ impl Reader {
         })
     }
 
-    pub(super) fn request(&mut self, request: wit_requests::ResourceRequest) -> Read<req::Request> {
+    pub(super) fn request(
+        &mut self,
+        request: wit_requests::ResourceRequest,
+    ) -> ReadResult<req::Request> {
         let name = self.text(request.request_name)?;
         let mut operation = self.operation(request.operation, &name)?;
         if let Some(partition) = self.optional_text(request.partition)? {
@@ -64,7 +70,10 @@ impl Reader {
         })
     }
 
-    pub(super) fn readiness(&mut self, readiness: wit_requests::Readiness) -> Read<req::Readiness> {
+    pub(super) fn readiness(
+        &mut self,
+        readiness: wit_requests::Readiness,
+    ) -> ReadResult<req::Readiness> {
         Ok(match readiness {
             wit_requests::Readiness::Exists => req::Readiness::Exists,
             wit_requests::Readiness::Observed => req::Readiness::Observed,
@@ -79,7 +88,7 @@ impl Reader {
         &mut self,
         operation: wit_requests::Operation,
         request_name: &str,
-    ) -> Read<req::Operation> {
+    ) -> ReadResult<req::Operation> {
         use wit_requests::Operation as Wit;
         let single = |operation| {
             req::Operation::Config(req::ConfigRequest {
@@ -139,7 +148,7 @@ impl Reader {
         &mut self,
         request: wit_requests::KubernetesResourceRequest,
         request_name: &str,
-    ) -> Read<req::KubernetesRequest> {
+    ) -> ReadResult<req::KubernetesRequest> {
         Ok(req::KubernetesRequest {
             group: self.text(request.group)?,
             version: self.text(request.version)?,
@@ -191,7 +200,7 @@ impl Reader {
     fn config_operation(
         &mut self,
         operation: wit_requests::ConfigOperation,
-    ) -> Read<req::ConfigOperation> {
+    ) -> ReadResult<req::ConfigOperation> {
         match operation {
             wit_requests::ConfigOperation::Resource(request) => self.config_resource(request),
             wit_requests::ConfigOperation::AppConf(request) => self.config_app_conf(request),
@@ -203,7 +212,7 @@ impl Reader {
     fn config_resource(
         &mut self,
         request: wit_requests::ConfigResourceRequest,
-    ) -> Read<req::ConfigOperation> {
+    ) -> ReadResult<req::ConfigOperation> {
         Ok(req::ConfigOperation::Resource(req::ConfigResource {
             config_type: config_type(request.config_type),
             verb: match request.config_verb {
@@ -223,7 +232,7 @@ impl Reader {
     fn config_app_conf(
         &mut self,
         request: wit_requests::ConfigAppConfRequest,
-    ) -> Read<req::ConfigOperation> {
+    ) -> ReadResult<req::ConfigOperation> {
         Ok(req::ConfigOperation::AppConf(req::ConfigAppConf {
             verb: match request.verb {
                 wit_requests::ConfigAppConfVerb::Create => req::ConfigVerb::Create,
@@ -240,7 +249,7 @@ impl Reader {
     fn config_basic(
         &mut self,
         request: wit_requests::ConfigBasicRequest,
-    ) -> Read<req::ConfigOperation> {
+    ) -> ReadResult<req::ConfigOperation> {
         Ok(req::ConfigOperation::Basic(req::ConfigBasic {
             verb: match request.verb {
                 wit_requests::ConfigBasicVerb::Get => req::ConfigVerb::Get,
@@ -255,7 +264,7 @@ impl Reader {
     fn config_two_layers(
         &mut self,
         request: wit_requests::ConfigTwoLayersRequest,
-    ) -> Read<req::ConfigOperation> {
+    ) -> ReadResult<req::ConfigOperation> {
         Ok(req::ConfigOperation::TwoLayers(req::ConfigTwoLayers {
             verb: match request.verb {
                 wit_requests::ConfigTwoLayersVerb::Get => req::ConfigVerb::Get,

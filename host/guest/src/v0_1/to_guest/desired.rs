@@ -78,23 +78,27 @@ fn content(content: &core::Content) -> wit::Content {
 
 fn config_key(write: &req::ConfigOperation) -> wit::ConfigKey {
     match write {
-        req::ConfigOperation::Resource(own) => wit::ConfigKey::Resource(wit::ConfigResourceKey {
-            config_type: config_type(own.config_type),
-            resource_name: own.name.clone(),
-            resource_uid: own.uid.clone(),
-            namespace: own.namespace.clone(),
-            workload_kind: own.workload_kind.clone(),
-        }),
-        req::ConfigOperation::AppConf(own) => wit::ConfigKey::AppConf(wit::ConfigAppConfKey {
-            pod_name: own.pod_name.clone(),
-            namespace: own.namespace.clone(),
-            key: own.key.clone(),
-        }),
-        req::ConfigOperation::Basic(own) => wit::ConfigKey::Basic(own.key.clone()),
-        req::ConfigOperation::TwoLayers(own) => {
+        req::ConfigOperation::Resource(operation) => {
+            wit::ConfigKey::Resource(wit::ConfigResourceKey {
+                config_type: config_type(operation.config_type),
+                resource_name: operation.name.clone(),
+                resource_uid: operation.uid.clone(),
+                namespace: operation.namespace.clone(),
+                workload_kind: operation.workload_kind.clone(),
+            })
+        }
+        req::ConfigOperation::AppConf(operation) => {
+            wit::ConfigKey::AppConf(wit::ConfigAppConfKey {
+                pod_name: operation.pod_name.clone(),
+                namespace: operation.namespace.clone(),
+                key: operation.key.clone(),
+            })
+        }
+        req::ConfigOperation::Basic(operation) => wit::ConfigKey::Basic(operation.key.clone()),
+        req::ConfigOperation::TwoLayers(operation) => {
             wit::ConfigKey::TwoLayers(wit::ConfigTwoLayersKey {
-                second_path: own.second_path.clone(),
-                third_path: own.third_path.clone(),
+                second_path: operation.second_path.clone(),
+                third_path: operation.third_path.clone(),
             })
         }
     }

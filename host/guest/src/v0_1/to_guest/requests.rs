@@ -55,7 +55,7 @@ fn operation(operation: &req::Operation) -> wit_requests::Operation {
     match operation {
         req::Operation::Kubernetes(request) => Operation::Kubernetes(kubernetes(request)),
         req::Operation::Config(request) => match (request.is_transaction, &*request.operations) {
-            (false, [one]) => match config_operation(one) {
+            (false, [single]) => match config_operation(single) {
                 Part::Resource(request) => Operation::ConfigResource(request),
                 Part::AppConf(request) => Operation::ConfigAppConf(request),
                 Part::Basic(request) => Operation::ConfigBasic(request),

@@ -3,7 +3,7 @@
 import { Output, request } from 'configurator-sdk';
 import { Entry } from 'configurator-sdk/configstore';
 
-/** Of each object: a request, a status and an Event. */
+/** Returns a request, a status and an Event for each object. */
 export function batch(input) {
   const output = new Output();
   for (const { object, event } of input.objects) {

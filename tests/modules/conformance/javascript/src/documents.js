@@ -1,4 +1,4 @@
-// Documents: read, made and handed on.
+// Handlers that read, create and pass on documents.
 
 import { Output, request } from 'configurator-sdk';
 import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
@@ -36,7 +36,7 @@ export function unicode(input) {
   return new Output(request(`名-${text}`, CONFIG_MAP.apply('shop', 'texts', body))).pass('points', points);
 }
 
-/** As many levels as the parameter `levels` says: arrays in arrays, the innermost empty. */
+/** Nests arrays to the depth of the parameter `levels`. The innermost array is empty. */
 export function deep(input) {
   const { levels = 1 } = input.parameters;
   let nested = [];
@@ -46,14 +46,14 @@ export function deep(input) {
   return new Output().pass('nested', nested);
 }
 
-/** As many items as the parameter `items` says. */
+/** Creates the number of items that the parameter `items` specifies. */
 export function large(input) {
   const { items: length = 0 } = input.parameters;
   const item = (_, index) => ({ index, name: `item-${index}`, even: index % 2 === 0, tags: ['a', 'b', null] });
   return new Output().pass('items', Array.from({ length }, item));
 }
 
-/** Puts the argument `raw` into documents, as it stands. */
+/** Puts the argument `raw` into documents, unchanged. */
 export function nestedJson(input) {
   const raw = input.argJson('raw');
   return new Output().pass('object', { a: raw }).pass('list', [1, [raw, raw], 'é']);

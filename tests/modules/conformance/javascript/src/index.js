@@ -1,4 +1,4 @@
-// What every SDK must be able to say and read, as the module in Rust beside this one says it.
+// The SDK conformance module. It must behave like the Rust module next to it.
 
 import { handlers } from 'configurator-sdk';
 

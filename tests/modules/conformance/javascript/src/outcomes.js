@@ -1,4 +1,4 @@
-// How a call ends, and what it says beside its requests.
+// The outcomes of a call, and its output other than requests.
 
 import { HandlerError, log, Output, request } from 'configurator-sdk';
 import { Basic } from 'configurator-sdk/configstore';
@@ -74,7 +74,7 @@ export function clock() {
   return new Output().pass('milliseconds', Date.now());
 }
 
-/** Three numbers that splitmix64 makes of the seed, as texts. */
+/** Returns three numbers that splitmix64 derives from the seed, as strings. */
 export function chance(input) {
   const next = splitmix(input.context.seed);
   return new Output().pass('numbers', [next(), next(), next()].map(String));

@@ -1,6 +1,6 @@
 import { HandlerError } from 'configurator-sdk';
 
-/** A text of the parameters. */
+/** Returns a string parameter. */
 export function parameter(input, name) {
   const text = input.parameters[name];
   if (typeof text !== 'string') {

@@ -1,10 +1,10 @@
-// What a handler is given beside its object.
+// The inputs of a handler other than its object.
 
 import { Output } from 'configurator-sdk';
 
 import { parameter } from './parameter.js';
 
-/** What a result says. */
+/** Summarizes a result. */
 function told(result) {
   const { name, isDeclarative, error, created, finished } = result;
   const response = result.sink === 'http' ? result.response : undefined;
@@ -23,7 +23,7 @@ function told(result) {
   };
 }
 
-/** Tells of each result, in order; of `wanted`, which must be there, whether it was found; of `absent`, that it is not there. */
+/** Reports each result in order, whether the required result `wanted` was found, and that `absent` is missing. */
 export function results(input) {
   const all = input.results.all().flatMap(([, entry]) => entry);
   return new Output()
@@ -58,7 +58,7 @@ export function read(input) {
   return new Output().pass('read', ways[parameter(input, 'read')]());
 }
 
-/** Reads an argument and hands it on beside another, untouched. */
+/** Reads one argument, and passes on another unchanged. */
 export function args(input) {
   return new Output().pass('count', input.arg('count') + 1).pass('raw', input.argJson('raw'));
 }
@@ -87,7 +87,7 @@ function detail({ signal, changed }) {
   return changed ? [changed.group, changed.version, changed.plural, changed.namespace, changed.name] : null;
 }
 
-/** Adds one to its notes; tells of its last failure, of the answer to `ask`, and of the step that the parameter `step` names. */
+/** Increments its counter. Reports its last failure, the result of `ask`, and the step that the parameter `step` names. */
 export function state(input) {
   const { last } = input;
   const count = input.notes?.count ?? 0;

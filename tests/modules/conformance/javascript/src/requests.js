@@ -1,4 +1,4 @@
-// What requests can have whatever they ask for.
+// Options that apply to every request.
 
 import { Output, request } from 'configurator-sdk';
 import { Basic } from 'configurator-sdk/configstore';

@@ -87,7 +87,7 @@ function map(name, options) {
   return desiredEntry(name, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name } }, options);
 }
 
-/** Passes on the names of the plan, gives each object a label, and removes what is called `old`. */
+/** Passes on the names of the plan, labels each object, and removes everything named `old`. */
 export function plan({ plan: planned }) {
   const output = new Output();
   if (!planned) {

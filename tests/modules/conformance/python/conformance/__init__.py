@@ -1,4 +1,4 @@
-"""What every SDK must be able to say and read, as the module in Rust beside this one says it."""
+"""The SDK conformance module. It must behave like the Rust module next to it."""
 
-# The order of these is the order in which the module lists its handlers.
+# The module lists its handlers in the order of these imports.
 from . import kubernetes, stores, requests, documents, reading, outcomes, sets, runtime, batch  # noqa: F401

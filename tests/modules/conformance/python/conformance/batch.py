@@ -6,7 +6,7 @@ from configurator_sdk.configstore import Entry
 
 @handler("batch", accepts=Accepts.BATCH, description="Something for each object.")
 def batch(input: Input) -> Output:
-    """Of each object: a request, a status and an Event."""
+    """Returns a request, a status and an Event for each object."""
     output = Output()
     for watched in input.objects:
         metadata = watched.object["metadata"]

@@ -1,4 +1,4 @@
-"""Documents: read, made and handed on."""
+"""Handlers that read, create and pass on documents."""
 
 from typing import Any
 
@@ -47,7 +47,7 @@ def unicode(input: Input) -> Output:
 
 @handler("deep", description="A deep document.")
 def deep(input: Input) -> Output:
-    """As many levels as the parameter `levels` says: arrays in arrays, the innermost empty."""
+    """Nests arrays to the depth of the parameter `levels`. The innermost array is empty."""
     nested: list[Any] = []
     for _ in range(1, input.parameters.get("levels", 1)):
         nested = [nested]
@@ -56,7 +56,7 @@ def deep(input: Input) -> Output:
 
 @handler("large", description="A large document.")
 def large(input: Input) -> Output:
-    """As many items as the parameter `items` says."""
+    """Creates the number of items that the parameter `items` specifies."""
     items = [
         {"index": i, "name": f"item-{i}", "even": i % 2 == 0, "tags": ["a", "b", None]}
         for i in range(input.parameters.get("items", 0))

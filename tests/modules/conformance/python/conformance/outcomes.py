@@ -1,4 +1,4 @@
-"""How a call ends, and what it says beside its requests."""
+"""The outcomes of a call, and its output other than requests."""
 
 from datetime import timedelta
 

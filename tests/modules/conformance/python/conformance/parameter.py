@@ -1,4 +1,4 @@
-"""Texts of the parameters."""
+"""String parameters."""
 
 from configurator_sdk import HandlerError, Input
 

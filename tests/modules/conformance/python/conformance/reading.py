@@ -1,4 +1,4 @@
-"""What a handler is given beside its object."""
+"""The inputs of a handler other than its object."""
 
 from collections.abc import Callable
 from typing import Any
@@ -14,7 +14,7 @@ def kind(error: RequestError) -> str:
 
 
 def told(result: Result) -> dict[str, Any]:
-    """What a result says."""
+    """Summarizes a result."""
     error = result.error
     return {
         "name": result.name,
@@ -47,7 +47,7 @@ def answer(result: Result) -> dict[str, Any] | None:
 
 @handler("results", description="Reads results.")
 def results(input: Input) -> Output:
-    """Tells of each result, in order; of `wanted`, which must be there, whether it was found; of `absent`, that it is not there."""
+    """Reports each result in order, whether the required result `wanted` was found, and that `absent` is missing."""
     every: list[dict[str, Any]] = []
     for _, entry in input.results.all():
         every += [told(one) for one in (entry if isinstance(entry, list) else [entry])]
@@ -87,14 +87,14 @@ def reads(input: Input) -> Output:
 
 @handler("nested-json", description="Puts a document into another.")
 def nested_json(input: Input) -> Output:
-    """Puts the argument `raw` into documents, as it stands."""
+    """Puts the argument `raw` into documents, unchanged."""
     raw = input.arg_json("raw")
     return Output().pass_on("object", {"a": raw}).pass_on("list", [1, (raw, raw), "é"])
 
 
 @handler("arguments", description="Reads and hands on arguments.")
 def arguments(input: Input) -> Output:
-    """Reads an argument and hands it on beside another, untouched."""
+    """Reads one argument, and passes on another unchanged."""
     return Output().pass_on("count", input.arg("count") + 1).pass_on("raw", input.arg_json("raw"))
 
 
@@ -127,7 +127,7 @@ def context(input: Input) -> Output:
 
 @handler("state", description="Reads what it left behind.", view=View.CHECK_LIST)
 def state(input: Input) -> Output:
-    """Adds one to its notes; tells of its last failure, of the answer to `ask`, and of the step that the parameter `step` names."""
+    """Increments its counter. Reports its last failure, the result of `ask`, and the step that the parameter `step` names."""
     count = (input.notes or {}).get("count", 0)
     last: dict[str, Any] = {}
     if input.last is not None:

@@ -1,4 +1,4 @@
-"""What requests can have whatever they ask for."""
+"""Options that apply to every request."""
 
 from datetime import timedelta
 

@@ -1,4 +1,4 @@
-"""The log, the clock and chance, as the language has them."""
+"""The language's own log, clock and random numbers."""
 
 import random
 import time
@@ -25,7 +25,7 @@ def clock(input: Input) -> Output:
 
 @handler("chance", description="Numbers made of the seed.")
 def chance(input: Input) -> Output:
-    """Three numbers that splitmix64 makes of the seed, as texts."""
+    """Returns three numbers that splitmix64 derives from the seed, as strings."""
     numbers = splitmix(input.context.seed)
     return Output().pass_on("numbers", [str(next(numbers)) for _ in range(3)])
 

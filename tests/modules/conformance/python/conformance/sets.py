@@ -131,7 +131,7 @@ def map(name: str, **options: Any) -> wire.DesiredEntry:
 
 @handler("plan", description="Changes the plan of a pipeline.")
 def plan(input: Input) -> Output:
-    """Passes on the names of the plan, gives each object a label, and removes what is called `old`."""
+    """Passes on the names of the plan, labels each object, and removes everything named `old`."""
     planned = input.plan
     if planned is None:
         return Output().pass_on("is-planned", False)

@@ -27,12 +27,14 @@ pub fn batch(input: &Input) -> Result<Output, HandlerError> {
                 .to_owned()
         };
         let (namespace, name) = (text("namespace"), text("name"));
-        let of = ObjectRef::new(&*namespace, &*name);
+        let reference = ObjectRef::new(&*namespace, &*name);
         let entry = Entry::pod(&*namespace, &*name).uid(text("uid"));
-        output.push(Request::new(format!("{namespace}/{name}"), entry.update("1")).of(of.clone()));
-        output = output.status_of(of.clone(), json!({"seen": event(watched.event)}));
+        output.push(
+            Request::new(format!("{namespace}/{name}"), entry.update("1")).of(reference.clone()),
+        );
+        output = output.status_of(reference.clone(), json!({"seen": event(watched.event)}));
         output.events.push(Event {
-            of: Some(of),
+            of: Some(reference),
             event_type: EventType::Normal,
             reason: "Seen".to_owned(),
             message: format!("{name} was {}", event(watched.event)),

@@ -24,14 +24,14 @@ pub fn nested_json(input: &Input) -> Result<Output, HandlerError> {
 /// Handles integers of at most 53 bits and fractions, which every language supports.
 pub fn numbers(input: &Input) -> Result<Output, HandlerError> {
     let object: Value = input.object()?;
-    let of = |name: &str| object["numbers"][name].clone();
-    let integer = of("integer").as_i64().unwrap_or_default();
-    let fraction = of("fraction").as_f64().unwrap_or_default();
+    let number = |name: &str| object["numbers"][name].clone();
+    let integer = number("integer").as_i64().unwrap_or_default();
+    let fraction = number("fraction").as_f64().unwrap_or_default();
     Ok(Output::new().data(json!({
         "doubled": integer * 2,
         "halved": fraction / 2.0,
         "negative": -integer,
-        "list": [of("zero"), of("integer"), of("fraction")],
+        "list": [number("zero"), number("integer"), number("fraction")],
     })))
 }
 

@@ -77,19 +77,19 @@ pub fn clock(input: &Input) -> Result<Output, HandlerError> {
 
 /// Converts a time such as `2026-01-31T08:00:00.000Z` to milliseconds since 1970.
 fn milliseconds(time: &str) -> Result<i64, HandlerError> {
-    let wrong = || HandlerError::fatal(format!("{time} is not a valid time"));
+    let invalid = || HandlerError::fatal(format!("{time} is not a valid time"));
     let digits: Vec<i64> = time
         .split(|c: char| !c.is_ascii_digit())
         .filter_map(|digits| digits.parse().ok())
         .collect();
     let [year, month, day, hour, minute, second, ..] = digits[..] else {
-        return Err(wrong());
+        return Err(invalid());
     };
     let fraction = digits.get(6).copied().unwrap_or_default();
     // Days since 1970 in the Gregorian calendar, with years that start in March.
     let year = if month <= 2 { year - 1 } else { year };
-    let of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + of_year - 719_468;
+    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
+    let days = 365 * year + year / 4 - year / 100 + year / 400 + day_of_year - 719_468;
     Ok((((days * 24 + hour) * 60 + minute) * 60 + second) * 1000 + fraction)
 }
 

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use crate::parameter;
 
 /// Returns a JSON summary of a result.
-fn told(result: &RequestResult) -> Result<Value, HandlerError> {
+fn summarize(result: &RequestResult) -> Result<Value, HandlerError> {
     let objects: Vec<Value> = result.objects().unwrap_or_default();
     let error = result.error.as_ref().map(|error| {
         json!({
@@ -59,13 +59,13 @@ fn kind(kind: configurator_sdk::ErrorKind) -> &'static str {
 
 /// Reports each result in order. Also reports whether the required result `wanted` was found, and that `absent` is missing.
 pub fn results(input: &Input) -> Result<Output, HandlerError> {
-    let mut all = Vec::new();
+    let mut summaries = Vec::new();
     for (_, entry) in &input.request_results {
         match entry {
-            ResultEntry::One(one) => all.push(told(one)?),
+            ResultEntry::One(result) => summaries.push(summarize(result)?),
             ResultEntry::Group(group) => {
-                for one in group {
-                    all.push(told(one)?);
+                for result in group {
+                    summaries.push(summarize(result)?);
                 }
             }
         }
@@ -73,17 +73,20 @@ pub fn results(input: &Input) -> Result<Output, HandlerError> {
     let found = input.result("wanted")?.found()?.is_some();
     let absent = input.result_opt("absent").is_some();
     Output::new()
-        .pass("all", &all)?
+        .pass("all", &summaries)?
         .pass("found", &found)?
         .pass("absent", &absent)
 }
 
 pub fn groups(input: &Input) -> Result<Output, HandlerError> {
     let names = |group: &[RequestResult]| -> Vec<String> {
-        group.iter().map(|one| one.request_name.clone()).collect()
+        group
+            .iter()
+            .map(|result| result.request_name.clone())
+            .collect()
     };
     let pods = input.group("pods")?;
-    let failed = pods.iter().filter(|one| one.error.is_some()).count();
+    let failed = pods.iter().filter(|result| result.error.is_some()).count();
     Output::new()
         .pass("pods", &names(pods))?
         .pass("failed", &failed)?
@@ -93,7 +96,10 @@ pub fn groups(input: &Input) -> Result<Output, HandlerError> {
 /// Reads the result `asked`, the group `asked`, or the reason the object is in the run, depending on the parameter `read`.
 pub fn reads(input: &Input) -> Result<Output, HandlerError> {
     let names = |group: &[RequestResult]| -> Vec<String> {
-        group.iter().map(|one| one.request_name.clone()).collect()
+        group
+            .iter()
+            .map(|result| result.request_name.clone())
+            .collect()
     };
     let read: Value = match parameter(input, "read")?.as_str() {
         "succeeded" => {
@@ -163,22 +169,22 @@ pub fn context(input: &Input) -> Result<Output, HandlerError> {
 pub fn state(input: &Input) -> Result<Output, HandlerError> {
     let notes: Option<Value> = input.notes()?;
     let count = notes.as_ref().and_then(|notes| notes["count"].as_u64());
-    let mut told = Map::new();
+    let mut details = Map::new();
     if let Some(last) = &input.last {
-        told.insert("failed".into(), last.failed.into());
-        told.insert("fatal".into(), last.fatal.into());
+        details.insert("failed".into(), last.failed.into());
+        details.insert("fatal".into(), last.fatal.into());
         let message = last.error.as_ref().map(|error| error.message.clone());
-        told.insert("error".into(), message.into());
+        details.insert("error".into(), message.into());
     }
-    let answer: Option<Value> = match input.answer("ask") {
-        Some(answer) => Some(answer.object()?),
+    let response: Option<Value> = match input.answer("ask") {
+        Some(response) => Some(response.object()?),
         None => None,
     };
     let step: Value = input.output_of(&parameter(input, "step")?)?;
     Ok(Output::new()
         .data(json!({"count": count.unwrap_or_default() + 1}))
-        .output(json!({"answer": answer, "step": step}))
-        .details(Value::Object(told))
+        .output(json!({"answer": response, "step": step}))
+        .details(Value::Object(details))
         .progress(50, "half")
         .again())
 }

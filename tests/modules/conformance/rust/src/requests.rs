@@ -31,27 +31,27 @@ pub fn http(_: &Input) -> Result<Output, HandlerError> {
         )))
 }
 
-fn ask() -> configurator_sdk::Operation {
+fn get_key() -> configurator_sdk::Operation {
     Basic::new("key").get().into()
 }
 
 pub fn options(_: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new()
-        .request(Request::new("plain", ask()))
+        .request(Request::new("plain", get_key()))
         .request(Request::new("declarative", Basic::new("key").put("1")).declarative())
-        .request(Request::new("grouped", ask()).group_by("group"))
-        .request(Request::new("bootstrap", ask()).bootstrap_dep())
-        .request(Request::new("of", ask()).of(ObjectRef::new("shop", "web")))
-        .request(Request::new("fail", ask()).on_error(OnError::Fail))
-        .request(Request::new("catch", ask()).catch_error())
-        .request(Request::new("drop", ask()).drop_error())
-        .request(Request::new("once", ask()).once())
-        .request(Request::new("timeout", ask()).timeout(Duration::from_millis(1500)))
-        .request(Request::new("partition", ask()).partition("team-a")))
+        .request(Request::new("grouped", get_key()).group_by("group"))
+        .request(Request::new("bootstrap", get_key()).bootstrap_dep())
+        .request(Request::new("of", get_key()).of(ObjectRef::new("shop", "web")))
+        .request(Request::new("fail", get_key()).on_error(OnError::Fail))
+        .request(Request::new("catch", get_key()).catch_error())
+        .request(Request::new("drop", get_key()).drop_error())
+        .request(Request::new("once", get_key()).once())
+        .request(Request::new("timeout", get_key()).timeout(Duration::from_millis(1500)))
+        .request(Request::new("partition", get_key()).partition("team-a")))
 }
 
 pub fn strategy(input: &Input) -> Result<Output, HandlerError> {
-    let output = Output::new().request(Request::new("one", ask()).group_by("all"));
+    let output = Output::new().request(Request::new("one", get_key()).group_by("all"));
     Ok(match parameter(input, "strategy")?.as_str() {
         "serial" => output
             .serial()

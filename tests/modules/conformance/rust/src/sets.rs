@@ -19,16 +19,16 @@ pub fn desired(input: &Input) -> Result<Output, HandlerError> {
     Ok(
         Output::new().desired(match parameter(input, "set")?.as_str() {
             "dependencies" => set
-                .entry(map("a"))
-                .entry(map("b").depends_on("a"))
-                .entry(map("c").depends_on("a"))
-                .entry(map("d").depends_on("b").depends_on("c")),
+                .entry(config_map("a"))
+                .entry(config_map("b").depends_on("a"))
+                .entry(config_map("c").depends_on("a"))
+                .entry(config_map("d").depends_on("b").depends_on("c")),
             "readiness" => set
-                .entry(map("a").ready_when(Readiness::Exists))
-                .entry(map("b").ready_when(Readiness::Observed))
-                .entry(map("c").ready_when(Readiness::Healthy))
+                .entry(config_map("a").ready_when(Readiness::Exists))
+                .entry(config_map("b").ready_when(Readiness::Observed))
+                .entry(config_map("c").ready_when(Readiness::Healthy))
                 .entry(
-                    map("d")
+                    config_map("d")
                         .ready_when(Readiness::Expression(
                             "object.data.ready == 'yes'".to_owned(),
                         ))
@@ -37,21 +37,21 @@ pub fn desired(input: &Input) -> Result<Output, HandlerError> {
                 ),
             "policies" => set
                 .entry(
-                    map("a")
+                    config_map("a")
                         .on_existing(OnExisting::Refuse)
                         .on_conflict(OnConflict::Fail)
                         .on_immutable(OnImmutable::Fail)
                         .on_delete(OnDelete::WithOwner),
                 )
                 .entry(
-                    map("b")
+                    config_map("b")
                         .on_existing(OnExisting::Adopt)
                         .on_conflict(OnConflict::Force)
                         .on_immutable(OnImmutable::Recreate)
                         .on_delete(OnDelete::Retain),
                 )
                 .entry(
-                    map("c")
+                    config_map("c")
                         .on_existing(OnExisting::CreateOnly)
                         .on_delete(OnDelete::OnlyUnderWipeOut)
                         .ignore_path(".data.count")
@@ -104,20 +104,20 @@ pub fn desired(input: &Input) -> Result<Output, HandlerError> {
                 )),
             "empty" => set.allow_empty(),
             "orders" => set
-                .entry(map("a"))
-                .entry(map("b"))
-                .entry(map("c"))
+                .entry(config_map("a"))
+                .entry(config_map("b"))
+                .entry(config_map("c"))
                 .provision(&[&["a"], &["b", "c"]])
                 .update(&[&["c"], &["a"]])
                 .terminate(&[&["b"], &["a"]]),
             "policy" => set
-                .entry(map("a"))
+                .entry(config_map("a"))
                 .termination_policy(TerminationPolicy::WipeOut),
             "policy-path" => set
-                .entry(map("a"))
+                .entry(config_map("a"))
                 .termination_policy_at(".spec.terminationPolicy"),
             "pre-terminate" => set
-                .entry(map("a"))
+                .entry(config_map("a"))
                 .pre_terminate(Request::new("pod", POD.delete(("shop", "web"))))
                 .pre_terminate(
                     Request::new("key", Basic::new("region").delete())
@@ -129,7 +129,7 @@ pub fn desired(input: &Input) -> Result<Output, HandlerError> {
     )
 }
 
-fn map(name: &str) -> DesiredEntry {
+fn config_map(name: &str) -> DesiredEntry {
     let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": name}});
     DesiredEntry::new(name, object)
 }
@@ -165,19 +165,19 @@ pub fn plan(input: &Input) -> Result<Output, HandlerError> {
         set.push(entry);
     }
     if let Some(desired) = &plan.desired {
-        let rest = DesiredSet {
+        let edited = DesiredSet {
             entries: set.entries,
             ..desired.clone()
         };
-        output = output.desired(rest);
+        output = output.desired(edited);
     }
     output.pass("seen", &seen)
 }
 
 /// Reads before it plans.
 pub fn plan_reads(input: &Input) -> Result<Output, HandlerError> {
-    if let Some(answer) = input.answer("class") {
-        return Output::new().pass("found", &answer.error.is_none());
+    if let Some(response) = input.answer("class") {
+        return Output::new().pass("found", &response.error.is_none());
     }
     Ok(Output::new()
         .read(Request::new("class", Basic::new("class").get()).catch_error())

@@ -1,0 +1,159 @@
+//! The queue's state for one object.
+
+use std::collections::VecDeque;
+
+use super::timers::TimerKey;
+use super::{SUSPECT_THRESHOLD, Ticket};
+use crate::content::ContentDigest;
+use crate::document::Document;
+use crate::handler::WatchEvent;
+use crate::loop_guard::LoopGuard;
+use crate::plan::Failure;
+use crate::retry::Attempts;
+use crate::run::Chain;
+use crate::time::Timestamp;
+
+#[derive(Debug)]
+pub(super) struct ObjectState {
+    pub(super) live: Option<LiveObject>,
+    pub(super) deleted: VecDeque<DeletedObject>,
+    pub(super) work: Work,
+    pub(super) is_failed: bool,
+    /// The time before which the host sends nothing for the object, at a server's request. It applies even if the object changes.
+    pub(super) not_before: Option<Timestamp>,
+    /// True if the last run failed, for this content or an earlier one. The object then shares batches only with other failed objects.
+    pub(super) has_failed: bool,
+    /// True if a server that is not down refused the last run, for this content or an earlier one.
+    pub(super) was_refused: bool,
+    /// True if the last run held its slot for at least [`SUSPECT_THRESHOLD`].
+    pub(super) was_slow: bool,
+    /// The start times of the last two runs, newest first.
+    pub(super) recent_starts: [Option<Timestamp>; 2],
+}
+
+#[derive(Debug)]
+pub(super) struct LiveObject {
+    pub(super) uid: String,
+    pub(super) version: Option<u64>,
+    pub(super) content: ContentDigest,
+    pub(super) object: Document,
+    pub(super) is_deleting: bool,
+    /// The event that requires a run, or `None` if the object needs no run.
+    pub(super) pending: Option<WatchEvent>,
+    pub(super) completed: Option<ContentDigest>,
+    /// True if another run follows the current one, regardless of its outcome.
+    pub(super) needs_rerun: bool,
+    pub(super) retry_state: RetryState,
+    /// The version that the watch must show before the object runs again.
+    pub(super) awaited_version: Option<u64>,
+    /// True if the canary handles the object.
+    pub(super) is_canary: bool,
+    /// True if the object has not yet finished a run of the canary.
+    pub(super) awaits_canary_run: bool,
+    pub(super) guard: LoopGuard,
+    pub(super) resync: Option<TimerKey>,
+    /// The timer for the requeue that the last run requested.
+    pub(super) requeue: Option<TimerKey>,
+    /// See [`Member::occasion`](crate::run::Member::occasion).
+    pub(super) occasion: Option<Timestamp>,
+    pub(super) deletion_done: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct DeletedObject {
+    pub(super) uid: String,
+    pub(super) object: Document,
+    pub(super) content: ContentDigest,
+    pub(super) retry_state: RetryState,
+}
+
+/// The unsuccessful attempts since the object last changed or succeeded.
+#[derive(Debug, Default)]
+pub(super) struct RetryState {
+    pub(super) failures: u32,
+    pub(super) refused: Option<Box<Refused>>,
+}
+
+#[derive(Debug)]
+pub(super) struct Refused {
+    pub(super) refusals: u32,
+    pub(super) failure: Failure,
+    pub(super) at: Timestamp,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Work {
+    Idle,
+    /// In a unit, or in the open batch of this chain.
+    Queued(Chain),
+    Running(Ticket),
+    Delayed(TimerKey),
+    Paused(Ticket),
+}
+
+impl LiveObject {
+    /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules it. Otherwise the run
+    /// used the object's current module, so it counts as the canary run.
+    pub(super) fn end_run(&mut self) {
+        if std::mem::take(&mut self.needs_rerun) {
+            self.pending.get_or_insert(WatchEvent::Resync);
+        } else {
+            self.awaits_canary_run = false;
+        }
+    }
+}
+
+impl RetryState {
+    pub(super) fn attempts(&self) -> Attempts {
+        Attempts {
+            failures: self.failures,
+            refusals: self.refused.as_ref().map_or(0, |refused| refused.refusals),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.failures == 0 && self.refused.is_none()
+    }
+}
+
+impl ObjectState {
+    /// Returns whether the object may delay others. This is the case if its last run failed, was refused or was slow, if it is in a hot
+    /// loop, or if it runs often.
+    pub(super) fn is_suspect(&self, now: Timestamp) -> bool {
+        let is_looping = |live: &LiveObject| live.guard.is_looping();
+        let [_, second] = self.recent_starts;
+        self.has_failed
+            || self.was_refused
+            || self.was_slow
+            || second.is_some_and(|started_at| now.since(started_at) < SUSPECT_THRESHOLD)
+            || self.live.as_ref().is_some_and(is_looping)
+    }
+
+    /// Returns the uid and the last refusal of the object that runs next. Deleted objects come before the live object.
+    pub(super) fn refused(&self) -> Option<(&str, &Refused)> {
+        let deleted = self
+            .deleted
+            .front()
+            .map(|deleted| (&deleted.uid, &deleted.retry_state));
+        let live = self
+            .live
+            .as_ref()
+            .map(|live| (&live.uid, &live.retry_state));
+        let (uid, retry_state) = deleted.or(live)?;
+        Some((uid, retry_state.refused.as_deref()?))
+    }
+
+    pub(super) fn empty() -> Self {
+        Self {
+            live: None,
+            deleted: VecDeque::new(),
+            work: Work::Idle,
+            is_failed: false,
+            not_before: None,
+            has_failed: false,
+            was_refused: false,
+            was_slow: false,
+            recent_starts: [None; 2],
+        }
+    }
+}

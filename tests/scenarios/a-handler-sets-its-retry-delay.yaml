@@ -1,0 +1,28 @@
+description: The retry-after of a handler's error sets the delay before the next attempt
+configurator:
+  apiVersion: configurator.dev/v1alpha1
+  kind: ClusterConfigurator
+  metadata: {name: tries}
+  spec:
+    watch: {apiVersion: v1, kind: ConfigMap, labelSelector: {matchLabels: {handled: "yes"}}}
+    module: {file: scripted.wasm}
+    chain: {phases: [{name: root}]}
+    parameters:
+      root:
+        fail: {message: "not yet", attempts: [1], afterMs: 45000}
+        requests: [{name: made, put: {key: "made-{name}", value: "{attempt}"}}]
+    capabilities:
+      kubernetes:
+        - {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [get, apply, delete]}
+      configstore:
+        - {prefixes: [""], verbs: [get, create, update, delete]}
+      secretstore:
+        - {names: ["*"], verbs: [get, create, delete]}
+      http:
+        - {hosts: ["api.example"], methods: ["*"]}
+objects:
+  - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {handled: "yes"}}, data: {level: "1"}}
+steps:
+  - wait: 60s
+expect:
+  config: {basic/made-web: "2"}
