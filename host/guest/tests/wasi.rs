@@ -192,7 +192,7 @@ fn stderr_and_an_exit_show_in_the_fault() {
 }
 
 #[test]
-fn there_is_no_environment_no_input_and_no_folder() {
+fn a_guest_has_no_environment_input_or_folder() {
     let guest = Guest::new()
         .imports(
             "import wasi:cli/environment@0.2.0; import wasi:cli/stdin@0.2.0; import wasi:io/streams@0.2.0; import wasi:cli/terminal-stdin@0.2.0; import wasi:filesystem/preopens@0.2.3;",
