@@ -7,6 +7,9 @@ use sha2::{Digest as _, Sha256};
 
 use crate::request::ObjectRef;
 
+/// The manager of the host's own writes, such as the status of a Configurator.
+pub const HOST: &str = "configurator-host";
+
 /// The prefix of the managers of Configurators.
 const NAMESPACED: &str = "cfgr/";
 /// The prefix of the managers of ClusterConfigurators.

@@ -2,6 +2,7 @@
 
 mod published;
 
+use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -19,9 +20,6 @@ use crate::resource::{
     self, CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus,
     FailureStatus, HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
 };
-
-/// The field manager of the status of Configurators.
-pub const MANAGER: &str = "configurator-host";
 
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
@@ -505,7 +503,7 @@ pub async fn write(
     key: &ObjectRef,
     status: &ConfiguratorStatus,
 ) -> Result<(), kube::Error> {
-    apply(client, key, MANAGER, &json!(status)).await
+    apply(client, key, field_manager::HOST, &json!(status)).await
 }
 
 /// Writes a host's entry in the status, or removes the entry if `status` is `None`. Succeeds if the Configurator was deleted.
@@ -518,7 +516,7 @@ pub async fn write_host(
     host: &str,
     status: Option<&HostStatus>,
 ) -> Result<(), kube::Error> {
-    let manager = format!("{MANAGER}/{host}");
+    let manager = format!("{}/{host}", field_manager::HOST);
     let status = status.map_or_else(|| json!({}), |status| json!({"hosts": [status]}));
     match apply(client, key, &manager, &status).await {
         Err(kube::Error::Api(refused)) if refused.code == 404 => Ok(()),

@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use configurator_core::fault::Fault;
+use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{Api, ListParams, PartialObjectMeta, Patch, PatchParams, PostParams};
@@ -24,7 +25,6 @@ use tokio::time::Instant;
 
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
-use crate::controller::status::MANAGER;
 use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
 /// The name prefix of claims, followed by the Configurator's uid. All groups use the same prefix.
@@ -345,7 +345,7 @@ impl ClaimClient {
             "metadata": {
                 "name": name,
                 "resourceVersion": claimed.version,
-                "labels": {LABEL: group, "app.kubernetes.io/managed-by": MANAGER},
+                "labels": {LABEL: group, "app.kubernetes.io/managed-by": field_manager::HOST},
                 "annotations": {
                     HOSTS: joined(&claimed.hosts),
                     CONFIGURATOR: key.to_string(),

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use configurator_core::backoff::jittered;
 use configurator_core::fault::Fault;
+use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::ring::{Lease, LeaseId, QueryMarker, Ring, RingAction};
 use configurator_core::time::Timestamp;
@@ -26,7 +27,6 @@ use tokio::time::Instant;
 use super::Shards;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use crate::clock::SharedClock;
-use crate::controller::status::MANAGER;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::metrics::Metrics;
 use crate::sinks::configstore::{ConfigStore, CurrentFence, Fence};
@@ -552,7 +552,7 @@ impl Election {
             "metadata": {
                 "name": self.name_of(lease),
                 "resourceVersion": version,
-                "labels": {GROUP_LABEL: sharding.name, "app.kubernetes.io/managed-by": MANAGER},
+                "labels": {GROUP_LABEL: sharding.name, "app.kubernetes.io/managed-by": field_manager::HOST},
             },
             "spec": spec,
         })

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::service_account::ServiceAccount;
 use kube::api::{ApiResource, Patch, PatchParams};
@@ -14,7 +15,6 @@ use super::Reconciler;
 use super::remaining_sets::remaining_set;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::report::ReconcilerReport;
-use crate::controller::status;
 use crate::events::{HostEvent, Subject};
 use crate::impersonation::acting_as;
 use crate::kubernetes_faults::is_uid_mismatch;
@@ -198,7 +198,7 @@ pub(super) async fn add_own_finalizer(client: &Client, key: &ObjectRef) -> Resul
     objects::api_for(client.clone(), &kind, &key.namespace)
         .patch(
             &key.name,
-            &PatchParams::apply(status::MANAGER).force(),
+            &PatchParams::apply(field_manager::HOST).force(),
             &Patch::Apply(&body),
         )
         .await
