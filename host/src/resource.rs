@@ -42,7 +42,7 @@ pub use self::module::{
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
-pub use self::scope::{get, is_configurator, kind_of, list, read, segment_of};
+pub use self::scope::{get, is_configurator, kind_of, read, segment_of};
 pub use self::sets::{SetsSpec, UndoSpec};
 pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,

@@ -1,7 +1,7 @@
 //! The scope of a Configurator: namespaced, or cluster-wide for a ClusterConfigurator.
 
 use configurator_core::request::ObjectRef;
-use kube::api::{Api, ApiResource, ListParams};
+use kube::api::{Api, ApiResource};
 use kube::{Client, ResourceExt as _};
 use serde_json::Value;
 
@@ -85,19 +85,6 @@ pub async fn get(client: &Client, key: &ObjectRef) -> Result<Option<Configurator
                 .await
         }
     }
-}
-
-/// Lists the Configurators and ClusterConfigurators of a cluster.
-///
-/// # Errors
-/// Fails if an API request fails or an object cannot be parsed.
-pub async fn list(client: &Client) -> Result<Vec<Configurator>, kube::Error> {
-    let params = ListParams::default();
-    let cluster: Api<ClusterConfigurator> = Api::all(client.clone());
-    let cluster = cluster.list(&params).await?.into_iter().map(Into::into);
-    let namespaced: Api<Configurator> = Api::all(client.clone());
-    let namespaced = namespaced.list(&params).await?.into_iter();
-    Ok(cluster.chain(namespaced).collect())
 }
 
 /// Returns whether an object is a Configurator or a ClusterConfigurator.

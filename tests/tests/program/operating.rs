@@ -4,13 +4,15 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::Result;
+use configurator_tests::endpoint;
 use configurator_tests::program::{Program, WAIT_TIMEOUT, beside_tests, until};
 use expect_test::expect;
 use kube::config::Kubeconfig;
 use regex::Regex;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::kubectl::Cluster;
+use crate::pod_logs::http_response;
 use crate::sandbox::Sandbox;
 
 /// A ClusterConfigurator that reads the ConfigMap `source` for the Pod `web-1`. It fails until `source` exists.
@@ -334,5 +336,30 @@ fn bash_completes_commands_and_each_command_has_a_manual_page() -> Result<()> {
             .read("man1/configurator-flow-list.1")?
             .contains("unfinished")
     );
+    Ok(())
+}
+
+#[test]
+fn flows_are_listed_with_rights_in_one_namespace_only() -> Result<()> {
+    let server = endpoint::serve_raw(|url| {
+        let (status, body) = match url.contains("/namespaces/shop/") {
+            true => (200, json!({"metadata": {}, "items": []})),
+            false => (
+                403,
+                json!({"status": "Failure", "code": 403, "message": format!("{url} is forbidden")}),
+            ),
+        };
+        Some(http_response(status, &body.to_string()))
+    });
+    let sandbox = Sandbox::new()?;
+    sandbox.write_kubeconfig(&server)?;
+    let list = |scope| {
+        isolated(
+            &sandbox,
+            &format!("flow list --kubeconfig kubeconfig {scope}"),
+        )
+    };
+    list("-n shop").succeeds()?;
+    expect![[""]].assert_eq(&list("-A").fails()?);
     Ok(())
 }

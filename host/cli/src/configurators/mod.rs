@@ -100,10 +100,12 @@ async fn patch(client: &Client, key: &ObjectRef, patch: &Value) -> Result<()> {
     patched.map(drop).map_err(|error| explain(&error))
 }
 
-fn is_forbidden(error: &kube::Error) -> bool {
+/// Returns whether the API denied a request for lack of a permission.
+pub fn is_forbidden(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if status.code == 403)
 }
 
-fn explain(error: &kube::Error) -> anyhow::Error {
+/// Converts an error of the API client to one that shows the server's message.
+pub fn explain(error: &kube::Error) -> anyhow::Error {
     anyhow!(objects::describe_error(error))
 }

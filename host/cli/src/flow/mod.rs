@@ -338,21 +338,12 @@ async fn user(client: &Client) -> String {
 
 async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
     let mut rows = Vec::new();
-    for target in Target::all(client, args.configurator.as_deref()).await? {
+    let selected = args.scope.namespace(client);
+    for target in Target::all(client, args.configurator.as_deref(), selected).await? {
         let configurator = &target.configurator.key;
-        let namespace = match (
-            configurator.namespace.as_str(),
-            args.scope.namespace(client),
-        ) {
-            ("", selected) => selected,
-            (own_namespace, selected)
-                if selected.is_empty()
-                    || own_namespace == selected
-                    || args.configurator.is_some() =>
-            {
-                own_namespace
-            }
-            _ => continue,
+        let namespace = match configurator.namespace.as_str() {
+            "" => selected,
+            namespace => namespace,
         };
         for object in target.list(namespace).await? {
             let name = objects::key_of(&object).to_string();

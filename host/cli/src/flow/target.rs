@@ -8,16 +8,17 @@ use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_host::controller::{companion_namespace, config_map_name, read_unverified};
 use configurator_host::declaration::{self, FlowSet};
-use configurator_host::resource;
+use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::flow::{ClusterFlow, Flow};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
-use kube::core::GroupVersionKind;
+use kube::core::{GroupVersionKind, NamespaceResourceScope};
 use kube::discovery::{self, Scope};
 use kube::{Client, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 
-use crate::configurators::find;
+use crate::configurators::{explain, find, is_forbidden};
+use crate::terminal::WAITING;
 
 /// A Configurator that has a machine, with the API resource of its objects.
 pub(super) struct Target {
@@ -29,15 +30,28 @@ pub(super) struct Target {
 }
 
 impl Target {
-    /// Returns all Configurators that have a machine, or only the named one.
-    pub(super) async fn all(client: &Client, name: Option<&str>) -> anyhow::Result<Vec<Self>> {
-        let found = match name {
-            Some(name) => vec![find(client, name).await?],
-            None => resource::list(client)
-                .await
-                .context("cannot read the Configurators")?,
+    /// Returns the named Configurator. Without a name, returns the ClusterConfigurators that have a machine, and such Configurators in a
+    /// namespace. An empty namespace selects all namespaces.
+    pub(super) async fn all(
+        client: &Client,
+        name: Option<&str>,
+        namespace: &str,
+    ) -> anyhow::Result<Vec<Self>> {
+        let (found, namespace) = match name {
+            Some(name) => {
+                let found = find(client, name).await?;
+                let namespace = found.key().namespace;
+                (vec![found], namespace)
+            }
+            None => {
+                let found =
+                    list_with_counterparts::<_, ClusterConfigurator>(client, namespace).await;
+                let found = found
+                    .map_err(|error| explain(&error).context("cannot read the Configurators"))?;
+                (found, namespace.to_owned())
+            }
         };
-        let flows = flows(client).await?;
+        let flows = flows(client, &namespace).await?;
         let mut targets = Vec::new();
         for resource in found {
             let checked = declaration::check(&resource, &flows)
@@ -76,7 +90,7 @@ impl Target {
 
     /// Returns the Configurator with this name.
     pub(super) async fn named(client: &Client, name: &str) -> anyhow::Result<Self> {
-        let all = Self::all(client, Some(name)).await?;
+        let all = Self::all(client, Some(name), "").await?;
         all.into_iter()
             .next()
             .with_context(|| format!("there is no Configurator {name:?}"))
@@ -148,22 +162,38 @@ impl Target {
     }
 }
 
-async fn flows(client: &Client) -> anyhow::Result<FlowSet> {
-    let cluster = list_or_empty::<ClusterFlow>(client).await?;
-    let namespaced = list_or_empty::<Flow>(client).await?;
-    let cluster = cluster.into_iter().map(Flow::from);
-    Ok(cluster.chain(namespaced).collect())
+/// Returns the Flows of a namespace, and the ClusterFlows. Returns none if the cluster does not serve the kinds.
+async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
+    match list_with_counterparts::<Flow, ClusterFlow>(client, namespace).await {
+        Ok(flows) => Ok(flows.into_iter().collect()),
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(FlowSet::default()),
+        Err(error) => Err(explain(&error).context("cannot read the Flows")),
+    }
 }
 
-/// Lists the flows of one kind. Returns an empty list if the cluster does not serve the kind.
-async fn list_or_empty<K>(client: &Client) -> anyhow::Result<Vec<K>>
+/// Lists the objects of kind `K` in a namespace, or in all namespaces if it is empty, after those of the cluster-scoped kind `C`.
+/// Only warns if the user may not list `C`, because a tenant often has rights in one namespace only.
+async fn list_with_counterparts<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
 where
-    K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
+        + Clone
+        + Debug
+        + DeserializeOwned,
+    C: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Into<K>,
 {
-    let api: Api<K> = Api::all(client.clone());
-    match api.list(&ListParams::default()).await {
-        Ok(flows) => Ok(flows.items),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(Vec::new()),
-        Err(error) => Err(error).context("cannot read the Flows"),
-    }
+    let params = ListParams::default();
+    let mut objects = match Api::<C>::all(client.clone()).list(&params).await {
+        Ok(list) => list.into_iter().map(Into::into).collect(),
+        Err(error) if is_forbidden(&error) => {
+            anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explain(&error));
+            Vec::new()
+        }
+        Err(error) => return Err(error),
+    };
+    let api: Api<K> = match namespace {
+        "" => Api::all(client.clone()),
+        namespace => Api::namespaced(client.clone(), namespace),
+    };
+    objects.extend(api.list(&params).await?);
+    Ok(objects)
 }
