@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use configurator_tests::program::SECRET_KEY;
+use configurator_tests::shell;
 use expect_test::expect;
 use serde_json::Value;
 
@@ -149,4 +150,19 @@ pub fn secret_values(sandbox: &Sandbox) -> Result<Vec<String>> {
         }
         Ok(values)
     })
+}
+
+#[test]
+fn no_color_turns_off_the_colors_of_the_log_on_a_terminal() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let has_colors = |environment: &str| {
+        let host = "configurator run -f shop.yaml --until-settled --log info";
+        let script = format!("env {environment} TERM=xterm script -qec '{host}' /dev/null");
+        let printed = shell::run(sandbox.folder(), &script)?;
+        assert!(printed.contains("INFO"), "{printed}");
+        anyhow::Ok(printed.contains("\x1b[32m"))
+    };
+    assert!(has_colors("-u NO_COLOR")?);
+    assert!(!has_colors("NO_COLOR=1")?);
+    Ok(())
 }
