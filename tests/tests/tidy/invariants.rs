@@ -10,6 +10,8 @@ use crate::writing::files;
 
 /// The number of lines above which a file needs a reason not to be split.
 const MAX_LINES: usize = 600;
+/// Matches code that does I/O, awaits, or reads a clock.
+const IO_OR_CLOCK: &str = r"std::(fs|env|process|thread)\b|TcpStream|TcpListener|UdpSocket|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b";
 
 /// Returns the path and text of each Rust file in a folder, except the files of tests and benchmarks.
 pub fn sources(folder: &str) -> Vec<(String, String)> {
@@ -50,8 +52,8 @@ fn the_host_reads_the_system_clock_in_its_clock_and_for_the_age_of_files() {
 
 #[test]
 fn the_core_has_no_io_clock_or_global_state() {
-    let impure = r"std::(fs|net|env|process|thread)\b|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b|static mut|thread_local!|Mutex|Atomic";
-    check("host/core/src", impure, expect![""]);
+    let impure = format!("{IO_OR_CLOCK}|std::net|static mut|thread_local!|Mutex|Atomic");
+    check("host/core/src", &impure, expect![""]);
 }
 
 #[test]
@@ -95,6 +97,59 @@ fn the_host_connects_to_a_cluster_in_one_place() {
 fn the_embedded_api_knows_nothing_about_configurators() {
     let known = r"configurator_(core|host|guest)";
     check("host/apiserver/src", known, expect![[""]]);
+}
+
+#[test]
+fn the_schema_crate_has_no_io_or_clock() {
+    check("host/schema/src", IO_OR_CLOCK, expect![""]);
+}
+
+#[test]
+fn no_sink_decides_to_retry() {
+    for folder in ["host/src/sinks", "host/etcd/src", "host/vault/src"] {
+        check(folder, r"retry::decide|RetryLayer", expect![""]);
+    }
+}
+
+#[test]
+fn no_public_item_of_the_guest_runtime_names_wasmtime() {
+    check("host/guest/src", r"^\s*pub [^(].*\bwasmtime", expect![""]);
+}
+
+/// Returns the crates of this workspace, and wasmtime, among the dependencies of a crate.
+fn dependencies(manifest: &str) -> Vec<&str> {
+    let section = manifest
+        .split("\n[dependencies]")
+        .nth(1)
+        .unwrap_or_default();
+    let lines = section.lines().take_while(|line| !line.starts_with('['));
+    let names = lines.filter_map(|line| line.split([' ', '.']).next());
+    let is_tracked = |name: &&str| name.starts_with("configurator-") || *name == "wasmtime";
+    let mut names = Vec::from_iter(names.filter(is_tracked));
+    names.sort_unstable();
+    names
+}
+
+#[test]
+fn crates_depend_on_each_other_as_the_diagram_shows() {
+    let mut folders = vec![workspace().join("host")];
+    for parent in ["host", "configurators"] {
+        let entries = fs::read_dir(workspace().join(parent)).unwrap();
+        folders.extend(entries.map(|entry| entry.unwrap().path()));
+    }
+    folders.sort();
+    let mut graph = String::new();
+    for folder in folders {
+        if let Ok(manifest) = fs::read_to_string(folder.join("Cargo.toml")) {
+            let name = folder.strip_prefix(workspace()).unwrap().display();
+            let names = dependencies(&manifest)
+                .join(" ")
+                .replace("configurator-", "");
+            graph += format!("{name}: {names}").trim_end();
+            graph += "\n";
+        }
+    }
+    expect![[""]].assert_eq(&graph);
 }
 
 #[test]

@@ -53,7 +53,7 @@ fn the_snapshot_lists_every_message() {
 #[test]
 fn messages_use_plain_words() {
     let page = page();
-    // "There is no X" is the usual way to report that X is missing.
+    // `there is no X` is the usual way to report that X is missing.
     let missing = Regex::new("there (is|are) no ").unwrap();
     let is_offending = |line: &&str| !violations(&missing.replace_all(line, ""), true).is_empty();
     let report = Vec::from_iter(page.lines().filter(is_offending)).join("\n");

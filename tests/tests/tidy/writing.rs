@@ -101,6 +101,38 @@ fn comments_and_pages_use_plain_words() {
     );
 }
 
+/// Returns the names of the functions in a source that break a rule when they are read as a sentence.
+fn offending_functions(source: &str) -> Vec<&str> {
+    static FUNCTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bfn (\w+)").unwrap());
+    let names = FUNCTION.captures_iter(source);
+    let names = names.map(|captures| captures.get(1).unwrap().as_str());
+    let is_offending = |name: &&str| {
+        let has_opener = |opener: &str| name.starts_with(opener);
+        ["what_", "who_", "whose_"].into_iter().any(has_opener)
+            || !violations(&name.replace('_', " "), true).is_empty()
+    };
+    names.filter(is_offending).collect()
+}
+
+#[test]
+fn functions_and_tests_have_plain_names() {
+    let mut report = String::new();
+    for file in files(&workspace()) {
+        for name in offending_functions(&fs::read_to_string(&file).unwrap()) {
+            report += &format!("{}: {name}\n", file.display());
+        }
+    }
+    assert!(report.is_empty(), "rename these functions:\n{report}");
+}
+
+#[test]
+fn the_lint_reads_a_function_name_as_a_sentence() {
+    let source =
+        ["what_fails", "a_run_is_given_up", "a_run_fails"].map(|name| format!("fn {name}() {{}}"));
+    expect![[r#"["what_fails", "a_run_is_given_up"]"#]]
+        .assert_eq(&format!("{:?}", offending_functions(&source.join("\n"))));
+}
+
 #[test]
 fn the_lint_finds_words_across_lines_and_spares_code() {
     let source = [
