@@ -291,4 +291,39 @@ mod tests {
     fn no_command_has_conflicting_options() {
         Cli::command().debug_assert();
     }
+
+    /// Appends the help of each subcommand to a page.
+    fn document(command: &mut clap::Command, page: &mut String) {
+        let is_listed = |command: &&mut clap::Command| !command.is_hide_set();
+        for command in command.get_subcommands_mut().filter(is_listed) {
+            let help = command.render_help().to_string();
+            let help = Vec::from_iter(help.lines().map(str::trim_end)).join("\n");
+            let name = command.get_bin_name().unwrap();
+            *page += &format!("\n## {name}\n\n```text\n{help}\n```\n");
+            document(command, page);
+        }
+    }
+
+    /// Makes the help independent of the environment of the test.
+    fn without_environment(command: clap::Command) -> clap::Command {
+        command
+            .mut_args(|argument| match argument.get_env() {
+                Some(_) if argument.get_action().takes_values() => argument.hide_env_values(true),
+                _ => argument,
+            })
+            .mut_subcommands(without_environment)
+    }
+
+    #[test]
+    fn the_reference_page_has_the_help_of_every_command() {
+        let command = Cli::command().disable_help_subcommand(true).term_width(100);
+        let mut command = without_environment(command);
+        command.build();
+        let mut page =
+            "# Commands and options\n\nThis page is generated from `configurator COMMAND --help`. \
+            [The program](program.md) explains the commands.\n"
+                .to_owned();
+        document(&mut command, &mut page);
+        expect_test::expect_file!["../../../docs/commands.md"].assert_eq(&page);
+    }
 }

@@ -12,3 +12,8 @@ fn the_flow_tutorial_works() -> Result<()> {
 fn the_object_graph_tutorial_works() -> Result<()> {
     check("first-object-graph").map(drop)
 }
+
+#[test]
+fn the_quota_tutorial_works() -> Result<()> {
+    check("namespace-quotas").map(drop)
+}

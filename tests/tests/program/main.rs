@@ -10,6 +10,7 @@
 
 mod cache;
 mod conformance;
+mod debugging;
 mod demo;
 mod disk;
 mod embedding;

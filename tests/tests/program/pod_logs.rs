@@ -44,21 +44,21 @@ fn respond(url: &str) -> Option<Vec<u8>> {
             json!({"status": "Failure", "code": 400, "message": "waiting to start"}).to_string(),
         ),
     };
+    Some(http_response(status, &body))
+}
+
+/// Encodes a response of a scripted API.
+pub fn http_response(status: u16, body: &str) -> Vec<u8> {
     let head = format!(
         "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {}",
         body.len()
     );
-    Some(format!("{head}\r\n\r\n{body}").into_bytes())
+    format!("{head}\r\n\r\n{body}").into_bytes()
 }
 
 /// Starts the scripted API, and writes the file `kubeconfig` for it.
 pub fn write_kubeconfig(sandbox: &Sandbox) -> Result<()> {
-    let kubeconfig = json!({
-        "current-context": "c",
-        "contexts": [{"name": "c", "context": {"cluster": "c"}}],
-        "clusters": [{"name": "c", "cluster": {"server": endpoint::serve_raw(respond)}}],
-    });
-    sandbox.write("kubeconfig", &kubeconfig.to_string())
+    sandbox.write_kubeconfig(&endpoint::serve_raw(respond))
 }
 
 fn logs(sandbox: &Sandbox, arguments: &str) -> Result<Program> {

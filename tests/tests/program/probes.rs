@@ -1,6 +1,7 @@
 //! Metrics and health.
 
 use anyhow::{Context as _, Result};
+use configurator_tests::guests::workspace;
 use configurator_tests::program::{Running, WAIT_TIMEOUT, until};
 use expect_test::expect;
 
@@ -75,6 +76,16 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
     let kind = "content-type: application/openmetrics-text; version=1.0.0; charset=utf-8";
     assert!(response.head.contains(kind), "{}", response.head);
     assert!(response.body.ends_with("# EOF\n"), "{}", response.body);
+    let reference = std::fs::read_to_string(workspace().join("docs/program.md"))?;
+    let metrics = response
+        .body
+        .lines()
+        .filter_map(|line| line.strip_prefix("# TYPE "));
+    for (name, kind) in metrics.filter_map(|metric| metric.split_once(' ')) {
+        let suffix = if kind == "counter" { "_total" } else { "" };
+        let row = format!("| `{name}{suffix}` | {kind} |");
+        assert!(reference.contains(&row), "docs/program.md lacks {row}");
+    }
     // Call durations differ between runs.
     let mut lines: Vec<&str> = response
         .body

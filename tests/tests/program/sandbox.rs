@@ -57,6 +57,16 @@ impl Sandbox {
         Ok(std::fs::write(self.path(name), text)?)
     }
 
+    /// Writes the file `kubeconfig` for a server that needs no credentials.
+    pub fn write_kubeconfig(&self, server: &str) -> Result<()> {
+        let kubeconfig = serde_json::json!({
+            "current-context": "c",
+            "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+            "clusters": [{"name": "c", "cluster": {"server": server}}],
+        });
+        self.write("kubeconfig", &kubeconfig.to_string())
+    }
+
     pub fn read(&self, name: &str) -> Result<String> {
         Ok(std::fs::read_to_string(self.path(name))?)
     }
