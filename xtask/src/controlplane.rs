@@ -252,6 +252,9 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
         .env("GOCACHE", cache::dir()?.join("go-build"))
         .env("GOFLAGS", "")
         .env("GOWORK", "off")
+        // Collecting garbage less often saves the compiler about a fifth of its time.
+        .env("GOGC", "400")
+        .env("GOMEMLIMIT", "3GiB")
         .stdin(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()

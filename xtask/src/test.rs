@@ -29,25 +29,37 @@ pub struct Test {}
 impl Test {
     /// Runs the tests.
     pub fn run(self) -> Result<()> {
-        debian::protoc()?;
-        debian::ensure_installed(
-            "kubectl",
-            &["version", "--client"],
-            &["kubernetes-client"],
-            "the tests use it as an independent client",
-        )?;
-        let tools = languages::tools()?;
-        // Each build has long steps that use one processor or the network.
-        thread::scope(|scope| {
-            let servers =
-                scope.spawn(|| controlplane::build().and_then(|_| controlplane::clients()));
-            build_workspace(&tools).and(join(servers))
-        })?;
-        chainsaw::source()?;
-        kopf::install()?;
-        java::install()?;
-        run_programs()
+        test_after(|| Ok(()))
     }
+}
+
+/// Runs `checks` and then all tests. The servers are built meanwhile, because each build has long steps that use one processor or the
+/// network.
+fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
+    debian::protoc()?;
+    debian::ensure_installed(
+        "kubectl",
+        &["version", "--client"],
+        &["kubernetes-client"],
+        "the tests use it as an independent client",
+    )?;
+    let tools = languages::tools()?;
+    thread::scope(|scope| {
+        let servers = scope.spawn(build_servers);
+        let built = checks().and_then(|()| build_workspace(&tools));
+        built.and(join(servers))
+    })?;
+    kopf::install()?;
+    java::install()?;
+    run_programs()
+}
+
+/// Builds the servers and their clients, and downloads the examples of Chainsaw.
+fn build_servers() -> Result<()> {
+    controlplane::build()?;
+    controlplane::clients()?;
+    chainsaw::source()?;
+    Ok(())
 }
 
 /// Builds the test programs and all modules, and tests the SDKs.
@@ -95,22 +107,24 @@ pub struct Ci {}
 impl Ci {
     /// Runs the checks.
     pub fn run(self) -> Result<()> {
-        debian::protoc()?;
         cargo::run(&["fmt", "--all", "--check"])?;
-        cargo::run(&[
-            "clippy",
-            "--workspace",
-            "--all-targets",
-            "--",
-            "-D",
-            "warnings",
-        ])?;
-        cargo::run_with(
-            &["doc", "--workspace", "--no-deps"],
-            &[("RUSTDOCFLAGS", "-D warnings")],
-        )?;
-        Book::default().run()?;
-        Test {}.run()?;
+        test_after(lint_and_document)?;
         crate::release::Release::rehearsal().run()
     }
+}
+
+fn lint_and_document() -> Result<()> {
+    cargo::run(&[
+        "clippy",
+        "--workspace",
+        "--all-targets",
+        "--",
+        "-D",
+        "warnings",
+    ])?;
+    cargo::run_with(
+        &["doc", "--workspace", "--no-deps"],
+        &[("RUSTDOCFLAGS", "-D warnings")],
+    )?;
+    Book::default().run()
 }
