@@ -182,7 +182,7 @@ func appendText(text []byte, value string) []byte {
 
 func appendFloat(text []byte, value float64) ([]byte, error) {
 	if math.IsNaN(value) || math.IsInf(value, 0) {
-		return nil, errors.New("it is no number of JSON")
+		return nil, errors.New("JSON has no such number")
 	}
 	format := byte('f')
 	if size := math.Abs(value); size != 0 && (size < 1e-6 || size >= 1e21) {

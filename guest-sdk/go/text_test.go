@@ -48,7 +48,7 @@ func TestValuesAreWritten(t *testing.T) {
 
 func TestWhatHasNoFormInJSONIsAFatalError(t *testing.T) {
 	for value, expected := range map[any]string{
-		math.NaN(): "cannot write float64 as JSON: it is no number of JSON",
+		math.NaN(): "cannot write float64 as JSON: JSON has no such number",
 		"":         "",
 	} {
 		_, err := JSONOf(value)

@@ -14,7 +14,7 @@ const prefix = "config.configurator.dev/"
 func summaryOf(deployment configurator.JSON, namespaceAnnotations configurator.Value) (configurator.JSON, error) {
 	pod := deployment.At("spec", "template", "spec")
 	if pod.Kind() != configurator.KindObject {
-		return "", configurator.Fatal("the object is no Deployment: it has no spec.template.spec")
+		return "", configurator.Fatal("the object is not a Deployment: it has no spec.template.spec")
 	}
 	replicas := int64(1)
 	if given := deployment.At("spec", "replicas"); given.Kind() == configurator.KindNumber {

@@ -17,7 +17,7 @@ cfgr_json cfgr_test_json(const char *text) {
     }
     cfgr_json value = cfgr_parse_kept(quoted);
     if (cfgr_is_absent(value)) {
-        cfgr_panic(cfgr_concat("this is no JSON: ", quoted));
+        cfgr_panic(cfgr_concat("invalid JSON: ", quoted));
     }
     return value;
 }

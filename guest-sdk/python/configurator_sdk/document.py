@@ -90,7 +90,7 @@ def _written(document: Any, encode: Callable[[Any], str]) -> str:
 
 
 def _refuse(constant: str) -> NoReturn:
-    raise ValueError(f"{constant} is no JSON")
+    raise ValueError(f"{constant} is not valid JSON")
 
 
 _SIMPLE = frozenset({str, int, float, bool, type(None)})

@@ -157,7 +157,7 @@ const cfgr_error *arguments(const cfgr_input *input, cfgr_output *output) {
     uint64_t count = 0;
     CFGR_TRY(cfgr_input_argument(input, "count", &argument));
     if (!cfgr_as_uint64(argument, &count)) {
-        return cfgr_fatal("the argument `count` is no number");
+        return cfgr_fatal("the argument `count` is not a number");
     }
     cfgr_output_pass(output, "count", cfgr_unsigned(count + 1));
     cfgr_output_pass(output, "raw", cfgr_raw(cfgr_input_find_argument(input, "raw")));

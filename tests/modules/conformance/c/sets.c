@@ -134,7 +134,7 @@ static const cfgr_error *plan_entry(cfgr_desired_entry entry, cfgr_output *outpu
     if (entry.content.kind == CFGR_CONTENT_KUBERNETES) {
         cfgr_json object = cfgr_parse(entry.content.kubernetes);
         if (cfgr_is_absent(object)) {
-            return cfgr_fatal("an object of the plan is no JSON");
+            return cfgr_fatal("an object of the plan is not valid JSON");
         }
         entry.content = CFGR_CONTENT(labelled(object));
     }
