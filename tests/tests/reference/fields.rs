@@ -11,11 +11,11 @@ const BEGIN: &str = "<!-- fields: begin -->\n";
 const END: &str = "<!-- fields: end -->\n";
 
 /// A heading, the kind, and the object whose fields are listed: `[]` stands for the items of a list, `{}` for the values of a map.
-type Section = (&'static str, &'static str, &'static str);
+type Section<'a> = (&'a str, &'a str, &'a str);
 
 /// Checks a page against the schemas. With `UPDATE_EXPECT=1`, regenerates its reference.
 #[track_caller]
-fn check(page: &str, sections: &[Section]) {
+fn check(page: &str, sections: &[Section<'_>]) {
     let generated: String = sections.iter().map(section).collect();
     check_generated(&format!("docs/{page}"), [BEGIN, END], &generated);
 }
@@ -29,13 +29,33 @@ fn pointer(path: &str) -> String {
         .replace("{}", "/additionalProperties")
 }
 
-fn section((heading, kind, path): &Section) -> String {
+fn schema_of(kind: &str) -> Value {
     let definitions = definitions();
     let definition = definitions
         .iter()
-        .find(|definition| definition["spec"]["names"]["kind"] == *kind)
+        .find(|definition| definition["spec"]["names"]["kind"] == kind)
         .unwrap();
-    let schema = &definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+    definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
+}
+
+/// Returns the paths of all objects with named fields in this schema, parents first.
+fn object_paths(path: &str, schema: &Value) -> Vec<String> {
+    if let Some(fields) = schema["properties"].as_object() {
+        let nested = fields
+            .iter()
+            .flat_map(|(name, field)| object_paths(&format!("{path}.{name}"), field));
+        return std::iter::once(path.to_owned()).chain(nested).collect();
+    }
+    let element = [("items", "[]"), ("additionalProperties", "{}")]
+        .into_iter()
+        .find(|(keyword, _)| schema[keyword].is_object());
+    element.map_or_else(Vec::new, |(keyword, suffix)| {
+        object_paths(&format!("{path}{suffix}"), &schema[keyword])
+    })
+}
+
+fn section((heading, kind, path): &Section<'_>) -> String {
+    let schema = schema_of(kind);
     let schema = schema.pointer(&pointer(path)).unwrap();
     let mut text = format!("\n### {heading}\n\n| field | type | default | |\n|---|---|---|---|\n");
     let required = schema["required"].as_array().cloned().unwrap_or_default();
@@ -121,4 +141,21 @@ fn the_documented_fields_of_flows_and_commands_match_their_schemas() {
             command("Command: status", "status"),
         ],
     );
+}
+
+#[test]
+fn the_documented_fields_of_configurators_policies_and_sets_match_their_schemas() {
+    let mut generated = String::new();
+    for kind in ["Configurator", "ConfiguratorPolicy", "ObjectSet"] {
+        let _ = writeln!(generated, "\n## {kind}");
+        let schema = schema_of(kind);
+        let paths = ["spec", "status"].map(|top| object_paths(top, &schema["properties"][top]));
+        for path in paths.concat() {
+            // The machine has its own page.
+            if !path.starts_with("spec.machine") {
+                generated += &section(&(&format!("{kind} `{path}`"), kind, &path));
+            }
+        }
+    }
+    check_generated("docs/fields.md", [BEGIN, END], &generated);
 }
