@@ -6,10 +6,10 @@ let:
   cm: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {k: v}}
   dep: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: "nginx:1"}]}}}}
 cases:
-- name: An apply creates what is not there
+- name: An apply creates a missing object
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
-- name: An apply of the same changes nothing
+- name: An identical apply changes nothing
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
@@ -17,7 +17,7 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: w}}}
-- name: An apply removes what it leaves out
+- name: An apply removes the fields that it omits
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {l: w}, metadata: {labels: {a: b}}}}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
@@ -25,7 +25,7 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}}
-- name: An apply of another value is a conflict
+- name: An apply of a different value is a conflict
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=n", body: "{cm}", with: {data: {k: w}}}
@@ -34,7 +34,7 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=n", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}}
-- name: A forced apply takes the field
+- name: A forced apply takes ownership of the field
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {l: w}}}
   - {APPLY: "{cms}/a?fieldManager=n&force=true", body: "{cm}", with: {data: {k: w}}}
@@ -43,17 +43,17 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {l: "1", m: "2"}}}
   - {APPLY: "{cms}/a?fieldManager=n", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {x: z}}}}
   - {APPLY: "{cms}/a?fieldManager=o", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {x: other}}, data: {k: x, l: x}}}
-- name: A conflict with a plain write names its version
+- name: A conflict with a plain write names its API version
   steps:
   - {POST: "{cms}?fieldManager=writer", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: w}}}
   - {APPLY: "{cms}/a?fieldManager=m&force=true", body: "{cm}", with: {data: {k: w}}}
-- name: A plain write takes a field without a conflict
+- name: A plain write takes ownership of a field without a conflict
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {MERGE: "{cms}/a?fieldManager=writer", body: {data: {k: w}}}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
-- name: A plain write of the same manager is another entry
+- name: A plain write by the same manager gets a separate entry
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {MERGE: "{cms}/a?fieldManager=m", body: {data: {l: w}}}
@@ -63,32 +63,32 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: {kind: ConfigMap, metadata: {name: a}}}
   - {APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, metadata: {name: a}}}
-- name: An apply under another name is refused
+- name: An apply with a mismatched name is refused
   steps: [{APPLY: "{cms}/b?fieldManager=m", body: "{cm}"}]
-- name: An apply without a name takes that of the path
+- name: An apply without a name uses the name in the path
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, kind: ConfigMap, data: {k: v}}}]
-- name: An apply for another namespace is refused
+- name: An apply with a mismatched namespace is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {namespace: elsewhere}}}]
-- name: An apply of another kind is refused
+- name: An apply with a mismatched kind is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, kind: Secret, metadata: {name: a}}}]
-- name: An apply of another version is refused
+- name: An apply with a mismatched API version is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v2, kind: ConfigMap, metadata: {name: a}}}]
 - name: An apply with managed fields is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {managedFields: [{manager: x, operation: Apply, apiVersion: v1, fieldsType: FieldsV1, fieldsV1: {}}]}}}]
-- name: An apply with a uid to what is not there is a conflict
+- name: An apply with a uid to a missing object is a conflict
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}]
-- name: An apply with another uid is a conflict
+- name: An apply with a different uid is a conflict
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
-- name: An apply with an old version is a conflict
+- name: An apply with a stale resource version is a conflict
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {data: {z: z}}}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {resourceVersion: "{x.metadata.resourceVersion}"}}}
-- name: An apply with a version to what is not there is refused
+- name: An apply with a resource version to a missing object is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {resourceVersion: "5"}}}]
-- name: An apply with the current version is taken
+- name: An apply with the current resource version is accepted
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", as: x}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: w}, metadata: {resourceVersion: "{x.metadata.resourceVersion}"}}}
@@ -96,18 +96,18 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: 1}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: many}}}
-- name: An apply of an unknown field is refused or warned about
+- name: An unknown field in an apply causes a refusal or a warning
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {nonsense: 1}}
   - {APPLY: "{cms}/a?fieldManager=m&fieldValidation=Strict", body: "{cm}", with: {nonsense: 1}}
   - {APPLY: "{cms}/a?fieldManager=m&fieldValidation=Ignore", body: "{cm}", with: {nonsense: 1}}
-- name: An apply of YAML is read
+- name: An apply in YAML is accepted
   steps: [{APPLY: "{cms}/a?fieldManager=m", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: |\n    some\n    text\n"}]
-- name: An apply of what is no YAML is refused
-  left_out: the same refusal describes the fault in other words
+- name: An apply of invalid YAML is refused
+  left_out: both refuse, but word the error differently
   steps: [{APPLY: "{cms}/a?fieldManager=m", raw: "a: [b"}]
-- name: An apply with a key twice is refused or warned about
-  left_out: YAML with a key twice is always refused, as YAML itself does; JSON with a field twice is read as by a real server
+- name: A duplicate key in an apply causes a refusal or a warning
+  left_out: the embedded API always refuses YAML with a duplicate key, as YAML requires. It treats JSON with a duplicate field as a real server does
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: v\n  k: w\n"}
   - {APPLY: "{cms}/a?fieldManager=m&fieldValidation=Strict", raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: v\n  k: w\n"}
@@ -119,7 +119,7 @@ cases:
   - {POST: "{cms}?fieldManager=01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890", body: "{cm}"}
   - {MERGE: "{cms}/a?fieldManager=01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890", body: {}}
-- name: Force is refused of a patch that is no apply
+- name: Force is refused for patches other than apply
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a?force=true", body: {data: {k: w}}}
@@ -127,10 +127,10 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {"a/b": x}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: -1}}}
-- name: An apply of a Deployment owns nested fields, and defaults are nobody's
+- name: An apply of a Deployment owns nested fields, and defaults have no owner
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
-- name: Containers are applied by their names
+- name: Containers are applied by name
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: side, image: "side:1"}]}}}}}
@@ -139,7 +139,7 @@ cases:
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", ports: [{containerPort: 80, name: http}, {containerPort: 80, protocol: UDP, name: udp}]}]}}}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: main, ports: [{containerPort: 81, protocol: TCP}]}]}}}}}
-- name: Variables are applied by their names and keep their order
+- name: Environment variables are applied by name and keep their order
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", env: [{name: B, value: "2"}, {name: A, value: "1"}]}]}}}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: main, env: [{name: C, value: "3"}, {name: A, value: "1"}]}]}}}}}
@@ -150,7 +150,7 @@ cases:
 - name: An item without its key is refused
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{image: "nginx:1"}]}}}}}
-- name: An item twice is refused
+- name: A duplicate item is refused
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1"}, {name: main, image: "nginx:2"}]}}}}}
 - name: Finalizers are applied as a set
@@ -166,31 +166,31 @@ cases:
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {selector: {matchLabels: {app: b}}}}}
-- name: A field that the applier shares with nobody goes with its last owner
+- name: A shared field is removed when its last owner omits it
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: null}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}}
-- name: An apply of a quantity in another form is no change
+- name: An apply of an equivalent quantity changes nothing
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", resources: {requests: {cpu: "1"}}}]}}}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: main, resources: {requests: {cpu: 1000m}}}]}}}}}
-- name: An apply of a status is a subresource's
+- name: A status is applied through its subresource
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a/status?fieldManager=s", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 3, observedGeneration: 1}}}
   # Also changes the spec. Otherwise the real server writes a new version only if the clock has reached the next second.
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: 2}, status: {replicas: 9}}}
-- name: A conflict about a status names the subresource
+- name: A conflict in a status names the subresource
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
   - {APPLY: "{deps}/a/status?fieldManager=s", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 3}}}
   - {APPLY: "{deps}/a/status?fieldManager=t", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 4}}}
-- name: An apply of a status of what is not there is refused
+- name: An apply to the status of a missing object is refused
   steps:
   - {APPLY: "{deps}/a/status?fieldManager=s", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 3}}}
-- name: Nulls in an apply are as if they were not there
+- name: Nulls in an apply count as absent
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", raw: '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","labels":null},"data":{"k":"v","l":null}}'}
 - name: An apply of an empty map owns it

@@ -10,7 +10,7 @@ cases:
   - {GET: "{cms}/a"}
   - {DELETE: "{cms}/a"}
   - {GET: "{cms}/a"}
-- name: Creating what exists is refused as AlreadyExists
+- name: Creating an existing object is refused as AlreadyExists
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {POST: "{cms}", body: "{cm}"}
@@ -19,30 +19,30 @@ cases:
   - {POST: "{cms}", body: "{cm}"}
   - {PUT: "{cms}/a", body: "{cm}", with: {data: {k: w}}}
   - {GET: "{cms}/a"}
-- name: Replacing an object by itself changes nothing
+- name: Replacing an object with itself changes nothing
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{x}"}
-- name: Replacing with an old resource version is a conflict
+- name: Replacing with a stale resource version is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{x}", with: {data: {k: w}}}
   - {PUT: "{cms}/a", body: "{x}", with: {data: {k: z}}}
-- name: Replacing what does not exist is refused as NotFound
+- name: Replacing a missing object is refused as NotFound
   steps:
   - {PUT: "{cms}/a", body: "{cm}"}
-- name: Replacing with a resource version what does not exist is refused
+- name: Replacing a missing object with a resource version is refused
   steps:
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {resourceVersion: "1"}}}
-- name: A replacement with another uid is a conflict
+- name: A replacement with a different uid is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
-- name: A replacement under another name is refused
+- name: A replacement with a mismatched name is refused
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {name: b}}}
-- name: A replacement for another namespace is refused
+- name: A replacement with a mismatched namespace is refused
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {namespace: elsewhere}}}
@@ -53,7 +53,7 @@ cases:
 - name: An object in a namespace that does not exist is refused
   steps:
   - {POST: /api/v1/namespaces/nowhere/configmaps, body: "{cm}"}
-- name: An object for another namespace is refused
+- name: An object with a mismatched namespace is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {namespace: elsewhere}}}
 - name: An object without a name is refused
@@ -62,28 +62,28 @@ cases:
 - name: A new object with a resource version is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {resourceVersion: "5"}}}
-- name: What only a server sets is ignored in a new object
+- name: Server-set fields in a new object are ignored
   steps:
   - POST: "{cms}"
     body: "{cm}"
     with: {metadata: {uid: 00000000-0000-0000-0000-000000000001, creationTimestamp: "2020-01-01T00:00:00Z", deletionTimestamp: "2020-01-01T00:00:00Z", deletionGracePeriodSeconds: 5, generation: 9, selfLink: /x}}
-- name: A prefix makes a name
+- name: A name is generated from generateName
   steps:
   - {POST: "{cms}", body: {metadata: {generateName: my-}}, as: x}
   - {GET: "{cms}/{x.metadata.name}"}
-- name: A name counts more than a prefix
+- name: A name takes precedence over generateName
   steps:
   - {POST: "{cms}", body: {metadata: {generateName: my-, name: mine}}}
-- name: A prefix that makes no name is refused
+- name: An invalid generateName is refused
   steps:
   - {POST: "{cms}", body: {metadata: {generateName: My_}}, show: [/code, /reason, /details/causes/0, /details/causes/1/field, /details/causes/2]}
-- name: A name that is no DNS subdomain is refused
+- name: A name that is not a DNS subdomain is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: Not_A_Name}}}
-- name: Deleting what does not exist is refused as NotFound
+- name: Deleting a missing object is refused as NotFound
   steps:
   - {DELETE: "{cms}/a"}
-- name: Reading what does not exist is refused as NotFound
+- name: Reading a missing object is refused as NotFound
   steps:
   - {GET: "{cms}/a"}
   - GET: /apis/apps/v1/namespaces/{ns}/deployments/a
@@ -92,29 +92,29 @@ cases:
   - {GET: /apis/nothing.example.com/v1/things}
   - {GET: /apis/apps/v9/deployments}
   - {GET: /apis/apps/v1/things}
-- name: Text data of a Secret is encoded, and not shown
+- name: The stringData of a Secret is encoded and not returned
   steps:
   - {POST: "{secrets}", body: {apiVersion: v1, kind: Secret, metadata: {name: a}, data: {x: AAEC}, stringData: {z: hello}}}
   - {GET: "{secrets}/a"}
-- name: A Secret whose data are not base64 is refused
+- name: A Secret with invalid base64 data is refused
   steps:
   - {POST: "{secrets}", body: {apiVersion: v1, kind: Secret, metadata: {name: a}, data: {x: "not base64!"}}}
-- name: Kind and version of a body may be left out
+- name: A body may omit its kind and version
   steps:
   - {POST: "{cms}", body: {metadata: {name: a}}}
-- name: A body of another kind is refused
+- name: A body with a mismatched kind is refused
   steps:
   - {POST: "{cms}", body: {apiVersion: v1, kind: Secret, metadata: {name: a}}}
-- name: A body of another version is refused
+- name: A body with a mismatched API version is refused
   steps:
   - {POST: "{cms}", body: {apiVersion: v2, kind: ConfigMap, metadata: {name: a}}}
-- name: A body of a kind that nobody knows is refused
+- name: A body of an unknown kind is refused
   steps:
   - {POST: "{cms}", body: {apiVersion: v1, kind: Nothing, metadata: {name: a}}}
 - name: An empty body is refused
   steps:
   - {POST: "{cms}"}
-- name: A body that is no JSON is refused
+- name: Invalid JSON is refused
   steps:
   - {POST: "{cms}", raw: "{nonsense"}
 - name: A body that is a list is refused
@@ -123,34 +123,34 @@ cases:
 - name: A field of a wrong type is refused
   steps:
   - {POST: "{cms}", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {k: 1}}}
-- name: A list where a map belongs is refused
+- name: A list in place of a map is refused
   steps:
   - {POST: "{cms}", body: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: []}}
-- name: A body in YAML is read
+- name: A body in YAML is accepted
   steps:
   - {POST: "{cms}", type: application/yaml, raw: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: v\n"}
 - name: A body of an unknown media type is refused
   steps:
   - {POST: "{cms}", type: text/plain, raw: "hello"}
-- name: A media type that cannot be given is refused
+- name: An unsupported media type in Accept is refused
   steps:
   - {GET: "{cms}/a", accept: text/html}
-- name: Only the metadata of an object and of a list are shown where asked for
+- name: Only the metadata of an object or a list is returned on request
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {GET: "{cms}/a", accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"}
   - {GET: "{cms}?fieldSelector=metadata.name%3Da", accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"}
-- name: A ConfigMap that is immutable stays as it is
+- name: An immutable ConfigMap cannot change
   steps:
   - {POST: "{cms}", body: "{cm}", with: {immutable: true}}
   - {PUT: "{cms}/a", body: "{cm}", with: {immutable: true, data: {k: w}}}
   - {PUT: "{cms}/a", body: "{cm}", with: {immutable: false}}
   - {PUT: "{cms}/a", body: "{cm}", with: {immutable: true, metadata: {labels: {a: b}}}}
-- name: A ConfigMap holds binary data beside text, but not under one key
+- name: A ConfigMap holds binary data and text, but not under the same key
   steps:
   - {POST: "{cms}", body: "{cm}", with: {binaryData: {b: AAEC}}}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: b}, binaryData: {k: AAEC}}}
-- name: A key that is no file name is refused
+- name: A key that is not a valid file name is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {data: {"a/b": x, "..": z}}}
 - name: The type of a Secret cannot change
@@ -170,7 +170,7 @@ cases:
   - PUT: /apis/coordination.k8s.io/v1/namespaces/{ns}/leases/a
     body: "{x}"
     with: {spec: {holderIdentity: you, leaseTransitions: 1}}
-- name: A Lease of no or negative length is refused
+- name: A Lease with a zero or negative duration is refused
   steps:
   - POST: /apis/coordination.k8s.io/v1/namespaces/{ns}/leases
     body: {apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: a}, spec: {leaseDurationSeconds: 0, leaseTransitions: -1}}
@@ -186,7 +186,7 @@ cases:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default, namespace: x}, {kind: User, name: jane}]}
 - name: The role of a RoleBinding cannot change
-  left_out: the same refusal shows the role with the names of its fields in JSON, a real server with those of its own source
+  left_out: both refuse. The embedded API shows the role with its JSON field names, and a real server with its Go field names
   steps:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}}
@@ -198,7 +198,7 @@ cases:
   steps:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/roles
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: a}, rules: [{apiGroups: [""], resources: [pods]}, {verbs: [get], nonResourceURLs: [/x]}]}
-- name: A ClusterRole is created by its replacement
+- name: Replacing a missing ClusterRole creates it
   steps:
   - PUT: /apis/rbac.authorization.k8s.io/v1/clusterroles/{id}
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: "{id}"}, rules: [{nonResourceURLs: [/x], verbs: [get]}]}
@@ -239,7 +239,7 @@ cases:
     body: {metadata: {name: a}, spec: {manualSelector: true, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {restartPolicy: Never, containers: [{name: main, image: nginx}]}}}}
   - POST: /apis/batch/v1/namespaces/{ns}/cronjobs
     body: {metadata: {name: a}, spec: {schedule: "*/5 * * * *", jobTemplate: {spec: {template: {spec: {restartPolicy: OnFailure, containers: [{name: main, image: nginx}]}}}}}}
-- name: A Job gets a selector of its own
+- name: A Job gets a generated selector
   steps:
   - POST: /apis/batch/v1/namespaces/{ns}/jobs
     body: {metadata: {name: a}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: main, image: nginx}]}}}}
@@ -269,7 +269,7 @@ cases:
   - POST: /api/v1/namespaces/{ns}/services
     body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: None, selector: {app: a}, ports: [{port: 80}]}}
   - GET: /api/v1/namespaces/{ns}/services/a
-- name: A Service that is another name is created
+- name: An ExternalName Service is created
   steps:
   - POST: /api/v1/namespaces/{ns}/services
     body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {type: ExternalName, externalName: example.com}}
@@ -290,7 +290,7 @@ cases:
   - POST: /api/v1/namespaces/{ns}/resourcequotas
     body: {metadata: {name: a}, spec: {hard: {pods: "3", requests.cpu: 1500m}}}
 - name: A PersistentVolumeClaim is created with its defaults
-  left_out: there is no controller that would take the finalizer away again which protects claims in use
+  left_out: the embedded API has no controller to remove the finalizer that protects claims in use
   steps:
   - POST: /api/v1/namespaces/{ns}/persistentvolumeclaims
     body: {metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
@@ -305,7 +305,7 @@ cases:
   - {POST: /apis/scheduling.k8s.io/v1/priorityclasses, body: {metadata: {name: "{id}"}, value: 5}}
   - {POST: /apis/storage.k8s.io/v1/storageclasses, body: {metadata: {name: "{id}"}, provisioner: example.com/x}}
   - {POST: /apis/networking.k8s.io/v1/ingressclasses, body: {metadata: {name: "{id}"}, spec: {controller: example.com/x}}}
-- name: An APIService is checked and has its defaults
+- name: An APIService is validated and gets its defaults
   steps:
   - POST: /apis/apiregistration.k8s.io/v1/apiservices?dryRun=All
     body: {metadata: {name: v1.example.com}, spec: {group: example.com, version: v1, groupPriorityMinimum: 100, versionPriority: 100, service: {namespace: "{ns}", name: a}}}
@@ -315,11 +315,11 @@ cases:
     body: {metadata: {name: v2.}, spec: {version: v2, groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true, caBundle: YQ==}}
   - POST: /apis/apiregistration.k8s.io/v1/apiservices?dryRun=All
     body: {metadata: {name: v1.example.com}, spec: {group: example.com, version: v1, groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true, caBundle: YQ==, service: {namespace: a, name: a}}}
-- name: A method that a collection does not have is refused
+- name: An unsupported method on a collection is refused
   steps:
   - {PUT: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}", body: {}}
-- name: A method that an object does not have is refused
+- name: An unsupported method on an object is refused
   steps:
   - {POST: "{cms}/a", body: "{cm}"}
 - name: Creating across namespaces is refused
@@ -334,6 +334,6 @@ cases:
 - name: Nulls in a body count as absent
   steps:
   - {POST: "{cms}", raw: '{"metadata":{"name":"a","labels":null,"annotations":{"x":null}},"data":{"k":null,"l":"m"}}'}
-- name: Empty maps and lists of a body are not kept
+- name: Empty maps and lists in a body are dropped
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, labels: {}, annotations: {}, finalizers: [], ownerReferences: []}, data: {}, binaryData: {}}}

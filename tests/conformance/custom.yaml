@@ -83,7 +83,7 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {GET: "{ws}/a"}
-- name: A custom resource is replaced with its version, and refused without
+- name: Replacing a custom resource requires its resource version
   steps:
   - {POST: "{ws}", body: "{w}", as: x}
   - {PUT: "{ws}/a", body: "{x}", with: {spec: {size: 2}}}
@@ -94,8 +94,8 @@ cases:
   - {POST: "{ws}", body: {metadata: {name: a}, spec: {size: 1}}}
   - {POST: "{ws}", body: {kind: Widget, metadata: {name: a}, spec: {size: 1}}}
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, metadata: {name: a}, spec: {size: 1}}}
-- name: A custom resource of another kind or version is refused
-  left_out: the same refusal has no warnings of fields that a kind without a schema would not know
+- name: A custom resource with a mismatched kind or version is refused
+  left_out: both refuse, but the embedded API does not warn about fields that are unknown to a kind without a schema
   steps:
   - {POST: "{ws}", body: "{w}", with: {kind: Other}}
   - {POST: "{ws}", body: "{w}", with: {apiVersion: custom.example.com/v2}}
@@ -104,35 +104,35 @@ cases:
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, kind: Widget, metadata: {name: a}}}
   - {POST: "{ws}", body: {apiVersion: custom.example.com/v1, kind: Widget, metadata: {name: a}, spec: {}}}
 - name: Values of wrong types are refused
-  left_out: the same refusal does not repeat, for a number with a fraction, what follows from its type
+  left_out: both refuse, but for a fractional number, the embedded API omits the errors that follow from the wrong type
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {size: big}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {size: 1.5}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {name: 3, on: "yes", tags: {}, steps: text, map: []}}}
   - {POST: "{ws}", body: "{w}", with: {spec: text}}
-- name: Numbers out of their limits are refused
+- name: Numbers outside their limits are refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {size: -1}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {size: 101}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {ratio: 0}}}
-- name: Texts out of their limits are refused
+- name: Strings outside their limits are refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {name: a}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {name: abcdef}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {name: a1}}}
-- name: A value that is not listed is refused
+- name: A value outside its enum is refused
   steps: [{POST: "{ws}", body: "{w}", with: {spec: {mode: medium}}}]
-- name: A text of another format is refused
+- name: A string in the wrong format is refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {when: yesterday}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {host: "-a-"}}}
-- name: Several faults are all told
+- name: All validation errors are reported together
   steps: [{POST: "{ws}", body: "{w}", with: {spec: {size: -1, mode: medium, name: a, ratio: 0}}}]
-- name: A rule that does not hold is refused with its message
+- name: A value that violates a rule is refused with the rule's message
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {low: 2, high: 1}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {size: 5, limit: 3}}}
-- name: A rule about a change holds only for changes
+- name: A transition rule applies only to changes
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {fixed: x}}}
   - {MERGE: "{ws}/a", body: {spec: {fixed: z}}}
@@ -140,7 +140,7 @@ cases:
 - name: Unknown fields are pruned
   steps:
   - {POST: "{ws}?fieldValidation=Ignore", body: "{w}", with: {spec: {unknown: 1, nested: {unknown: 2}}, other: 3, metadata: {unknown: 4}}}
-- name: Unknown fields are kept where the schema says so
+- name: Unknown fields are kept where the schema preserves them
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {raw: {known: 1, unknown: {a: [1, {b: c}]}}}}}
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: b}, spec: {raw: {known: text}}}}
@@ -148,50 +148,50 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {template: {apiVersion: v1, kind: ConfigMap, metadata: {name: x, nonsense: 1}, data: {k: v}}}}}
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: b}, spec: {template: {data: {k: v}}}}}
-- name: Nested defaults are set where their parent is
+- name: Nested defaults are set if their parent exists
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {nested: {}}}}
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: b}, spec: {nested: {deep: {}}}}}
-- name: A null is kept where it may be one, and defaulted elsewhere
+- name: A null is kept in a nullable field, and defaulted elsewhere
   steps:
   - {POST: "{ws}", raw: '{"apiVersion":"custom.example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":1,"nullish":null,"mode":null}}'}
   - {POST: "{ws}", raw: '{"apiVersion":"custom.example.com/v1","kind":"Widget","metadata":{"name":"b"},"spec":{"size":null}}'}
 - name: Empty lists and maps of a custom resource are kept
   steps:
   - {POST: "{ws}", body: "{w}", with: {metadata: {labels: {}, annotations: {}}, spec: {tags: [], map: {}, nested: {deep: {}}}}}
-- name: An integer or a text may be either
+- name: An int-or-string field accepts both types
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {port: 80}}}
   - {MERGE: "{ws}/a", body: {spec: {port: http}}}
   - {MERGE: "{ws}/a", body: {spec: {port: true}}}
-- name: Items of a set are not twice in it
+- name: A set cannot contain duplicates
   steps: [{POST: "{ws}", body: "{w}", with: {spec: {tags: [a, b, a]}}}]
-- name: Items of a list map are told apart by all keys, with defaults
+- name: Items of a list map are identified by all keys, including defaults
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {parts: [{name: a}, {name: a, kind: other}]}}}
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: b}, spec: {parts: [{name: a}, {name: a, kind: plain}]}}}
 - name: Too many or too few items are refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {parts: [{name: a}, {name: b}, {name: c}, {name: d}, {name: e}], steps: [], map: {a: 1, b: 2, c: 3}}}}
-- name: One of two alternatives is demanded
-  left_out: the same refusal does not repeat the faults of each alternative
+- name: One of two alternatives is required
+  left_out: both refuse, but the embedded API does not list the errors of each alternative
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {choice: {}}}}
   - {POST: "{ws}", body: "{w}", with: {spec: {choice: {a: x, b: z}}}}
-- name: A value that is excluded is refused
+- name: An excluded value is refused
   steps: [{POST: "{ws}", body: "{w}", with: {spec: {not: 13}}}]
-- name: A status is ignored beside its subresource
+- name: A status is ignored outside its subresource
   steps:
   - {POST: "{ws}", body: "{w}", with: {status: {replicas: 3}}}
   - {MERGE: "{ws}/a", body: {status: {replicas: 4}}}
   - {MERGE: "{ws}/a/status", body: {status: {replicas: 5}, spec: {size: 9}}}
   - {GET: "{ws}/a/status"}
-- name: Labels do not go along with the status of a custom resource
+- name: A status write to a custom resource ignores labels
   steps:
   - {POST: "{ws}", body: "{w}", as: x}
   - {PUT: "{ws}/a/status", body: "{x}", with: {metadata: {labels: {a: b}, annotations: {c: d}, finalizers: [example.com/f]}, status: {replicas: 1}}}
 - name: An invalid status is refused
-  left_out: the same refusal does not repeat that the path of the scale cannot be read
+  left_out: both refuse, but the embedded API does not also report that the scale path is unreadable
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {MERGE: "{ws}/a/status", body: {status: {replicas: text}}}
@@ -203,7 +203,7 @@ cases:
   - {MERGE: "{ws}/a/status", body: {status: {replicas: 2, selector: a=b}}, show: [/status]}
   - {GET: "{ws}/a/scale"}
   - {GET: "{ws}/a", show: [/spec, /metadata/generation]}
-- name: The generation of a custom resource follows all but metadata and status
+- name: The generation of a custom resource tracks everything except metadata and status
   steps:
   - {POST: "{ws}", body: "{w}", show: [/metadata/generation]}
   - {MERGE: "{ws}/a", body: {spec: {size: 3}}, show: [/metadata/generation]}
@@ -213,13 +213,13 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {STRATEGIC: "{ws}/a", body: {spec: {size: 2}}}
-- name: A merge patch of a custom resource is checked
+- name: A merge patch of a custom resource is validated
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {MERGE: "{ws}/a", body: {spec: {size: text}}}
   - {MERGE: "{ws}/a", body: {spec: {mode: null}}}
   - {MERGE: "{ws}/a", body: {spec: null}}
-- name: A JSON patch of a custom resource is checked
+- name: A JSON patch of a custom resource is validated
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {JSON: "{ws}/a", body: [{op: replace, path: /spec/size, value: 7}]}
@@ -280,19 +280,19 @@ cases:
   - {GET: "{ws}?labelSelector=a%3Db", show: [/items/0/metadata/name, /items/1]}
   - {GET: "{ws}?fieldSelector=spec.mode%3Dfast", show: [/items/0/metadata/name, /items/1]}
   - {GET: "{ws}?fieldSelector=spec.size%3D1"}
-- name: Custom resources as a table have their columns
+- name: A table of custom resources has their columns
   steps:
   - {POST: "{ws}", body: "{w}", show: [/kind]}
   - {GET: "{ws}?includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/columnDefinitions/1, /columnDefinitions/2, /kind, /rows/0/cells]}
-- name: A custom resource without a schema takes anything
+- name: A custom resource without a schema accepts anything
   steps:
   - {POST: "{free}", body: {apiVersion: custom.example.com/v1, kind: Free, metadata: {name: "{id}"}, any: {thing: [1, 2.5, null, "x"]}, status: {a: b}}}
   - {MERGE: "{free}/{id}", body: {any: {other: 1}, status: {a: c}}}
   - {GET: "{free}/{id}/status"}
-- name: A custom resource with a wrong name or label is refused
+- name: A custom resource with an invalid name or label is refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: A_b, labels: {"a b": c}}}}
-- name: A custom resource is deleted with a status that says so
+- name: Deleting a custom resource returns a Status
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {DELETE: "{ws}/a"}
@@ -301,19 +301,19 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}", show: [/kind]}
   - {DELETE: "{ws}"}
-- name: A finalizer of a custom resource holds it
+- name: A finalizer delays the deletion of a custom resource
   steps:
   - {POST: "{ws}", body: "{w}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "{ws}/a"}
   - {MERGE: "{ws}/a", body: {metadata: {finalizers: []}}}
   - {GET: "{ws}/a"}
-- name: A dry run of a custom resource is checked and changes nothing
+- name: A dry run of a custom resource is validated and changes nothing
   steps:
   - {POST: "{ws}?dryRun=All", body: "{w}"}
   - {POST: "{ws}?dryRun=All", body: "{w}", with: {spec: {size: -1}}}
   - {GET: "{ws}/a"}
-- name: A custom resource in YAML is read
+- name: A custom resource in YAML is accepted
   steps: [{POST: "{ws}", type: application/yaml, raw: "apiVersion: custom.example.com/v1\nkind: Widget\nmetadata: {name: a}\nspec: {size: 4}\n"}]
-- name: Numbers of a custom resource keep their kind
+- name: Numbers in a custom resource keep their type
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {ratio: 2, raw: {big: 9007199254740993, small: 0.1, exp: 1.5}}}}

@@ -16,10 +16,10 @@ cases:
 - name: Names of a definition are defaulted
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {names: {plural: things, kind: Thing, singular: null, listKind: null}}}, show: [/spec]}
-- name: A definition under another name is refused
+- name: A definition with a mismatched name is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {metadata: {name: other}}}]
 - name: A definition without a group, names or versions is refused
-  left_out: the same refusal does not tell of the name of the list, which gets its default
+  left_out: both refuse, but the embedded API does not report the list name, which gets its default
   steps:
   - {POST: "{crds}", body: {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: "things.{group}"}, spec: {}}}
 - name: A definition with malformed names is refused
@@ -28,24 +28,24 @@ cases:
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {scope: Galaxy}}}]
 - name: A definition without a schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true}]}}}]
-- name: A definition with no or two versions that are stored is refused
-  left_out: the same refusal names the versions, where a real server shows them in the form of its own source
+- name: A definition with zero or two storage versions is refused
+  left_out: both refuse. The embedded API names the versions, and a real server prints them as Go values
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}}}
-- name: A definition with the same version twice is refused
-  left_out: the refusal tells that the version is there twice, a real server only what follows from it
+- name: A definition with a duplicate version is refused
+  left_out: the embedded API reports the duplicate version. A real server reports only the errors that follow from it
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
 - name: A version with a malformed name is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: V_1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}}}]
 - name: A group without a dot is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {metadata: {name: things.nodots}, spec: {group: nodots}}}]
-- name: A group that is protected is refused
+- name: A protected group is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {metadata: {name: things.k8s.io}, spec: {group: k8s.io}}}]
 - name: A schema without a type is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {properties: {spec: {properties: {a: {}}}}}}}]}}}]
-- name: A schema that is no object at its root is refused
+- name: A schema whose root is not an object is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: string}}}]}}}]
 - name: A schema of an unknown type is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: text}}}}}]}}}]
@@ -53,44 +53,44 @@ cases:
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array}}}}}]}}}]
 - name: A schema with properties and additional properties is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {a: {type: string}}, additionalProperties: {type: string}}}}}}]}}}]
-- name: A schema with a reference, definitions or patterns of properties is refused
+- name: A schema with a reference, definitions or pattern properties is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, $ref: "#/x", definitions: {a: {type: string}}, patternProperties: {a: {type: string}}}}}}}]}}}]
-- name: A schema that demands items to be unique is refused
+- name: A schema that requires unique items is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, uniqueItems: true, items: {type: string}}}}}}]}}}]
-- name: A schema about metadata is refused
+- name: A schema that constrains metadata is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {metadata: {type: object, properties: {labels: {type: object}}}}}}}]}}}]
 - name: A default that does not fit its schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type: integer, default: big}, name: {type: string, default: "", minLength: 2}}}}}}}]}}}]
 - name: A default with unknown fields is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, default: {a: b}, properties: {size: {type: integer}}}}}}}]}}}]
-- name: Preserving unknown fields may not be false
+- name: x-kubernetes-preserve-unknown-fields cannot be false
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: false}}}}}]}}}]
-- name: Preserving unknown fields of the old kind is refused
-  left_out: the field, which the old version of the definition had, is dropped instead
+- name: The legacy field preserveUnknownFields is refused
+  left_out: the embedded API drops this field, which belongs to the old API version of definitions
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {preserveUnknownFields: true}}}]
-- name: An integer or string with a type is taken
+- name: An int-or-string field with a type is accepted
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: string, x-kubernetes-int-or-string: true}}}}}]}}, show: [/spec]}]
-- name: A list map without keys, with unknown keys or with keys that may be absent is refused
+- name: A list map with missing, unknown or optional keys is refused
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, x-kubernetes-list-type: map, items: {type: object, properties: {a: {type: string}}}}}}}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [b], items: {type: object, properties: {a: {type: string}}}}}}}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [a], items: {type: object, properties: {a: {type: string}}}}}}}}]}}}
-- name: A list type that is unknown, or of what is no list, is refused
+- name: A list type that is unknown, or is set on a non-list, is refused
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, x-kubernetes-list-type: bag, items: {type: string}}}}}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: string, x-kubernetes-list-type: set}}}}}]}}}
-- name: A set of objects that are not atomic is refused
+- name: A set of non-atomic objects is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: array, x-kubernetes-list-type: set, items: {type: object, properties: {a: {type: string}}}}}}}}]}}}]
-- name: A map type that is unknown is refused
+- name: An unknown map type is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-map-type: bag}}}}}]}}}]
 - name: A pattern that does not compile is refused
-  left_out: the same refusal describes the fault of the pattern in other words
+  left_out: both refuse, but word the error in the pattern differently
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: string, pattern: "("}}}}}]}}}]
 - name: A rule that does not compile is refused
-  left_out: the same refusal describes the fault of the rule in other words
+  left_out: both refuse, but word the error in the rule differently
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations: [{rule: "self.nothing > 0"}]}}}}}]}}}]
-- name: A rule that is empty or gives no boolean is refused
-  left_out: types of rules are found out when they are evaluated, and then the object is refused
+- name: A rule that is empty or does not return a boolean is refused
+  left_out: the embedded API checks the type of a rule when it evaluates the rule, and then refuses the object
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations: [{rule: ""}]}}}}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations: [{rule: "1 + 1"}]}}}}}]}}}
@@ -98,11 +98,11 @@ cases:
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, subresources: {scale: {specReplicasPath: replicas, statusReplicasPath: .spec.x, labelSelectorPath: x}}, schema: {openAPIV3Schema: "{object}"}}]}}}]
 - name: A printer column that is incomplete or of an unknown type is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, additionalPrinterColumns: [{name: A, type: text, jsonPath: a}, {}], schema: {openAPIV3Schema: "{object}"}}]}}}]
-- name: A conversion by webhook without a webhook is refused
+- name: A webhook conversion without a webhook is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {conversion: {strategy: Webhook}}}}]
-- name: A conversion that is unknown is refused
+- name: An unknown conversion strategy is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {conversion: {strategy: Magic}}}}]
-- name: A selectable field that the schema does not have is refused
+- name: A selectable field that is missing from the schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, selectableFields: [{jsonPath: .spec.none}, {jsonPath: spec}], schema: {openAPIV3Schema: "{object}"}}]}}}]
 - name: The scope, group and plural of a definition cannot change
   steps:
@@ -118,14 +118,14 @@ cases:
   - {POST: "/apis/{group}/v1/namespaces/default/things", body: {apiVersion: "{group}/v1", kind: Thing, metadata: {name: a}}, show: [/kind]}
   - {DELETE: "{crds}/things.{group}", show: [/kind, /metadata/finalizers]}
   - {GET: "{crds}/things.{group}", until: gone}
-- name: Names that another definition has are not accepted
-  left_out: the condition names the first name that is taken, and no name is accepted at all
+- name: Names that another definition uses are not accepted
+  left_out: the embedded API reports the first conflicting name in the condition, and accepts none of the names
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}
   - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}
   - {POST: "{crds}", body: "{crd}", with: {metadata: {name: "others.{group}"}, spec: {names: {plural: others, singular: other, kind: Thing}}}, show: [/kind]}
   - {GET: "{crds}/others.{group}", until: {status: {conditions: [{type: NamesAccepted, status: "False"}]}}, show: [/status]}
-- name: A version that is served no more is not found
+- name: A version that is no longer served is not found
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: ["{version}", {name: v2, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}, show: [/kind]}
   - {GET: "/apis/{group}/v2/namespaces/default/things", until: {kind: ThingList}, show: [/apiVersion]}
@@ -139,7 +139,7 @@ cases:
   - {GET: "{crds}/things.{group}", until: {status: {storedVersions: [v1], conditions: [{type: Established}]}}, show: [/kind]}
   - {JSON: "{crds}/things.{group}", body: [{op: replace, path: /spec/versions, value: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}], show: [/status/storedVersions]}
   - {JSON: "{crds}/things.{group}", body: [{op: replace, path: /spec/versions, value: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}], show: [/reason, /message]}
-- name: A definition keeps a condition of a client
+- name: A definition keeps a condition that a client adds
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}
   - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}

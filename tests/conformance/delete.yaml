@@ -9,15 +9,15 @@ let:
   dep: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: "nginx:1"}]}}}}
   pod: {apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {tolerations: [{operator: Exists}], containers: [{name: main, image: "nginx:1"}]}}
 cases:
-- name: A deletion with the right uid and version goes through
+- name: A deletion with a matching uid and resource version succeeds
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {DELETE: "{cms}/a", body: {apiVersion: v1, kind: DeleteOptions, preconditions: {uid: "{x.metadata.uid}", resourceVersion: "{x.metadata.resourceVersion}"}}}
-- name: A deletion with another uid is a conflict
+- name: A deletion with a different uid is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {preconditions: {uid: 00000000-0000-0000-0000-000000000001}}}
-- name: A deletion with an old version is a conflict
+- name: A deletion with a stale resource version is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {data: {k: w}}}
@@ -32,7 +32,7 @@ cases:
   steps:
   - {POST: "{cms}?dryRun=All", body: "{cm}"}
   - {GET: "{cms}/a"}
-- name: A creation with a dry run is checked as any
+- name: A creation with a dry run is validated like any other
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {POST: "{cms}?dryRun=All", body: "{cm}"}
@@ -52,43 +52,43 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m&dryRun=All", body: "{cm}", with: {data: {k: w}}}
   - {GET: "{cms}/a"}
-- name: A dry run of something unknown is refused
+- name: An unknown dryRun value is refused
   steps:
   - {POST: "{cms}?dryRun=Some", body: "{cm}"}
   - {PUT: "{cms}/a?dryRun=Some", body: "{cm}"}
   - {MERGE: "{cms}/a?dryRun=Some", body: {}}
   - {DELETE: "{cms}/a?dryRun=Some"}
   - {DELETE: "{cms}/a", body: {dryRun: [Some]}}
-- name: A dry run of a generated name makes a name
+- name: A dry run with generateName generates a name
   steps: [{POST: "{cms}?dryRun=All", body: {metadata: {generateName: my-}}}]
 - name: A deletion of a collection with a dry run deletes nothing
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}}
   - {DELETE: "{secrets}?dryRun=All"}
   - {GET: "{secrets}"}
-- name: An object with a finalizer stays until it is removed
+- name: An object stays until its finalizer is removed
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a"}
   - {GET: "{cms}/a"}
   - {MERGE: "{cms}/a", body: {metadata: {finalizers: null}}}
   - {GET: "{cms}/a"}
-- name: Deleting twice what a finalizer holds changes nothing
+- name: A second deletion of an object with a finalizer changes nothing
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a"}
   - {DELETE: "{cms}/a"}
-- name: An object that is being deleted takes no new finalizer
+- name: An object that is being deleted accepts no new finalizer
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a"}
   - {MERGE: "{cms}/a", body: {metadata: {finalizers: [example.com/f, example.com/g]}}}
-- name: An object that is being deleted may change otherwise
+- name: An object that is being deleted accepts other changes
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a"}
   - {MERGE: "{cms}/a", body: {data: {k: w}, metadata: {labels: {a: b}}}}
-- name: One of two finalizers is not enough
+- name: Removing one of two finalizers does not complete a deletion
   steps:
   - {POST: "{cms}", body: "{held}", with: {metadata: {finalizers: [example.com/f, example.com/g]}}}
   - {DELETE: "{cms}/a"}
@@ -101,20 +101,20 @@ cases:
   - {DELETE: "{cms}/a"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {GET: "{cms}/a"}
-- name: What has finalizers is not created anew while it is being deleted
+- name: An object cannot be recreated while finalizers delay its deletion
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a"}
   - {POST: "{cms}", body: "{cm}"}
-- name: Deleting counts up the generation
+- name: A deletion increments the generation
   steps:
   - {POST: "{deps}", body: "{dep}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "{deps}/a", show: [/metadata/generation, /metadata/deletionGracePeriodSeconds, /kind]}
-- name: A deletion in the foreground waits by a finalizer
+- name: A foreground deletion waits on a finalizer
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a?propagationPolicy=Foreground"}
-- name: A deletion that orphans waits by a finalizer
+- name: An orphaning deletion waits on a finalizer
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Orphan}}
@@ -124,21 +124,21 @@ cases:
   - {DELETE: "{cms}/a", body: {propagationPolicy: Foreground}}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Orphan}}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Background}}
-- name: A propagation that nobody knows is refused
+- name: An unknown propagation policy is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Sideways}}
   - {DELETE: "{cms}/a?propagationPolicy=Sideways"}
-- name: Old and new ways to orphan contradict each other
+- name: The legacy and current orphan options conflict
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Orphan, orphanDependents: true}}
-- name: Dependents are orphaned in the old way
+- name: The legacy option orphans dependents
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {orphanDependents: true}}
-- name: A malformed body of a deletion is refused
-  left_out: the same refusal describes the wrong type in other words
+- name: A deletion with a malformed body is refused
+  left_out: both refuse, but describe the wrong type differently
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", raw: "{nonsense"}
@@ -151,29 +151,29 @@ cases:
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a", body: {gracePeriodSeconds: -1}}
-- name: A Pod without a node goes at once
+- name: A Pod without a node is deleted immediately
   steps:
   - {POST: "{pods}", body: "{pod}"}
   - {DELETE: "{pods}/a"}
   - {GET: "{pods}/a"}
-- name: A Pod on a node goes after its grace period
-  left_out: nobody runs Pods and would tell that one has ended, so it goes at once
+- name: A Pod on a node is deleted after its grace period
+  left_out: nothing runs Pods or reports that they have ended, so the embedded API deletes the Pod immediately
   steps:
   - {POST: "{pods}", body: "{pod}", with: {spec: {nodeName: n1}}}
   - {DELETE: "{pods}/a"}
   - {GET: "{pods}/a"}
-- name: A Pod on a node goes at once where no grace is given
+- name: A Pod on a node is deleted immediately with a grace period of zero
   steps:
   - {POST: "{pods}", body: "{pod}", with: {spec: {nodeName: n1}}}
   - {DELETE: "{pods}/a", body: {gracePeriodSeconds: 0}}
   - {GET: "{pods}/a"}
-- name: Deleting a collection answers what was deleted
+- name: Deleting a collection returns the deleted objects
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}}
   - {POST: "{secrets}", body: {metadata: {name: b, finalizers: [example.com/f]}}}
   - {DELETE: "{secrets}"}
   - {GET: "{secrets}"}
-- name: Kinds that answer with what they were
+- name: Deleting some kinds returns the deleted object
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {DELETE: "{deps}/a"}
@@ -183,7 +183,7 @@ cases:
   - {DELETE: "/api/v1/namespaces/{ns}/serviceaccounts/a"}
   - {POST: "/api/v1/namespaces/{ns}/resourcequotas", body: {metadata: {name: a}}}
   - {DELETE: "/api/v1/namespaces/{ns}/resourcequotas/a"}
-- name: A namespace that the system needs is not deleted
+- name: A system namespace cannot be deleted
   steps:
   - {DELETE: /api/v1/namespaces/default}
   - {DELETE: /api/v1/namespaces/kube-system}

@@ -1,21 +1,21 @@
 topic: Discovery and reviews
 cases:
-- name: The versions of the core group are told
+- name: Discovery lists the versions of the core group
   steps: [{GET: /api, show: [/kind, /versions]}]
-- name: A group and its versions are told
+- name: Discovery returns a group and its versions
   steps:
   - {GET: /apis/apps}
   - {GET: /apis/batch}
   - {GET: /apis/apiregistration.k8s.io, show: [/name, /versions, /preferredVersion]}
-- name: A group that does not exist is not told
+- name: Discovery does not return an unknown group
   steps: [{GET: /apis/nothing.example.com}]
-- name: The resources of a version that does not exist are not told
+- name: Discovery returns no resources for an unknown version
   steps: [{GET: /apis/apps/v9}]
-- name: Health is told as a text
+- name: Health is reported as plain text
   steps: [{GET: /healthz}, {GET: /livez}, {GET: /readyz}]
-- name: A path that nobody knows is not found
+- name: An unknown path is not found
   steps: [{GET: /nonsense}]
-- name: Whoever asks may do anything here
+- name: An access review allows the caller everything
   steps:
   - {POST: /apis/authorization.k8s.io/v1/selfsubjectaccessreviews, body: {apiVersion: authorization.k8s.io/v1, kind: SelfSubjectAccessReview, spec: {resourceAttributes: {verb: get, resource: pods, namespace: default}}}, show: [/kind, /apiVersion, /spec, /status/allowed]}
 - name: An unknown token is not authenticated, and a review has no table

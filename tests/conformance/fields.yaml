@@ -14,57 +14,57 @@ setup:
 cases:
 - name: An unknown field is dropped with a warning
   steps: [{POST: "{cms}", body: "{cm}", with: {nonsense: 1}}]
-- name: An unknown field is dropped silently where ignored
+- name: An unknown field is dropped silently in Ignore mode
   steps: [{POST: "{cms}?fieldValidation=Ignore", body: "{cm}", with: {nonsense: 1}}]
-- name: An unknown field is refused where strict
+- name: An unknown field is refused in Strict mode
   steps: [{POST: "{cms}?fieldValidation=Strict", body: "{cm}", with: {nonsense: 1}}]
 - name: Unknown fields are named by their paths
   steps:
   - {POST: "{deps}", body: "{dep}", with: {spec: {nonsense: 1, template: {spec: {containers: [{name: main, image: "nginx:1", foo: bar, ports: [{containerPort: 80, baz: 1}]}]}}}, metadata: {extra: x}}}
   - {POST: "{deps}?fieldValidation=Strict", body: "{dep}", with: {spec: {nonsense: 1, template: {spec: {containers: [{name: main, image: "nginx:1", foo: bar}]}}}, metadata: {extra: x}}}
-- name: A field in other letters is unknown
+- name: A field name in the wrong case is unknown
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {Replicas: 5}}}]
-- name: A repeated field is warned about or refused
+- name: A repeated field causes a warning or a refusal
   steps:
   - {POST: "{cms}", raw: '{"metadata":{"name":"a"},"data":{"k":"v"},"data":{"l":"w"}}'}
   - {POST: "{cms}?fieldValidation=Strict", raw: '{"metadata":{"name":"b"},"data":{"k":"v","k":"w"}}'}
   - {POST: "{cms}?fieldValidation=Ignore", raw: '{"metadata":{"name":"b"},"data":{"k":"v","k":"w"}}'}
-- name: Unknown and repeated fields are told in their order
+- name: Unknown and repeated fields are reported in order
   steps:
   - {POST: "{deps}?fieldValidation=Strict", type: application/json, raw: '{"metadata":{"name":"a"},"zeta":{"b":1,"b":2},"spec":{"unknown":1,"replicas":1,"replicas":2,"unknown":2,"selector":{"matchLabels":{"app":"a"}},"paused":true,"paused":false,"template":{"metadata":{"labels":{"app":"a"}},"spec":{"containers":[{"name":"main","name":"main","image":"nginx:1","extra":1}]}}}}'}
   - {POST: "{deps}", type: application/json, raw: '{"metadata":{"name":"a"},"spec":{"unknown":1,"replicas":1,"replicas":2,"selector":{"matchLabels":{"app":"a"}},"template":{"metadata":{"labels":{"app":"a"}},"spec":{"containers":[{"name":"main","image":"nginx:1","extra":1}]}}}}'}
-- name: Unknown and repeated fields of a patch are told
+- name: Unknown and repeated fields of a patch are reported
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a?fieldValidation=Strict", type: application/merge-patch+json, raw: '{"zeta":1,"alpha":1,"data":{"k":"v","k":"w"}}'}
   - {PATCH: "{cms}/a", type: application/merge-patch+json, raw: '{"zeta":1,"alpha":1,"data":{"k":"v","k":"w"}}'}
   - {PATCH: "{cms}/a?fieldValidation=Strict", type: application/json-patch+json, raw: '[{"op":"add","path":"/zeta","value":1,"value":2}]'}
   - {PATCH: "{cms}/a", type: application/json-patch+json, raw: '[{"op":"add","path":"/zeta","value":1,"value":2}]'}
-- name: Unknown and repeated fields of a strategic patch are told
+- name: Unknown and repeated fields of a strategic patch are reported
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {PATCH: "{deps}/a?fieldValidation=Strict", type: application/strategic-merge-patch+json, raw: '{"zeta":1,"alpha":1,"spec":{"paused":false,"paused":true}}'}
   - {PATCH: "{deps}/a", type: application/strategic-merge-patch+json, raw: '{"zeta":1,"alpha":1,"spec":{"paused":false,"paused":true}}'}
-- name: Unknown and repeated fields of a custom resource are told
+- name: Unknown and repeated fields of a custom resource are reported
   steps:
   - {POST: "{ws}?fieldValidation=Strict", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b","zeta":1},"zeta":{"b":1,"b":2},"alpha":1,"spec":{"size":1,"size":2,"unknown":1,"unknown":2}}'}
   - {POST: "{ws}", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b","zeta":1},"zeta":{"b":1,"b":2},"alpha":1,"spec":{"size":1,"size":2,"unknown":1,"unknown":2}}'}
-- name: An unknown field of a replacement is warned about or refused
+- name: An unknown field in a replacement causes a warning or a refusal
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PUT: "{cms}/a", body: "{cm}", with: {nonsense: 1}}
   - {PUT: "{cms}/a?fieldValidation=Strict", body: "{cm}", with: {nonsense: 1}}
-- name: An unknown field of a merge patch is warned about or refused
+- name: An unknown field in a merge patch causes a warning or a refusal
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {nonsense: 1}}
   - {MERGE: "{cms}/a?fieldValidation=Strict", body: {nonsense: 1}}
-- name: An unknown field of a JSON patch is warned about or refused
+- name: An unknown field in a JSON patch causes a warning or a refusal
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: add, path: /nonsense, value: 1}]}
   - {JSON: "{cms}/a?fieldValidation=Strict", body: [{op: add, path: /nonsense, value: 1}]}
-- name: An unknown field of a strategic patch is warned about or refused
+- name: An unknown field in a strategic patch causes a warning or a refusal
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {nonsense: 1}}}
@@ -74,16 +74,16 @@ cases:
   - {POST: "{ws}", body: "{w}", with: {spec: {nonsense: 1, list: [{a: x, b: z}]}, other: 2, metadata: {extra: 3}}}
   - {POST: "{ws}?fieldValidation=Strict", body: "{w}", with: {metadata: {name: b}, spec: {nonsense: 1, list: [{a: x, b: z}]}, other: 2}}
   - {POST: "{ws}?fieldValidation=Ignore", body: "{w}", with: {metadata: {name: c}, spec: {nonsense: 1}}}
-- name: A repeated field of a custom resource is warned about or refused
+- name: A repeated field in a custom resource causes a warning or a refusal
   steps:
   - {POST: "{ws}", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":1,"size":2}}'}
   - {POST: "{ws}?fieldValidation=Strict", raw: '{"apiVersion":"fields.example.com/v1","kind":"Widget","metadata":{"name":"b"},"spec":{"size":1,"size":2}}'}
-- name: An unknown field of a patch of a custom resource is warned about or refused
+- name: An unknown field in a patch of a custom resource causes a warning or a refusal
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {MERGE: "{ws}/a", body: {spec: {nonsense: 1}}}
   - {MERGE: "{ws}/a?fieldValidation=Strict", body: {spec: {nonsense: 1}}}
-- name: A mode of field validation that nobody knows is refused
+- name: An unknown field validation mode is refused
   steps:
   - {POST: "{cms}?fieldValidation=Harsh", body: "{cm}"}
   - {PUT: "{cms}/a?fieldValidation=Harsh", body: "{cm}"}

@@ -6,14 +6,14 @@ let:
   cm: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {k: v}}
   owner: {apiVersion: v1, kind: ConfigMap, name: a, uid: "{x.metadata.uid}"}
 cases:
-- name: Dependents go after their owner in the background
+- name: A background deletion removes dependents after their owner
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}"]}}}
   - {DELETE: "{cms}/a?propagationPolicy=Background"}
   - {GET: "{cms}/a"}
   - {GET: "{secrets}/b", until: gone}
-- name: Dependents of dependents go too
+- name: Dependents of dependents are deleted too
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}"]}}, as: b}
@@ -21,7 +21,7 @@ cases:
   - {DELETE: "{cms}/a"}
   - {GET: "{secrets}/c", until: gone}
   - {GET: "{secrets}/b", until: gone}
-- name: An owner that is deleted in the foreground goes last
+- name: A foreground deletion removes the owner last
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, finalizers: [example.com/f], ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: a, uid: "{x.metadata.uid}", blockOwnerDeletion: true}]}}}
@@ -34,14 +34,14 @@ cases:
   - {MERGE: "{secrets}/b", body: {metadata: {finalizers: null}}, show: [/kind]}
   - {GET: "{cms}/a", until: gone}
   - {GET: "{secrets}/b"}
-- name: A dependent that does not block is not waited for
+- name: A deletion does not wait for a non-blocking dependent
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, finalizers: [example.com/f], ownerReferences: ["{owner}"]}}}
   - {DELETE: "{cms}/a?propagationPolicy=Foreground", show: [/metadata/finalizers]}
   - {GET: "{cms}/a", until: gone}
   - {GET: "{secrets}/b", until: {metadata: {deletionGracePeriodSeconds: 0}}, show: [/metadata/finalizers]}
-- name: An owner without dependents goes in the foreground too
+- name: A foreground deletion removes an owner without dependents
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a?propagationPolicy=Foreground", show: [/metadata/finalizers]}
@@ -61,7 +61,7 @@ cases:
   - {POST: "/api/v1/namespaces/{ns}/replicationcontrollers", body: {metadata: {name: a}, spec: {replicas: 0, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: nginx}]}}}}, show: [/kind]}
   - {DELETE: "/api/v1/namespaces/{ns}/replicationcontrollers/a", show: [/metadata/finalizers]}
   - {GET: "/api/v1/namespaces/{ns}/replicationcontrollers/a", until: gone}
-- name: A dependent with two owners stays as long as one is there
+- name: A dependent with two owners stays while one of them exists
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: other}}, as: z}
@@ -70,22 +70,22 @@ cases:
   - {GET: "{secrets}/b", until: {metadata: {ownerReferences: [{name: other}]}}, show: [/metadata/name]}
   - {DELETE: "{cms}/other"}
   - {GET: "{secrets}/b", until: gone}
-- name: A lost owner is taken from a dependent that keeps another
+- name: A missing owner is removed from a dependent that has another owner
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}", {apiVersion: v1, kind: ConfigMap, name: other, uid: 00000000-0000-0000-0000-000000000001}]}}, show: [/kind]}
   - {GET: "{cms}/a", show: [/kind]}
-- name: A dependent whose owner never existed goes
+- name: A dependent whose owner never existed is deleted
   steps:
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: none, uid: 00000000-0000-0000-0000-000000000001}]}}, show: [/kind]}
   - {GET: "{secrets}/b", until: gone}
-- name: A dependent of a namesake of its owner goes
+- name: A dependent is deleted if its owner's name matches but the uid does not
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: a, uid: 00000000-0000-0000-0000-000000000002}]}}, show: [/kind]}
   - {GET: "{secrets}/b", until: gone}
   - {GET: "{cms}/a", show: [/kind]}
-- name: A dependent whose owner is gone goes when its finalizer does
+- name: A dependent whose owner is gone is deleted once its finalizer is removed
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, finalizers: [example.com/f], ownerReferences: ["{owner}"]}}}
@@ -93,13 +93,13 @@ cases:
   - {GET: "{secrets}/b", until: {metadata: {deletionGracePeriodSeconds: 0}}, show: [/metadata/finalizers]}
   - {MERGE: "{secrets}/b", body: {metadata: {finalizers: []}}, show: [/kind]}
   - {GET: "{secrets}/b", until: gone}
-- name: A dependent in the namespace of a cluster-wide owner goes
+- name: A namespaced dependent is deleted with its cluster-wide owner
   steps:
   - {POST: "/apis/rbac.authorization.k8s.io/v1/clusterroles", body: {metadata: {name: "{id}"}}, as: r}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: [{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, name: "{id}", uid: "{r.metadata.uid}"}]}}}
   - {DELETE: "/apis/rbac.authorization.k8s.io/v1/clusterroles/{id}"}
   - {GET: "{secrets}/b", until: gone}
-- name: A namespace goes with all that is in it
+- name: A namespace is deleted with all its objects
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {POST: "{secrets}", body: {metadata: {name: b}}}
@@ -107,7 +107,7 @@ cases:
   - {GET: "/api/v1/namespaces/{ns}", until: gone}
   - {GET: "{cms}/a"}
   - {GET: "{secrets}"}
-- name: A namespace waits for what a finalizer holds
+- name: A namespace deletion waits for objects with finalizers
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "/api/v1/namespaces/{ns}", show: [/status/phase]}
@@ -115,26 +115,26 @@ cases:
   - {GET: "/api/v1/namespaces/{ns}", show: [/status/phase, /spec/finalizers]}
   - {MERGE: "{cms}/a", body: {metadata: {finalizers: null}}, show: [/kind]}
   - {GET: "/api/v1/namespaces/{ns}", until: gone}
-- name: A namespace that waits says why
+- name: A namespace reports why its deletion is waiting
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "/api/v1/namespaces/{ns}", show: [/status/phase]}
   - {GET: "/api/v1/namespaces/{ns}", until: {status: {conditions: [{type: NamespaceFinalizersRemaining, status: "True"}]}}, show: [/status]}
-- name: A namespace that is being deleted takes nothing new
+- name: A namespace that is being deleted accepts no new objects
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "/api/v1/namespaces/{ns}", show: [/status/phase]}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: b}}}
   - {POST: "/apis/apps/v1/namespaces/{ns}/deployments", body: {metadata: {name: a}, spec: {selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: nginx}]}}}}}
   - {APPLY: "{cms}/c?fieldManager=m", body: "{cm}", with: {metadata: {name: c}}}
-- name: A namespace with a finalizer of its own waits for it
+- name: A namespace deletion waits for the namespace's own finalizer
   steps:
   - {POST: /api/v1/namespaces, body: {metadata: {name: "{id}x", finalizers: [example.com/f]}}, show: [/metadata/finalizers, /spec]}
   - {DELETE: "/api/v1/namespaces/{id}x", show: [/status/phase]}
   - {GET: "/api/v1/namespaces/{id}x", until: {spec: {finalizers: null}}, show: [/metadata/finalizers, /status/phase]}
   - {MERGE: "/api/v1/namespaces/{id}x", body: {metadata: {finalizers: null}}, show: [/kind]}
   - {GET: "/api/v1/namespaces/{id}x", until: gone}
-- name: A namespace that is deleted twice stays the same
+- name: A second deletion of a namespace changes nothing
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [example.com/f]}}}
   - {DELETE: "/api/v1/namespaces/{ns}", show: [/status/phase]}

@@ -5,26 +5,26 @@ let:
   cm: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {a: b}}, data: {k: v, l: w}}
   dep: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: "nginx:1"}]}}}}
 cases:
-- name: The manager of a write is the client's program
+- name: The manager of a write defaults to the client's program name
   steps:
   - {POST: "{cms}", body: "{cm}", agent: kubectl/v1.30 (linux)}
   - {MERGE: "{cms}/a", body: {data: {k: z}}, agent: Mozilla}
-- name: The manager of a write may be named
+- name: A client can name the manager of a write
   steps:
   - {POST: "{cms}?fieldManager=me", body: "{cm}"}
-- name: A replacement takes what it changes
+- name: A replacement takes ownership of the fields that it changes
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=two", body: "{cm}", with: {data: {k: z, m: new}}}
-- name: A replacement that removes fields takes them from all
+- name: A replacement that removes fields removes them from all managers
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=two", body: {metadata: {name: a}, data: {k: v}}}
-- name: A manager without fields is listed no more
+- name: A manager without fields is no longer listed
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=two", body: {metadata: {name: a}, data: {q: r}}}
-- name: A write through the status is an entry of its own
+- name: A write to the status gets a separate entry
   steps:
   - {POST: "{deps}?fieldManager=one", body: "{dep}"}
   - {MERGE: "{deps}/a/status?fieldManager=one", body: {status: {replicas: 2}}}
@@ -44,7 +44,7 @@ cases:
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}", with: {metadata: {annotations: {x: z}, finalizers: [example.com/a], ownerReferences: [{apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
   - {JSON: "{cms}/a?fieldManager=two", body: [{op: add, path: /metadata/finalizers/-, value: example.com/b}]}
-- name: Defaults belong to who creates
+- name: The creator of an object owns its defaults
   steps:
   - {POST: "{deps}?fieldManager=one", body: "{dep}"}
 - name: More than ten updating managers are merged

@@ -3,7 +3,7 @@ let:
   cms: /api/v1/namespaces/{ns}/configmaps
   cm: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
 cases:
-- name: A label whose key is no qualified name is refused
+- name: A label whose key is not a qualified name is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {"a b": c}}}}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {"/x": c}}}}
@@ -19,7 +19,7 @@ cases:
 - name: Several malformed labels are refused with all their causes
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {"a b": "c d"}}}}
-- name: An annotation whose key is no qualified name is refused
+- name: An annotation whose key is not a qualified name is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {annotations: {"a b": c}}}}
 - name: An annotation key may have capitals in its prefix
@@ -28,7 +28,7 @@ cases:
 - name: A finalizer without a slash is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [mine]}}}
-- name: A finalizer that is no qualified name is refused
+- name: A finalizer that is not a qualified name is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: ["example.com/a b", ""]}}}
 - name: Finalizers that contradict each other are refused
@@ -39,23 +39,23 @@ cases:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{}]}}}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: x}]}}}
 - name: Only one owner may be the controller
-  left_out: the same refusal shows the fields of owners in another order
+  left_out: both refuse, but list the fields of owners in a different order
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: x, uid: 00000000-0000-0000-0000-000000000001, controller: true}, {apiVersion: v1, kind: ConfigMap, name: z, uid: 00000000-0000-0000-0000-000000000002, controller: true}]}}}
-- name: An Event owns nothing
+- name: An Event cannot be an owner
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: Event, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
-- name: The same owner twice is refused or warned about
+- name: A duplicate owner causes a refusal or a warning
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}, {apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
-- name: A name with a slash or dots only is refused
+- name: A name that contains a slash or consists of dots is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: a/b}}}
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: ".."}}}
 - name: A name that is too long is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {name: "a123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789"}}}
-- name: A Namespace, a Service and a Role have names of their own kinds
+- name: Namespaces, Services and Roles have their own naming rules
   steps:
   - {POST: /api/v1/namespaces, body: {metadata: {name: a.b}}}
   - POST: /api/v1/namespaces/{ns}/services
@@ -68,7 +68,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {a: b}, annotations: {c: d}}}}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {labels: {e: f}}}}
-- name: The creation time and the generated prefix cannot change
+- name: The creation time and generateName cannot change
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{x}", with: {metadata: {creationTimestamp: "2020-01-01T00:00:00Z", generateName: x-, selfLink: /y}}}

@@ -15,25 +15,25 @@ cases:
   - {GET: "{list}?limit=2", as: p}
   - {GET: "{list}?limit=2&continue={p.metadata.continue}", as: q}
   - {GET: "{list}?limit=2&continue={q.metadata.continue}"}
-- name: A page that holds everything has no continuation
+- name: A page that holds everything has no continue token
   steps:
   - {GET: "{list}?limit=5"}
   - {GET: "{list}?limit=500"}
-- name: A limit of nothing is no limit
+- name: A limit of zero means unlimited
   steps:
   - {GET: "{list}?limit=0"}
-- name: The last page may be of another size
+- name: The last page may use a different limit
   steps:
   - {GET: "{list}?limit=1", as: p}
   - {GET: "{list}?limit=100&continue={p.metadata.continue}"}
   - {GET: "{list}?continue={p.metadata.continue}"}
-- name: Pages of a selection do not say how much remains
+- name: Pages of a selection omit the remaining item count
   steps:
   - {GET: "{list}?limit=1&labelSelector=odd%3D1", as: p}
   - {GET: "{list}?limit=1&labelSelector=odd%3D1&continue={p.metadata.continue}", as: q}
   - {GET: "{list}?limit=1&labelSelector=odd%3D1&continue={q.metadata.continue}"}
-- name: A later page is of the time of the first
-  left_out: an object that has been deleted since is shown under the version of its deletion
+- name: Later pages use the snapshot of the first page
+  left_out: the embedded API shows an object that has since been deleted with the resource version of its deletion
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}}
   - {POST: "{secrets}", body: {metadata: {name: b}}}
@@ -42,62 +42,62 @@ cases:
   - {POST: "{secrets}", body: {metadata: {name: c}}}
   - {DELETE: "{secrets}/d"}
   - {GET: "{secrets}?limit=10&continue={p.metadata.continue}"}
-- name: A continuation with a version is refused also in the middle
+- name: A continue token with a resource version is also refused on a later page
   steps:
   - {GET: "{list}?limit=2", as: p}
   - {GET: "{list}?limit=2&continue={p.metadata.continue}", as: q}
   - {GET: "{list}?limit=2&continue={q.metadata.continue}&resourceVersion={p.metadata.resourceVersion}"}
-- name: A continuation that is no JSON is refused
+- name: A continue token with invalid JSON is refused
   steps:
   - {GET: "{list}?limit=2&continue=nonsense"}
-  left_out: the same refusal names the bytes in other words
-- name: A continuation of an unknown version is refused
+  left_out: both refuse, but describe the invalid bytes differently
+- name: A continue token of an unknown version is refused
   steps:
   - {GET: "{list}?limit=2&continue=e30"}
-- name: A continuation without a version or a beginning is refused
+- name: A continue token without a resource version or a start key is refused
   steps:
   # {"v":"meta.k8s.io/v1","start":"a"}, and {"v":"meta.k8s.io/v1","rv":5}
   - {GET: "{list}?limit=2&continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJzdGFydCI6ImEifQ"}
   - {GET: "{list}?limit=2&continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6NX0"}
-- name: A continuation with a version is refused
+- name: A continue token with a resource version is refused
   steps:
   - {GET: "{list}?limit=2", as: p}
   - {GET: "{list}?limit=2&continue={p.metadata.continue}&resourceVersion=5"}
-- name: A limit that is no number is refused
+- name: A non-numeric limit is refused
   steps: [{GET: "{list}?limit=x"}]
-- name: A list may be as old as anything
+- name: A list at resource version 0 may be of any age
   steps: [{GET: "{list}?resourceVersion=0"}]
-- name: A list is not older than a version
+- name: A list is not older than the requested resource version
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}, as: x}
   - {GET: "{secrets}?resourceVersion={x.metadata.resourceVersion}"}
   - {GET: "{secrets}?resourceVersion={x.metadata.resourceVersion}&resourceVersionMatch=NotOlderThan"}
-- name: A list is of exactly one version
+- name: A list is read at an exact resource version
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}, as: x}
   - {POST: "{secrets}", body: {metadata: {name: b}}}
   - {GET: "{secrets}?resourceVersion={x.metadata.resourceVersion}&resourceVersionMatch=Exact"}
-- name: A list of exactly one version shows objects as they were
-  left_out: an object that has changed since is shown as it is now
+- name: A list at an exact resource version shows objects as they were
+  left_out: the embedded API shows the current state of an object that has since changed
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}, data: {k: AAAA}}, as: x}
   - {PUT: "{secrets}/a", body: {metadata: {name: a}, data: {k: BBBB}}}
   - {GET: "{secrets}?resourceVersion={x.metadata.resourceVersion}&resourceVersionMatch=Exact"}
-- name: A version that is no number is refused
+- name: A non-numeric resource version is refused
   steps:
   - {GET: "{list}?resourceVersion=x"}
   - {GET: "{list}?resourceVersion=x&watch=true"}
-- name: A match of versions needs a version, and one that is known
+- name: resourceVersionMatch needs a resource version and a known value
   steps:
   - {GET: "{list}?resourceVersionMatch=Exact"}
   - {GET: "{list}?resourceVersion=5&resourceVersionMatch=Nearly"}
   - {GET: "{list}?resourceVersion=0&resourceVersionMatch=Exact"}
-- name: One object may be as old as anything, or not older than a version
+- name: An object is read at any resource version, or at a minimum one
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}, as: x}
   - {GET: "{secrets}/a?resourceVersion=0"}
   - {GET: "{secrets}/a?resourceVersion={x.metadata.resourceVersion}"}
-- name: A version that is no number is refused for one object
+- name: A non-numeric resource version is refused for a single object
   steps: [{GET: "{list}/a?resourceVersion=x"}]
 - name: Initial events of a list are refused without a watch
   steps: [{GET: "{list}?sendInitialEvents=true&resourceVersionMatch=NotOlderThan"}]

@@ -22,13 +22,13 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: other, image: "busybox:1"}]}}}}}
-- name: A merge patch of what does not exist is refused
+- name: A merge patch of a missing object is refused
   steps: [{MERGE: "{cms}/a", body: {}}]
 - name: A merge patch that is a list is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", raw: "[]"}
-- name: A merge patch that is no JSON is refused
+- name: A merge patch with invalid JSON is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", raw: "{nonsense"}
@@ -40,16 +40,16 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {data: text}}
-- name: A merge patch with an old version is a conflict
+- name: A merge patch with a stale resource version is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {data: {k: z}}}
   - {MERGE: "{cms}/a", body: {metadata: {resourceVersion: "{x.metadata.resourceVersion}"}, data: {k: q}}}
-- name: A merge patch with the current version is taken
+- name: A merge patch with the current resource version is accepted
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {metadata: {resourceVersion: "{x.metadata.resourceVersion}"}, data: {k: q}}}
-- name: A merge patch with another uid is a conflict
+- name: A merge patch with a different uid is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
@@ -63,7 +63,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {kind: Secret}}
-  left_out: the same refusal names a fault that the real server finds when it reads the data as those of a Secret
+  left_out: both refuse, but a real server reports an error from decoding the data as a Secret's
 - name: A merge patch cannot remove the name
   steps:
   - {POST: "{cms}", body: "{cm}"}
@@ -89,7 +89,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: copy, from: /data/k, path: /data/m}, {op: move, from: /data/l, path: /data/z}]}
-- name: A JSON patch whose test holds is taken
+- name: A JSON patch whose test passes is accepted
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: test, path: /data/k, value: v}, {op: replace, path: /data/k, value: z}]}
@@ -97,15 +97,15 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: test, path: /data/k, value: x}, {op: replace, path: /data/k, value: z}]}
-- name: A JSON patch that removes what is not there is refused
+- name: A JSON patch that removes a missing field is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: remove, path: /data/none}]}
-- name: A JSON patch that replaces what is not there is refused
+- name: A JSON patch that replaces a missing field is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: replace, path: /data/none, value: x}]}
-- name: A JSON patch below what is not there is refused
+- name: A JSON patch below a missing parent is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: add, path: /metadata/annotations/x, value: x}]}
@@ -119,7 +119,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {annotations: {example.com/x: z}}}}
   - {JSON: "{cms}/a", body: [{op: replace, path: /metadata/annotations/example.com~1x, value: other}]}
-- name: A JSON patch that is no list is refused
+- name: A JSON patch that is not a list is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: {op: remove, path: /data}}
@@ -132,7 +132,7 @@ cases:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: add, value: x}]}
   - {JSON: "{cms}/a", body: [{op: add, path: /data/x}]}
-- name: A JSON patch that is no JSON is refused
+- name: A JSON patch with invalid JSON is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", raw: "[nonsense"}
@@ -140,24 +140,24 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: []}
-- name: A JSON patch of what does not exist is refused
+- name: A JSON patch of a missing object is refused
   steps: [{JSON: "{cms}/a", body: []}]
 - name: A JSON patch to a wrong type is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: replace, path: /data, value: [1]}]}
-- name: A JSON patch with an old version is a conflict
+- name: A JSON patch with a stale resource version is a conflict
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {data: {k: z}}}
   - {JSON: "{cms}/a", body: [{op: replace, path: /metadata/resourceVersion, value: "{x.metadata.resourceVersion}"}, {op: replace, path: /data/k, value: q}]}
-- name: A patch says which fields a manager owns
+- name: A patch records which fields its manager owns
   steps:
   - {POST: "{cms}?fieldManager=first", body: "{cm}"}
   - {MERGE: "{cms}/a?fieldManager=second", body: {data: {k: z}}}
   - {JSON: "{cms}/a?fieldManager=third", body: [{op: add, path: /data/m, value: new}]}
   - {MERGE: "{cms}/a?fieldManager=second", body: {data: {l: null}}}
-- name: A numeric string of a quantity is brought into its form
+- name: A quantity is converted to its canonical form
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", resources: {limits: {cpu: 2, memory: "2048Mi"}, requests: {cpu: "1000m", memory: 0.5Gi}}}]}}}}}

@@ -1,4 +1,4 @@
-topic: What objects of built-in kinds may be
+topic: Validation of built-in kinds
 let:
   pods: /api/v1/namespaces/{ns}/pods
   deps: /apis/apps/v1/namespaces/{ns}/deployments
@@ -12,26 +12,26 @@ cases:
   - {POST: "{pods}", body: "{pod}", with: {spec: {containers: []}}}
 - name: A container without a name or image is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{}]}}}]
-- name: Containers of the same name are refused
+- name: Containers with the same name are refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x}, {name: a, image: z}]}}}]
 - name: A container with a malformed name is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: A_B, image: x}]}}}]
-- name: A restart policy or pull policy that is unknown is refused
+- name: An unknown restart policy or pull policy is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {restartPolicy: Sometimes, dnsPolicy: Odd, containers: [{name: a, image: x, imagePullPolicy: Maybe}]}}}]
 - name: A port out of range is refused
-  left_out: the same refusal tells of port 0 that it is out of range, a real server that it is missing; names of ports are not checked
+  left_out: both refuse. The embedded API reports port 0 as out of range, and a real server as missing. The embedded API does not check port names
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, ports: [{containerPort: 70000}, {containerPort: 0, protocol: ODD, name: Bad_Name}]}]}}}]
 - name: A mount without its volume is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, volumeMounts: [{name: none, mountPath: /x}]}]}}}]
-- name: A volume twice or with two sources is refused
-  left_out: the same refusal tells the volume instead of its second source, and also that it is there twice
+- name: A duplicate volume or a volume with two sources is refused
+  left_out: both refuse, but the embedded API reports the volume instead of its second source, and also reports the duplicate
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {volumes: [{name: v, emptyDir: {}, configMap: {name: x}}, {name: v, emptyDir: {}}]}}}]
 - name: A request above its limit is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, resources: {requests: {cpu: "2"}, limits: {cpu: "1"}}}]}}}]
 - name: A malformed quantity is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, resources: {requests: {cpu: lots}}}]}}}]
-- name: A variable with a malformed name or two sources is refused
-  left_out: a source without any kind is not refused
+- name: An environment variable with a malformed name or two sources is refused
+  left_out: the embedded API does not refuse an empty source
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, env: [{name: "a=b", value: v}, {name: C, value: v, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, {name: D, valueFrom: {}}]}]}}}]
 - name: A probe without a handler is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, livenessProbe: {}, readinessProbe: {httpGet: {port: 0}, periodSeconds: -1}}]}}}]
@@ -46,21 +46,21 @@ cases:
   - {POST: "{deps}", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {selector: null}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {selector: {}}}}
-- name: A Deployment whose selector does not select its template is refused
+- name: A Deployment whose selector does not match its template is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: {app: b}}}}}]
 - name: A Deployment with a malformed selector is refused
-  left_out: the same refusal tells that the selector does not match, a real server that it is invalid as a whole
+  left_out: both refuse. The embedded API reports that the selector does not match, and a real server that the whole selector is invalid
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: {"a b": c}, matchExpressions: [{key: x, operator: In}, {key: z, operator: Odd, values: [a]}]}}}}]
 - name: A Deployment with negative numbers is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {replicas: -1, minReadySeconds: -1, revisionHistoryLimit: -1, progressDeadlineSeconds: -1}}}]
-- name: A Deployment with a wrong strategy is refused
-  left_out: limits of a rolling update are not checked, and an unknown strategy is told at its type
+- name: A Deployment with an invalid strategy is refused
+  left_out: the embedded API does not check the limits of a rolling update, and reports an unknown strategy at its type field
   steps:
   - {POST: "{deps}", body: "{dep}", with: {spec: {strategy: {type: Odd}}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {strategy: {type: Recreate, rollingUpdate: {maxSurge: 1}}}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 0}}}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {strategy: {rollingUpdate: {maxSurge: abc, maxUnavailable: "200%"}}}}}
-- name: A Deployment whose pods restart otherwise is refused
+- name: A Deployment with a restart policy other than Always is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {template: {spec: {restartPolicy: Never}}}}}]
 - name: The selector of a Deployment cannot change
   steps:
@@ -70,13 +70,13 @@ cases:
   steps:
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {}}}
 - name: A Service with malformed ports is refused
-  left_out: the same refusal shows the port with the names of its fields in JSON, a real server with those of its own source
+  left_out: both refuse. The embedded API shows the port with its JSON field names, and a real server with its Go field names
   steps:
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None, ports: [{port: 0}, {port: 70000, protocol: ODD}]}}}
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None, ports: [{port: 80, name: a}, {port: 80, name: b}, {port: 81, name: a}]}}}
-- name: A Service of a wrong type or affinity is refused
+- name: A Service with an invalid type or affinity is refused
   steps: [{POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None, type: Odd, sessionAffinity: Odd, ports: [{port: 80}]}}}]
-- name: A Service that is another name needs one
+- name: An ExternalName Service needs an external name
   steps: [{POST: "{svcs}", body: {metadata: {name: a}, spec: {type: ExternalName}}}]
 - name: A StatefulSet and a DaemonSet without selectors are refused
   steps:
@@ -96,8 +96,8 @@ cases:
 - name: A PersistentVolumeClaim without access modes or size is refused
   steps: [{POST: "/api/v1/namespaces/{ns}/persistentvolumeclaims", body: {metadata: {name: a}, spec: {}}}]
 - name: A PodDisruptionBudget with both limits is refused
-  left_out: the same refusal shows the budget with the names of its fields in JSON, a real server with those of its own source
+  left_out: both refuse. The embedded API shows the budget with its JSON field names, and a real server with its Go field names
   steps: [{POST: "/apis/policy/v1/namespaces/{ns}/poddisruptionbudgets", body: {metadata: {name: a}, spec: {minAvailable: 1, maxUnavailable: 1, selector: {matchLabels: {app: a}}}}}]
-- name: A HorizontalPodAutoscaler with wrong numbers is refused
-  left_out: a target without a group is not refused
+- name: A HorizontalPodAutoscaler with invalid numbers is refused
+  left_out: the embedded API does not refuse a target without a group
   steps: [{POST: "/apis/autoscaling/v2/namespaces/{ns}/horizontalpodautoscalers", body: {metadata: {name: a}, spec: {minReplicas: 5, maxReplicas: 3, scaleTargetRef: {kind: Deployment, name: a}}}}]

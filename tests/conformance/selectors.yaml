@@ -11,7 +11,7 @@ setup:
 - {POST: "{list}", body: {metadata: {name: c, labels: {app: db, tier: "10", example.com/x: ""}}}}
 - {POST: "{list}", body: {metadata: {name: d}}}
 cases:
-- name: A list has all objects in the order of their names
+- name: A list returns all objects in name order
   steps: [{GET: "{list}"}]
 - name: A list of an empty namespace has no items
   steps: [{GET: "{secrets}"}]
@@ -21,7 +21,7 @@ cases:
   steps:
   - {GET: "{list}?labelSelector=app%3Dweb"}
   - {GET: "{list}?labelSelector=app%3D%3Dweb,tier%3D2"}
-- name: Labels are selected by inequality, which what has no label fulfils
+- name: An inequality selector also matches objects without the label
   steps: [{GET: "{list}?labelSelector=app!%3Dweb"}]
 - name: Labels are selected by their presence and absence
   steps:
@@ -32,7 +32,7 @@ cases:
   - {GET: "{list}?labelSelector=app%20in%20(web,%20db)"}
   - {GET: "{list}?labelSelector=app%20notin%20(web)"}
   - {GET: "{list}?labelSelector=app%20in%20(web),tier%20notin%20(1)"}
-- name: Labels are selected by their size
+- name: Labels are selected by numeric comparison
   steps:
   - {GET: "{list}?labelSelector=tier%3E1"}
   - {GET: "{list}?labelSelector=tier%3C10"}
@@ -47,7 +47,7 @@ cases:
   - {GET: "{list}?labelSelector=a%20b"}
   - {GET: "{list}?labelSelector=a%20in%20(b"}
   - {GET: "{list}?labelSelector=%3Dx"}
-- name: A label selector that ends too early is refused
+- name: A truncated label selector is refused
   steps:
   - {GET: "{list}?labelSelector=a%20in"}
   - {GET: "{list}?labelSelector=a%20in%20b"}
@@ -57,7 +57,7 @@ cases:
   steps:
   - {GET: "{list}?labelSelector=a/b/c%3Dd"}
   - {GET: "{list}?labelSelector=a%3D-d"}
-- name: A comparison with what is no number is refused
+- name: A comparison with a non-numeric value is refused
   steps: [{GET: "{list}?labelSelector=tier%3Ex"}]
 - name: Objects are selected by name and namespace
   steps:
@@ -85,7 +85,7 @@ cases:
   steps:
   - {GET: "/api/v1/namespaces?fieldSelector=status.phase%3DActive&labelSelector=kubernetes.io/metadata.name%3D{ns}"}
   - {GET: "/api/v1/namespaces?fieldSelector=status.phase%3DTerminating&labelSelector=kubernetes.io/metadata.name%3D{ns}"}
-- name: A list across namespaces has the objects of all
+- name: A list across namespaces returns the objects of all namespaces
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, labels: {which: "{id}"}}}}
   - {GET: "/api/v1/configmaps?labelSelector=which%3D{id}"}
@@ -93,7 +93,7 @@ cases:
   steps: [{GET: "/api/v1/secrets?fieldSelector=metadata.name%3Dc,metadata.namespace%3Dselectors"}]
 - name: A list as a table has its columns
   steps: [{GET: "/api/v1/namespaces/selectors/secrets?labelSelector=app", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}]
-- name: A table of metadata and of whole objects is given
+- name: A table is returned with metadata or with whole objects
   steps:
   - {GET: "/api/v1/namespaces/selectors/secrets?labelSelector=tier&includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}
   - {GET: "/api/v1/namespaces/selectors/secrets?labelSelector=tier&includeObject=Object", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}
@@ -105,17 +105,17 @@ cases:
   - {GET: "/apis/apps/v1/namespaces/{ns}/deployments/a?includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}
 - name: Unknown parameters are ignored
   steps: [{GET: "{list}?fieldSelector=metadata.name%3Db&nonsense=1&pretty=false"}]
-- name: Everything selected is deleted at once
+- name: All selected objects are deleted at once
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a, labels: {app: web}}}}
   - {POST: "{secrets}", body: {metadata: {name: b, labels: {app: db}}}}
   - {POST: "{secrets}", body: {metadata: {name: c, labels: {app: web}}}}
   - {DELETE: "{secrets}?labelSelector=app%3Dweb"}
   - {GET: "{secrets}"}
-- name: A deletion that selects nothing answers an empty list
+- name: A deletion that selects nothing returns an empty list
   steps: [{DELETE: "{secrets}?labelSelector=app%3Dnone"}]
-- name: A deletion by a malformed selector is refused
+- name: A deletion with a malformed selector is refused
   steps: [{DELETE: "{secrets}?labelSelector=app%20in"}, {DELETE: "{secrets}?fieldSelector=foo%3Dbar"}]
 - name: Columns of a table are described
   steps: [{GET: "/api/v1/namespaces/selectors/secrets?includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/columnDefinitions/0/description]}]
-  left_out: columns of built-in kinds have no descriptions, which no client prints
+  left_out: the embedded API has no descriptions for the columns of built-in kinds. No client prints them

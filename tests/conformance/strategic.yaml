@@ -17,7 +17,7 @@ let:
           volumes: [{name: tmp, emptyDir: {}}]
           tolerations: [{key: a, operator: Exists}]
 cases:
-- name: A strategic patch changes a container by its name
+- name: A strategic patch changes a container by name
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, image: "nginx:2"}]}}}}}
@@ -29,11 +29,11 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: side, $patch: delete}]}}}}}
-- name: A strategic patch changes variables by their names
+- name: A strategic patch changes environment variables by name
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, env: [{name: B, value: "3"}, {name: C, value: "4"}]}]}}}}}
-- name: A strategic patch deletes a variable
+- name: A strategic patch deletes an environment variable
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, env: [{name: A, $patch: delete}]}]}}}}}
@@ -41,11 +41,11 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, args: [q]}], tolerations: [{key: b, operator: Exists}]}}}}}
-- name: A strategic patch replaces a list where it says so
+- name: A strategic patch replaces a list with a replace directive
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{$patch: replace}, {name: only, image: "only:1"}]}}}}}
-- name: A strategic patch replaces a map where it says so
+- name: A strategic patch replaces a map with a replace directive
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, labels: {a: b}}, data: {k: v, l: w}}}
   - {STRATEGIC: "{cms}/a", body: {data: {$patch: replace, m: new}}}
@@ -53,15 +53,15 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {"$setElementOrder/containers": [{name: side}, {name: main}], containers: [{name: side, image: "side:2"}]}}}}}
-- name: A strategic patch deletes from a list of texts
+- name: A strategic patch deletes from a list of strings
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, finalizers: [example.com/a, example.com/b]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {"$deleteFromPrimitiveList/finalizers": [example.com/a]}}}
-- name: A strategic patch adds to a list of texts
+- name: A strategic patch adds to a list of strings
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, finalizers: [example.com/a]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {finalizers: [example.com/b]}}}
-- name: A strategic patch sets the order of a list of texts
+- name: A strategic patch sets the order of a list of strings
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, finalizers: [example.com/a, example.com/b]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {"$setElementOrder/finalizers": [example.com/c, example.com/b, example.com/a], finalizers: [example.com/c]}}}
@@ -69,11 +69,11 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {strategy: {$retainKeys: [type], type: Recreate}}}}
-- name: A strategic patch replaces a volume's source by retained keys
+- name: A strategic patch replaces a volume's source with retainKeys
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {volumes: [{name: tmp, $retainKeys: [name, configMap], configMap: {name: x}}]}}}}}
-- name: A strategic patch removes fields by null
+- name: A strategic patch removes fields that are set to null
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {volumes: null, tolerations: null, containers: [{name: main, args: null, env: null}]}}}}}
@@ -85,7 +85,7 @@ cases:
   steps:
   - {POST: "{svcs}", body: "{svc}"}
   - {STRATEGIC: "{svcs}/a", body: {spec: {ports: [{port: 443, $patch: delete}]}}, show: [/spec/ports]}
-- name: A strategic patch of labels and annotations merges
+- name: A strategic patch merges labels and annotations
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, labels: {a: b, c: d}}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {labels: {a: null, e: f}, annotations: {g: h}}}}
@@ -102,7 +102,7 @@ cases:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {$patch: invent}}}
 - name: A strategic patch of a wrong type is refused
-  left_out: the same refusal describes the wrong type in other words
+  left_out: both refuse, but describe the wrong type differently
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {replicas: text}}}
@@ -110,23 +110,23 @@ cases:
   steps:
   - {POST: "{cms}", body: {metadata: {name: a}}}
   - {STRATEGIC: "{cms}/a", raw: "[]"}
-- name: A strategic patch that is no JSON is refused
+- name: A strategic patch with invalid JSON is refused
   steps:
   - {POST: "{cms}", body: {metadata: {name: a}}}
   - {STRATEGIC: "{cms}/a", raw: "{nonsense"}
-- name: A strategic patch of what does not exist is refused
+- name: A strategic patch of a missing object is refused
   steps: [{STRATEGIC: "{cms}/a", body: {}}]
 - name: A strategic patch merges owner references by uid
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, ownerReferences: [{apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {ownerReferences: [{apiVersion: example.com/v1, kind: Thing, name: z, uid: 00000000-0000-0000-0000-000000000002}]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {ownerReferences: [{$patch: delete, uid: 00000000-0000-0000-0000-000000000001}]}}}
-- name: A strategic patch merges conditions of a status by their type
+- name: A strategic patch merges status conditions by type
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a/status", body: {status: {replicas: 1, conditions: [{type: Available, status: "True", reason: R, message: m}]}}}
   - {STRATEGIC: "{deps}/a/status", body: {status: {conditions: [{type: Progressing, status: "False"}, {type: Available, status: "False"}]}}}
-- name: A strategic patch with an old version is a conflict
+- name: A strategic patch with a stale resource version is a conflict
   steps:
   - {POST: "{cms}", body: {metadata: {name: a}}, as: x}
   - {MERGE: "{cms}/a", body: {data: {k: z}}}

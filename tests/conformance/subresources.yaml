@@ -7,7 +7,7 @@ let:
   dep: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: "nginx:1"}]}}}}
   pod: {apiVersion: v1, kind: Pod, metadata: {name: a, labels: {app: a}}, spec: {tolerations: [{operator: Exists}], containers: [{name: main, image: "nginx:1"}]}}
 cases:
-- name: A status is read and replaced by its subresource
+- name: A status is read and replaced through its subresource
   steps:
   - {POST: "{deps}", body: "{dep}", as: x}
   - {PUT: "{deps}/a/status", body: "{x}", with: {status: {replicas: 1, observedGeneration: 1}, spec: {replicas: 5}, metadata: {labels: {a: b}, annotations: {c: d}}}}
@@ -22,20 +22,20 @@ cases:
   - {MERGE: "{deps}/a/status", body: {status: {replicas: 1}}}
   - {JSON: "{deps}/a/status", body: [{op: replace, path: /status/replicas, value: 2}]}
   - {STRATEGIC: "{deps}/a/status", body: {status: {readyReplicas: 1}}}
-- name: A patch of a status does not change the rest
+- name: A patch of a status changes nothing else
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a/status", body: {spec: {replicas: 7}}}
-- name: A status with an old version is a conflict
+- name: A status with a stale resource version is a conflict
   steps:
   - {POST: "{deps}", body: "{dep}", as: x}
   - {MERGE: "{deps}/a", body: {spec: {replicas: 2}}}
   - {PUT: "{deps}/a/status", body: "{x}", with: {status: {replicas: 1}}}
-- name: An apply of a status with another uid is refused
+- name: An apply of a status with a different uid is refused
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {APPLY: "{deps}/a/status?fieldManager=m", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a, uid: 00000000-0000-0000-0000-000000000001}, status: {replicas: 1}}}
-- name: A status of what does not exist is refused
+- name: A status request for a missing object is refused
   steps:
   - {GET: "{deps}/a/status"}
   - {PUT: "{deps}/a/status", body: "{dep}"}
@@ -45,7 +45,7 @@ cases:
   - {POST: "{cms}", body: {metadata: {name: a}}}
   - {GET: "{cms}/a/status"}
   - {PUT: "{cms}/a/status", body: {metadata: {name: a}}}
-- name: A subresource that nobody knows is not found
+- name: An unknown subresource is not found
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {GET: "{deps}/a/nothing"}
@@ -71,7 +71,7 @@ cases:
   - {JSON: "{deps}/a/scale", body: [{op: replace, path: /spec/replicas, value: 2}]}
   - {GET: "{deps}/a"}
 - name: A scale is applied
-  left_out: the fields of an applied Scale are noted as those of an update
+  left_out: the embedded API records the fields of an applied Scale as an update
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {APPLY: "{deps}/a/scale?fieldManager=m&force=true", body: {apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}, spec: {replicas: 3}}}
@@ -80,13 +80,13 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a/scale", body: {spec: {replicas: -1}}}
-- name: A scale with an old version is a conflict
+- name: A scale with a stale resource version is a conflict
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {GET: "{deps}/a/scale", as: s}
   - {MERGE: "{deps}/a", body: {spec: {paused: true}}}
   - {PUT: "{deps}/a/scale", body: "{s}", with: {spec: {replicas: 4}}}
-- name: A scale of what does not exist is refused
+- name: A scale request for a missing object is refused
   steps:
   - {GET: "{deps}/a/scale"}
   - {MERGE: "{deps}/a/scale", body: {spec: {replicas: 1}}}
@@ -101,19 +101,19 @@ cases:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a/scale?dryRun=All", body: {spec: {replicas: 3}}}
   - {GET: "{deps}/a/scale"}
-- name: A change of the specification counts up the generation
+- name: A spec change increments the generation
   steps:
   - {POST: "{deps}", body: "{dep}", show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {spec: {replicas: 2}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {spec: {replicas: 2}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {spec: {template: {spec: {priority: 0}}}}, show: [/metadata/generation]}
-- name: A change of labels, annotations or status does not count up the generation
+- name: A change of labels, annotations or status does not increment the generation
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a", body: {metadata: {labels: {a: b}}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {metadata: {annotations: {a: b}}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a/status", body: {status: {replicas: 1}}, show: [/metadata/generation]}
-- name: A client does not set the generation
+- name: A client cannot set the generation
   steps:
   - {POST: "{deps}", body: "{dep}", with: {metadata: {generation: 7}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {metadata: {generation: 9}}, show: [/metadata/generation]}
@@ -121,7 +121,7 @@ cases:
   steps:
   - {POST: "{cms}", body: {metadata: {name: a}}, show: [/metadata/generation]}
   - {POST: "{svcs}", body: {metadata: {name: a}, spec: {clusterIP: None}}, show: [/metadata/generation]}
-- name: A Pod's status is written by its subresource
+- name: A Pod's status is written through its subresource
   steps:
   - {POST: "{pods}", body: "{pod}"}
   - {MERGE: "{pods}/a/status", body: {status: {phase: Running, podIP: 10.1.2.3, conditions: [{type: Ready, status: "True"}]}}}
@@ -141,17 +141,17 @@ cases:
   - {POST: "{pods}/a/eviction", body: {apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}}
   - {GET: "{pods}/a"}
 - name: The image of a Pod may change, but little else
-  left_out: the same refusal does not show the difference line by line
+  left_out: both refuse, but the embedded API does not show a line-by-line diff
   steps:
   - {POST: "{pods}", body: "{pod}"}
   - {STRATEGIC: "{pods}/a", body: {spec: {containers: [{name: main, image: "nginx:2"}]}}, show: [/spec/containers/0/image]}
   - {MERGE: "{pods}/a", body: {spec: {restartPolicy: Never}}, show: [/reason, /details]}
-- name: A namespace is finalized by its subresource
+- name: A namespace is finalized through its subresource
   steps:
   - {POST: /api/v1/namespaces, body: {metadata: {name: "{id}x"}}, as: x}
   - {PUT: "/api/v1/namespaces/{id}x/finalize", body: "{x}", with: {spec: {finalizers: [example.com/f]}}}
   - {MERGE: "/api/v1/namespaces/{id}x/status", body: {status: {phase: Active, conditions: [{type: Tested, status: "True"}]}}}
-- name: A node's status is written by its subresource
+- name: A node's status is written through its subresource
   steps:
   - {POST: /api/v1/nodes, body: {metadata: {name: "{id}"}}}
   - {STRATEGIC: "/api/v1/nodes/{id}/status", body: {status: {capacity: {cpu: "4"}, conditions: [{type: Ready, status: "True", reason: Ok, message: m}], addresses: [{type: InternalIP, address: 10.0.0.1}]}}}

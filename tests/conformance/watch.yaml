@@ -11,7 +11,7 @@ setup:
   body: {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.watch.example.com}, spec: {group: watch.example.com, scope: Namespaced, names: {plural: widgets, singular: widget, kind: Widget, listKind: WidgetList}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type: integer}}}}}}}]}}
 - {GET: /apis/watch.example.com/v1/widgets, until: {kind: WidgetList}}
 cases:
-- name: A watch tells of what is added, modified and deleted, in order
+- name: A watch reports additions, modifications and deletions in order
   steps:
   - {GET: "{secrets}", as: l}
   - WATCH: "{secrets}?watch=true&resourceVersion={l.metadata.resourceVersion}"
@@ -21,7 +21,7 @@ cases:
     - {MERGE: "{secrets}/a", body: {data: {k: AAAA}}}
     - {POST: "{secrets}", body: {metadata: {name: b}}}
     - {DELETE: "{secrets}/a"}
-- name: A watch without a version begins with what is there
+- name: A watch without a version begins with the existing objects
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - {POST: "{secrets}", body: {metadata: {name: b}}}
@@ -29,7 +29,7 @@ cases:
     first: 2
     take: 3
     during: [{POST: "{secrets}", body: {metadata: {name: c}}}]
-- name: A watch from version 0 begins with what is there
+- name: A watch from version 0 begins with the existing objects
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - WATCH: "{secrets}?watch=1&resourceVersion=0"
@@ -40,7 +40,7 @@ cases:
   - {POST: "{secrets}", body: {metadata: {name: b}}}
   - {DELETE: "{secrets}/a"}
   - {WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}", take: 2}
-- name: A write that changes nothing makes no event
+- name: A write that changes nothing causes no event
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}"
@@ -49,7 +49,7 @@ cases:
     - {MERGE: "{secrets}/a", body: {metadata: {labels: null}}}
     - {MERGE: "{secrets}/a?dryRun=All", body: {metadata: {labels: {a: b}}}}
     - {POST: "{secrets}", body: {metadata: {name: marker}}}
-- name: A watch of labels tells when an object comes to be selected, and when no more
+- name: A watch by label reports when an object starts and stops matching
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}&labelSelector=app%3Dweb"
@@ -60,7 +60,7 @@ cases:
     - {MERGE: "{secrets}/a", body: {metadata: {labels: {app: db}}}}
     - {MERGE: "{secrets}/a", body: {data: {k: BBBB}}}
     - {POST: "{secrets}", body: {metadata: {name: b, labels: {app: web}}}}
-- name: A watch of a name tells of that object only
+- name: A watch by name reports only that object
   steps:
   - {GET: "{secrets}", as: l}
   - WATCH: "{secrets}?watch=true&resourceVersion={l.metadata.resourceVersion}&fieldSelector=metadata.name%3Db"
@@ -69,25 +69,25 @@ cases:
     - {POST: "{secrets}", body: "{s}"}
     - {POST: "{secrets}", body: {metadata: {name: b}}}
     - {DELETE: "{secrets}/b"}
-- name: A watch by the old path tells the same
+- name: A watch on the legacy path reports the same events
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "/api/v1/watch/namespaces/{ns}/secrets?resourceVersion={x.metadata.resourceVersion}"
     take: 1
     during: [{DELETE: "{secrets}/a"}]
-- name: A watch of one object by the old path tells the same
+- name: A watch of one object on the legacy path reports the same events
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "/api/v1/watch/namespaces/{ns}/secrets/a?resourceVersion={x.metadata.resourceVersion}"
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}, {DELETE: "{secrets}/a"}]
-- name: A watch across namespaces tells of all
+- name: A watch across namespaces reports events from all namespaces
   steps:
   - {GET: "{secrets}", as: l}
   - WATCH: "/api/v1/secrets?watch=true&resourceVersion={l.metadata.resourceVersion}&labelSelector=which%3D{id}"
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: a, labels: {which: "{id}"}}}}]
-- name: A watch ends at its time
+- name: A watch ends at its timeout
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - {WATCH: "{secrets}?watch=true&timeoutSeconds=1"}
@@ -103,60 +103,60 @@ cases:
     first: 2
     take: 3
     during: [{MERGE: "{secrets}/a", body: {data: {k: AAAA}}}]
-- name: Initial events of an empty namespace are only the bookmark
+- name: An empty namespace has only the bookmark as its initial event
   steps: [{WATCH: "{secrets}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan", take: 1}]
-- name: Initial events are selected
+- name: Selectors apply to initial events
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - {POST: "{secrets}", body: {metadata: {name: b, labels: {a: b}}}}
   - {WATCH: "{secrets}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&labelSelector=a%3Db", take: 2}
-- name: Initial events without a match of versions are refused
+- name: Initial events without resourceVersionMatch are refused
   steps:
   - {WATCH: "{secrets}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true"}
-- name: A match of versions without initial events is refused
+- name: resourceVersionMatch without initial events is refused
   steps:
   - {WATCH: "{secrets}?watch=true&resourceVersionMatch=NotOlderThan&resourceVersion=5"}
-- name: Initial events with another match of versions are refused
+- name: Initial events with an unsupported resourceVersionMatch are refused
   steps:
   - {WATCH: "{secrets}?watch=true&sendInitialEvents=true&resourceVersionMatch=Exact&resourceVersion=5"}
-- name: Initial events that are not wanted are left out
+- name: Initial events are omitted when sendInitialEvents is false
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "{secrets}?watch=true&sendInitialEvents=false&resourceVersionMatch=NotOlderThan&resourceVersion={x.metadata.resourceVersion}"
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}]
-- name: A watch from an old version that is gone ends with 410
+- name: A watch from an expired version ends with 410
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=1&timeoutSeconds=5"}]
-- name: A watch from a version that is no number is refused
+- name: A watch from a non-numeric version is refused
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=x"}]
-- name: A watch by a malformed selector is refused
+- name: A watch with a malformed selector is refused
   steps:
   - {WATCH: "{secrets}?watch=true&labelSelector=a%20in"}
   - {WATCH: "{secrets}?watch=true&fieldSelector=data.x%3D1"}
 - name: A watch of a kind that does not exist is refused
   steps: [{WATCH: "/api/v1/namespaces/{ns}/nothings?watch=true"}]
-- name: A watch of metadata tells only metadata
+- name: A metadata watch reports only metadata
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}"
     accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1
     take: 2
     during: [{MERGE: "{secrets}/a", body: {data: {k: AAAA}}}, {DELETE: "{secrets}/a"}]
-- name: A watch as a table tells rows, with columns at first
-  left_out: columns of built-in kinds have no descriptions, which no client prints
+- name: A table watch reports rows, with columns in the first event
+  left_out: the embedded API has no descriptions for the columns of built-in kinds. No client prints them
   steps:
   - {POST: "{secrets}", body: "{s}", as: x}
   - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}"
     accept: application/json;as=Table;g=meta.k8s.io;v=v1
     take: 2
     during: [{MERGE: "{secrets}/a", body: {metadata: {labels: {a: b}}}}, {DELETE: "{secrets}/a"}]
-- name: A deletion that waits for a finalizer is a modification first
+- name: A deletion that waits for a finalizer is first reported as a modification
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a, finalizers: [example.com/f]}}, as: x}
   - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}"
     take: 2
     during: [{DELETE: "{secrets}/a"}, {MERGE: "{secrets}/a", body: {metadata: {finalizers: null}}}]
-- name: Deleting a collection is an event for each object
+- name: Deleting a collection causes an event for each object
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - {POST: "{secrets}", body: {metadata: {name: b}}, as: x}
@@ -176,13 +176,13 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}"}
   - {WATCH: "{ws}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan", take: 2}
-- name: A watch of pods by node tells when a pod is bound
+- name: A watch of pods by node reports when a pod is bound
   steps:
   - {POST: "/api/v1/namespaces/{ns}/pods", body: {metadata: {name: a}, spec: {tolerations: [{operator: Exists}], containers: [{name: main, image: nginx}]}}, as: x}
   - WATCH: "/api/v1/namespaces/{ns}/pods?watch=true&resourceVersion={x.metadata.resourceVersion}&fieldSelector=spec.nodeName%3Dn1"
     take: 1
     during: [{POST: "/api/v1/namespaces/{ns}/pods/a/binding", body: {apiVersion: v1, kind: Binding, metadata: {name: a}, target: {kind: Node, name: n1}}}]
-- name: A create by apply and a change by apply are events
+- name: Creating and changing an object by apply both cause events
   steps:
   - {GET: "{cms}", as: l}
   - WATCH: "{cms}?watch=true&resourceVersion={l.metadata.resourceVersion}&fieldSelector=metadata.name%3Da"
