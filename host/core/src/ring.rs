@@ -8,87 +8,21 @@
 //! change to it for its duration, as in Kubernetes leader election. The time must be monotonic, in milliseconds since a fixed point in this
 //! process.
 
+mod assignment;
+mod lease;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sha2::{Digest, Sha256};
-
+pub use self::assignment::{MAX_SHARDS, assign, shard_of};
+pub use self::lease::{Lease, LeaseId};
+use self::lease::{is_newer, is_older};
 use crate::time::Timestamp;
 
-/// The maximum number of shards.
-pub const MAX_SHARDS: u16 = 256;
 /// The number of renewals per lease duration.
 const RENEWALS: u32 = 5;
 /// The number of lease durations after which the lease of a dead host is removed.
 const REMOVE_AFTER_DURATIONS: u32 = 10;
-
-/// Returns the shard of the object with this uid. No other property of the object affects it.
-#[must_use]
-pub fn shard_of(uid: &str, shards: u16) -> u16 {
-    let number = weight(uid, "") % u64::from(shards.max(1));
-    u16::try_from(number).unwrap_or_default()
-}
-
-/// Assigns each shard to a member, as evenly as possible. Few shards move when a member joins or leaves.
-///
-/// Each shard goes to the highest-ranking member (rendezvous hashing) that does not yet have its full share. Without members, the result is
-/// empty.
-#[must_use]
-pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
-    if members.is_empty() {
-        return Vec::new();
-    }
-    let share = usize::from(shards) / members.len();
-    let mut remainder = usize::from(shards) % members.len();
-    let mut loads: BTreeMap<&str, usize> = BTreeMap::new();
-    (0..shards)
-        .filter_map(|shard| {
-            let shard = shard.to_string();
-            // No member gets more than one of the remainder shards.
-            let max_load = share + usize::from(remainder > 0);
-            let load = |member: &str| loads.get(member).copied().unwrap_or_default();
-            let member = members
-                .iter()
-                .filter(|member| load(member) < max_load)
-                .max_by_key(|member| weight(member, &shard))?;
-            let load = loads.entry(member).or_default();
-            *load += 1;
-            remainder -= usize::from(*load > share);
-            Some(*member)
-        })
-        .collect()
-}
-
-fn weight(member: &str, shard: &str) -> u64 {
-    let mut hash = Sha256::new();
-    hash.update(member);
-    hash.update([0]);
-    hash.update(shard);
-    let first = hash.finalize().into_iter().take(8);
-    first.fold(0, |number, byte| number << 8 | u64::from(byte))
-}
-
-/// The identity and purpose of a lease.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum LeaseId {
-    /// The lease that shows that this host is alive.
-    Host(String),
-    /// The lease that names the holder of this shard.
-    Shard(u16),
-}
-
-/// A lease as stored on the server.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Lease {
-    /// The current holder. If `None`, any host may take the lease at once.
-    pub holder: Option<String>,
-    /// The `resourceVersion` of the lease.
-    pub version: String,
-    /// The time for which the lease is valid after each renewal.
-    pub duration: Duration,
-    /// The number of times that the holder has changed.
-    pub transitions: u32,
-}
 
 /// An action for the host to execute.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -578,22 +512,6 @@ impl Ring {
             return false;
         }
         self.writing.insert(id.clone())
-    }
-}
-
-/// Returns whether a version is newer than another. For non-numeric versions, any different version counts as newer.
-fn is_newer(version: &str, other: &str) -> bool {
-    match (version.parse::<u64>(), other.parse::<u64>()) {
-        (Ok(version), Ok(other)) => version > other,
-        _ => version != other,
-    }
-}
-
-/// Returns whether a version is older than another. Versions that are not numbers cannot be compared.
-fn is_older(version: &str, other: &str) -> bool {
-    match (version.parse::<u64>(), other.parse::<u64>()) {
-        (Ok(version), Ok(other)) => version < other,
-        _ => false,
     }
 }
 
