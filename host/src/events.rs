@@ -92,6 +92,17 @@ pub struct HostEvent {
 }
 
 impl HostEvent {
+    /// Creates a normal Event.
+    pub(crate) fn normal(subject: Subject, reason: &str, action: String, message: String) -> Self {
+        Self {
+            subject,
+            is_warning: false,
+            reason: reason.to_owned(),
+            action,
+            message,
+        }
+    }
+
     /// Creates a warning Event.
     #[must_use]
     pub fn warning(subject: Subject, reason: &str, message: String) -> Self {

@@ -304,11 +304,16 @@ impl Reconciler {
             let resource = self.desired.borrow().clone();
             let (_, _, message) = verdict.condition();
             tracing::warn!(configurator = %resource.key(), "{message}");
-            let uid = resource.uid().unwrap_or_default();
-            let subject = Subject::configurator(&resource.key(), &uid);
-            let event = HostEvent::warning(subject, "RightsRefused", message);
-            self.shared.publisher.publish(event);
+            self.publish_warning(&resource, "RightsRefused", message);
         }
+    }
+
+    /// Publishes a warning Event about the Configurator.
+    fn publish_warning(&self, resource: &resource::Configurator, reason: &str, message: String) {
+        let uid = resource.uid().unwrap_or_default();
+        let subject = Subject::configurator(&resource.key(), &uid);
+        let event = HostEvent::warning(subject, reason, message);
+        self.shared.publisher.publish(event);
     }
 
     /// Stops the worker of a deleted Configurator and removes its records, which are no longer needed.

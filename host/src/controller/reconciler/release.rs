@@ -15,7 +15,6 @@ use super::Reconciler;
 use super::remaining_sets::remaining_set;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::report::ReconcilerReport;
-use crate::events::{HostEvent, Subject};
 use crate::impersonation::acting_as;
 use crate::kubernetes_faults::is_uid_mismatch;
 use crate::objects;
@@ -111,10 +110,7 @@ impl Reconciler {
             "the Configurator is being deleted and still has sets, such as the set of {owner}: {condition}"
         );
         tracing::info!(configurator = %resource.key(), "{message}");
-        let uid = resource.uid().unwrap_or_default();
-        let subject = Subject::configurator(&resource.key(), &uid);
-        let event = HostEvent::warning(subject, "SetsRemain", message);
-        self.shared.publisher.publish(event);
+        self.publish_warning(resource, "SetsRemain", message);
     }
 
     /// Releases a Configurator that is being deleted: removes the finalizers from its objects, then its own.

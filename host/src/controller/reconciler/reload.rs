@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use configurator_core::backoff::jittered;
 use futures::FutureExt as _;
-use kube::ResourceExt as _;
 
 use super::check::check;
 use super::load::{Loaded, load};
@@ -13,7 +12,6 @@ use super::quotas::QUOTA_EXCEEDED;
 use super::{Reconciler, source};
 use crate::controller::report::ReconcilerReport;
 use crate::controller::status::Refusal;
-use crate::events::{HostEvent, Subject};
 use crate::module_source::SourceError;
 use crate::observer::Notice;
 use crate::resource::{self, ModeStatus};
@@ -120,31 +118,7 @@ impl Reconciler {
                     self.recheck_at = Some(self.shared.clock.now().after(wait));
                 }
                 if self.observed.refusal.as_ref() != Some(&refusal) {
-                    let Refusal {
-                        reason,
-                        message,
-                        may_change,
-                        is_denial: _,
-                    } = &refusal;
-                    tracing::warn!(configurator = %key, reason, "{message}");
-                    let notice = if *may_change {
-                        Notice::Waiting {
-                            message: message.clone(),
-                        }
-                    } else {
-                        Notice::Refused {
-                            reason: (*reason).to_owned(),
-                            message: message.clone(),
-                        }
-                    };
-                    self.shared.observer.on_notice(&key, &notice);
-                    let uid = resource.uid().unwrap_or_default();
-                    let subject = Subject::configurator(&key, &uid);
-                    self.shared.publisher.publish(HostEvent::warning(
-                        subject,
-                        reason,
-                        message.clone(),
-                    ));
+                    self.report_refusal(&resource, &refusal);
                 }
                 self.observed.refusal = Some(refusal);
                 if self.worker.is_none() {
@@ -156,5 +130,29 @@ impl Reconciler {
                 }
             }
         }
+    }
+
+    /// Reports a refusal in the log, to the observer, and in an Event.
+    fn report_refusal(&self, resource: &resource::Configurator, refusal: &Refusal) {
+        let Refusal {
+            reason,
+            message,
+            may_change,
+            is_denial: _,
+        } = refusal;
+        let key = resource.key();
+        tracing::warn!(configurator = %key, reason, "{message}");
+        let notice = if *may_change {
+            Notice::Waiting {
+                message: message.clone(),
+            }
+        } else {
+            Notice::Refused {
+                reason: (*reason).to_owned(),
+                message: message.clone(),
+            }
+        };
+        self.shared.observer.on_notice(&key, &notice);
+        self.publish_warning(resource, reason, message.clone());
     }
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use configurator_core::canary::{CanaryDecision, CanaryPolicy, RunCounts};
 use configurator_guest::module::Module;
-use kube::ResourceExt as _;
 
 use super::Reconciler;
 use super::handlers::check_handlers;
@@ -119,13 +118,9 @@ impl Reconciler {
         tracing::info!(configurator = %key, digest, percent, "a canary started");
         let subject = Subject::configurator(key, &worker.configurator.uid);
         let message = format!("new runs of {percent} % of the objects use {digest}");
-        self.shared.publisher.publish(HostEvent {
-            subject,
-            is_warning: false,
-            reason: "CanaryStarted".to_owned(),
-            action: format!("Start canary {digest}"),
-            message,
-        });
+        let action = format!("Start canary {digest}");
+        let event = HostEvent::normal(subject, "CanaryStarted", action, message);
+        self.shared.publisher.publish(event);
         let notice = Notice::CanaryStarted { digest, percent };
         self.shared.observer.on_notice(key, &notice);
         let local = canary.host_status(RunCounts::default(), None);
@@ -229,11 +224,9 @@ impl Reconciler {
     fn roll_back(&mut self, rolled_back: RolledBackStatus) {
         let resource = self.desired.borrow().clone();
         let key = resource.key();
-        let subject = Subject::configurator(&key, &resource.uid().unwrap_or_default());
         let RolledBackStatus { digest, message } = rolled_back.clone();
         tracing::warn!(configurator = %key, "{message}");
-        let event = HostEvent::warning(subject, "ModuleRolledBack", message.clone());
-        self.shared.publisher.publish(event);
+        self.publish_warning(&resource, "ModuleRolledBack", message.clone());
         let notice = Notice::RolledBack { digest, message };
         self.shared.observer.on_notice(&key, &notice);
         self.end_canary(Some(rolled_back));
@@ -270,13 +263,9 @@ impl Reconciler {
         self.shared.observer.on_notice(key, &notice);
         let subject = Subject::configurator(key, uid);
         let message = format!("new runs use {digest} instead of {before}");
-        self.shared.publisher.publish(HostEvent {
-            subject,
-            is_warning: false,
-            reason: "ModuleSwapped".to_owned(),
-            // Each swap gets its own Event.
-            action: format!("Swap to {digest}"),
-            message,
-        });
+        // Each swap gets its own Event.
+        let action = format!("Swap to {digest}");
+        let event = HostEvent::normal(subject, "ModuleSwapped", action, message);
+        self.shared.publisher.publish(event);
     }
 }

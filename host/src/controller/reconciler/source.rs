@@ -1,10 +1,8 @@
 //! Polls the source of a module for new versions.
 
 use futures::FutureExt as _;
-use kube::ResourceExt as _;
 
 use super::Reconciler;
-use crate::events::{HostEvent, Subject};
 use crate::module_source::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ConfiguratorSpec;
 
@@ -72,10 +70,7 @@ impl Reconciler {
             let resource = self.desired.borrow().clone();
             let key = resource.key();
             tracing::warn!(configurator = %key, "the module may be stale: {message}");
-            let uid = resource.uid().unwrap_or_default();
-            let subject = Subject::configurator(&key, &uid);
-            let event = HostEvent::warning(subject, "ModuleSourceUnavailable", message.clone());
-            self.shared.publisher.publish(event);
+            self.publish_warning(&resource, "ModuleSourceUnavailable", message.clone());
         }
         self.observed.source_error = source_error;
         self.status_reporter.schedule_write();
