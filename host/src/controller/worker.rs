@@ -21,8 +21,6 @@ use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, FuturesUnordered, SelectAll};
 use futures::{StreamExt, stream};
-use kube::Client;
-use kube::api::ApiResource;
 use tokio::sync::{Notify, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -49,7 +47,6 @@ use super::round_robin::RoundRobin;
 use super::run_rates::{NamespacePace, RunRates};
 use super::slots::SlotMailbox;
 use crate::declarative::DeclarativeRequests;
-use crate::events::Publisher;
 use crate::resource::FailureStatus;
 use crate::sets::{self, MemberWatches, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
@@ -72,8 +69,6 @@ pub struct WorkerParts {
     pub(crate) policies: Policies,
     /// The state that the worker's runs share.
     pub context: Arc<RunContext>,
-    /// The watched kind.
-    pub resource: ApiResource,
     /// True if the watched kind is namespaced.
     pub is_namespaced: bool,
     /// Other kinds whose changes start runs.
@@ -82,16 +77,10 @@ pub struct WorkerParts {
     pub(crate) run_rates: RunRates,
     /// The namespaces whose objects are selected; `None`: all.
     pub namespaces: Option<Box<SelectedNamespaces>>,
-    /// Watches, as the Configurator's ServiceAccount.
-    pub client: Client,
     /// The watches of this host.
     pub(crate) object_watches: ObjectWatches,
-    /// Reads Commands and writes their statuses, as the host.
-    pub host_client: Client,
     /// Sends declarative requests.
     pub declarative: DeclarativeRequests,
-    /// Publishes Events.
-    pub publisher: Publisher,
     /// The availability of the servers.
     pub availability: Arc<Availability>,
     /// With a machine: limits of its Commands.
@@ -118,7 +107,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let is_machine = parts.context.machine.is_some();
     let stop = parts.tasks.drain_token().child_token();
     let configurator = parts.configurator.clone();
-    let resource = parts.resource.clone();
+    let resource = parts.context.resource.clone();
     let tasks = parts.tasks.clone();
     let pace = NamespacePace {
         rates: parts.run_rates.clone(),
@@ -163,7 +152,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         machine_memories: HashMap::new(),
         pending: PendingCommands::new(parts.command_limits),
         command_tasks: CommandTasks::new(
-            parts.host_client.clone(),
+            parts.context.host_client.clone(),
             parts.context.machine.clone(),
             parts.context.clock.clone(),
         ),
@@ -173,10 +162,14 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         command_events: command_stream(&parts),
         changes: parts.claim.as_ref().map(ConfiguratorClaim::changes),
         recorded: Vec::new(),
-        awaited: is_machine
-            .then(|| Box::new(AwaitedWatches::new(parts.client.clone(), parts.seed))),
+        awaited: is_machine.then(|| {
+            Box::new(AwaitedWatches::new(
+                parts.context.client.clone(),
+                parts.seed,
+            ))
+        }),
         member_watches: parts.context.sets.is_some().then(|| {
-            let watches = MemberWatches::new(parts.client.clone(), watch_options(&parts));
+            let watches = MemberWatches::new(parts.context.client.clone(), watch_options(&parts));
             Box::new(watches)
         }),
         members_changed: BTreeSet::new(),

@@ -47,9 +47,9 @@ pub struct RunContext {
     pub suspects: SuspectRequests,
     /// The clock.
     pub clock: SharedClock,
-    /// Reads objects and writes their statuses, as the Configurator's ServiceAccount.
+    /// Watches and reads objects, and writes their statuses, as the Configurator's ServiceAccount.
     pub client: Client,
-    /// Writes the statuses of Commands, with the host's identity.
+    /// Reads Commands and writes their statuses, with the host's identity.
     pub host_client: Client,
     /// The watched kind.
     pub resource: ApiResource,

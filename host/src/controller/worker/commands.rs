@@ -24,7 +24,7 @@ pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
         (true, watch) => watch.namespaces.clone(),
         (false, _) => vec![CLUSTER_NAMESPACE.to_owned()],
     };
-    commands::watch_commands(&parts.host_client, &namespaces, parts.seed).boxed()
+    commands::watch_commands(&parts.context.host_client, &namespaces, parts.seed).boxed()
 }
 
 impl Worker {
@@ -112,7 +112,7 @@ impl Worker {
 
     /// Checks that a Command is for an object of the watched kind.
     fn check_target(&self, target: &CommandTarget) -> Result<(), String> {
-        let resource = &self.parts.resource;
+        let resource = &self.parts.context.resource;
         let is_version = |version: &String| *version == resource.api_version;
         if target.kind == resource.kind && target.api_version.as_ref().is_none_or(is_version) {
             return Ok(());
@@ -169,7 +169,7 @@ impl Worker {
         {
             let reason = format!(
                 "the Configurator does not select the {} {}; the Command waits until it does",
-                self.parts.resource.kind, pending.target
+                self.parts.context.resource.kind, pending.target
             );
             self.command_tasks
                 .push(CommandTask::MarkPending(pending.reference.clone(), reason));
@@ -209,7 +209,7 @@ impl Worker {
     fn refuse_without_object(&mut self, command: PendingCommand) {
         let reason = format!(
             "there is no {} {} with the uid {}",
-            self.parts.resource.kind, command.target, command.target_uid
+            self.parts.context.resource.kind, command.target, command.target_uid
         );
         self.refuse(command.reference, reason);
     }

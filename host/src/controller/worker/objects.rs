@@ -33,7 +33,11 @@ impl Worker {
         self.stop_watching();
         let watch = &self.parts.configurator.watch;
         let selectors = (&*watch.label_selector, &*watch.field_selector);
-        self.streams = self.streams(&self.parts.resource, self.parts.is_namespaced, selectors);
+        self.streams = self.streams(
+            &self.parts.context.resource,
+            self.parts.is_namespaced,
+            selectors,
+        );
         self.related = self.related_changes();
         self.pending_listings = self.streams.len();
     }
@@ -140,7 +144,7 @@ impl Worker {
         };
         let mut streams = SelectAll::new();
         for namespace in namespaces {
-            let client = self.parts.client.clone();
+            let client = self.parts.context.client.clone();
             let api: Api<LazyObject> = if namespace.is_empty() {
                 Api::all_with(client, resource)
             } else {

@@ -41,6 +41,7 @@ impl Worker {
     pub(super) fn warn_about(&self, key: &ObjectRef, uid: &str, reason: &str, message: String) {
         let subject = Subject::watched(&self.parts.configurator, key, uid);
         self.parts
+            .context
             .publisher
             .publish(HostEvent::warning(subject, reason, message));
     }
