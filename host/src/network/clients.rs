@@ -112,6 +112,14 @@ impl NetworkError {
     }
 }
 
+/// Formats a client error with all its causes. Omits the URL, which may contain a secret.
+pub(crate) fn describe_client_error(error: reqwest::Error) -> String {
+    let error = error.without_url();
+    let first: &dyn Error = &error;
+    let chain = std::iter::successors(Some(first), |&cause| cause.source());
+    Vec::from_iter(chain.map(ToString::to_string)).join(": ")
+}
+
 /// Returns the host of a URL, with its port unless that is the scheme's default.
 pub(crate) fn authority(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();

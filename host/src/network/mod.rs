@@ -11,7 +11,9 @@ mod names;
 use std::time::Duration;
 
 pub use self::address::AddressClass;
-pub(crate) use self::clients::{ClientOptions, Clients, NetworkError, authority};
+pub(crate) use self::clients::{
+    ClientOptions, Clients, NetworkError, authority, describe_client_error,
+};
 pub use self::inner_host::{InnerHost, InnerHostError};
 pub use self::names::{NameResolver, SystemResolver};
 

@@ -17,7 +17,7 @@ use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
 use super::{Scope, Sink, is_safe, misrouted};
 use crate::network::{
     ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    InnerHost, NameResolver, NetworkError, Reach, SystemResolver, authority,
+    InnerHost, NameResolver, NetworkError, Reach, SystemResolver, authority, describe_client_error,
 };
 
 /// The timeout for one attempt, if the request sets none.
@@ -206,15 +206,7 @@ fn unavailable(host: &str, error: reqwest::Error) -> Fault {
     if let Some(reason) = NetworkError::find_in(&error) {
         return unreachable(host, reason);
     }
-    let error = error.without_url();
-    let mut message = format!("{host}: ");
-    let mut cause: Option<&dyn std::error::Error> = Some(&error);
-    let mut parts = Vec::new();
-    while let Some(current) = cause {
-        parts.push(current.to_string());
-        cause = current.source();
-    }
-    message.push_str(&parts.join(": "));
+    let message = format!("{host}: {}", describe_client_error(error));
     Fault::new(FaultKind::HttpUnavailable, message)
 }
 

@@ -16,7 +16,7 @@ use super::challenge::{Challenge, challenges};
 use super::client::RegistryError;
 use super::login::{Credentials, Login};
 use super::refusal::{refusal, shortened};
-use crate::network::{NetworkError, authority};
+use crate::network::{NetworkError, authority, describe_client_error};
 
 /// The time that a registry may stay silent, except during an upload.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -468,14 +468,7 @@ fn idle_timeout_error() -> RegistryError {
 
 /// Converts a client error without its URL. The message shows at most the host, which the module's name already contains.
 fn client_error(error: reqwest::Error) -> RegistryError {
-    let error = error.without_url();
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(&error);
-    while let Some(next) = cause {
-        text = format!("{text}: {next}");
-        cause = next.source();
-    }
-    RegistryError::Unavailable(shortened(&text))
+    RegistryError::Unavailable(shortened(&describe_client_error(error)))
 }
 
 #[cfg(test)]
