@@ -13,6 +13,7 @@ pub(crate) mod commands;
 pub mod driver;
 pub mod finalizer;
 mod handler_status;
+pub(crate) mod host_context;
 mod inbox;
 mod kinds;
 mod machine_run;

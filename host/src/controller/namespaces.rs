@@ -12,8 +12,8 @@ use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use tokio::sync::watch;
 
+use super::host_context::HostContext;
 use crate::cluster::WatchBackoff;
-use crate::host::Shared;
 use crate::objects;
 
 /// The longest wait for the first listing.
@@ -105,7 +105,7 @@ impl SelectedNamespaces {
 }
 
 /// Watches the namespaces.
-pub(crate) async fn run(shared: Arc<Shared>) {
+pub(crate) async fn run(shared: Arc<HostContext>) {
     let api: Api<PartialObjectMeta<Namespace>> = Api::all(shared.client.clone());
     let mut events = watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(shared.seed))

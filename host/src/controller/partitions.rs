@@ -15,9 +15,9 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
+use super::host_context::HostContext;
 use super::namespaces::NamespaceSet;
 use crate::clock::sleep_until;
-use crate::host::Shared;
 use crate::kubernetes_faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
@@ -34,7 +34,7 @@ const ORPHANS: &str = "orphans/";
 type NamespaceId = (String, String);
 
 /// Removes partitions as namespaces are deleted. Where hosts share objects, the host that holds the shard of a namespace's uid removes them.
-pub(crate) async fn run(shared: Arc<Shared>) {
+pub(crate) async fn run(shared: Arc<HostContext>) {
     let clock = &shared.clock;
     let mut namespaces = shared.namespaces.subscribe();
     // The namespaces may already be listed.
@@ -86,7 +86,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 
 /// The state that the removal of partitions keeps between scans.
 struct Cleaner<'a> {
-    shared: &'a Shared,
+    shared: &'a HostContext,
     /// The namespaces whose deletion this host saw, with the time of the deletion or of the last removal. Their partitions get no grace
     /// period. An entry stays until a scan finds no partition, at least [`RESCAN_DELAY`] after that time.
     deleted: BTreeMap<NamespaceId, Timestamp>,
@@ -177,7 +177,9 @@ fn marker_key((name, uid): &NamespaceId) -> String {
 }
 
 /// Returns the time in each marker, or `None` for a marker that is unreadable.
-async fn read_markers(shared: &Shared) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
+async fn read_markers(
+    shared: &HostContext,
+) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
     let stored = shared.config_store.scan(ORPHANS).await?;
     let markers = stored.iter().filter_map(|(key, value)| {
         let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
@@ -188,7 +190,7 @@ async fn read_markers(shared: &Shared) -> Result<BTreeMap<NamespaceId, Option<Ti
 
 /// Starts the grace period of an orphan and logs a warning, unless another host is responsible for it.
 async fn mark(
-    shared: &Shared,
+    shared: &HostContext,
     id: &NamespaceId,
     now: Timestamp,
     due: Timestamp,
@@ -206,7 +208,7 @@ async fn mark(
 }
 
 /// Writes to the config store unless another host is responsible for the namespace. Returns whether this host was responsible.
-async fn write(shared: &Shared, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
+async fn write(shared: &HostContext, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(false);
     };
@@ -216,7 +218,7 @@ async fn write(shared: &Shared, (_, uid): &NamespaceId, write: Write) -> Result<
 }
 
 /// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
-async fn remove(shared: &Shared, (name, uid): &NamespaceId) -> Result<bool, Fault> {
+async fn remove(shared: &HostContext, (name, uid): &NamespaceId) -> Result<bool, Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(false);
     };
@@ -229,7 +231,7 @@ async fn remove(shared: &Shared, (name, uid): &NamespaceId) -> Result<bool, Faul
 }
 
 /// Returns the partitions of both stores whose namespaces do not exist.
-async fn find_orphans(shared: &Shared) -> Result<BTreeSet<NamespaceId>, Fault> {
+async fn find_orphans(shared: &HostContext) -> Result<BTreeSet<NamespaceId>, Fault> {
     let mut found = BTreeSet::new();
     let config = shared.config_store.as_ref();
     for name in segments_below(config, NAMESPACES).await? {

@@ -10,8 +10,8 @@ use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
 
 use super::call_mode::CallMode;
+use super::host_context::HostContext;
 use super::policies::Policies;
-use crate::host::Shared;
 use crate::module_source::ModuleSource;
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
@@ -40,7 +40,7 @@ pub(crate) struct PinnedModules {
 impl PinnedModules {
     /// Creates the cache for a Configurator. If runs are recorded, the recorder stores the modules with them.
     pub(crate) fn new(
-        shared: &Shared,
+        shared: &HostContext,
         resource: &Configurator,
         recorder: Option<Arc<Recorder>>,
     ) -> Self {

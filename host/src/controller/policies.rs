@@ -18,12 +18,12 @@ use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use tokio::sync::watch;
 
+use super::host_context::HostContext;
 use super::namespaces::{KnownNamespace, NamespaceSet};
 use super::quota_usage::QuotaUsage;
 use crate::cluster::WatchBackoff;
 use crate::declaration::policy::{Policy, PolicyLimits, Quotas, lower, selector};
 use crate::declaration::{self, DeclarationError};
-use crate::host::Shared;
 use crate::kubernetes_faults::watch_status;
 use crate::module_source::ModulePolicies;
 use crate::objects;
@@ -319,8 +319,8 @@ impl PolicyChanges {
 }
 
 /// Watches the policies, and the namespaces that they select.
-pub(crate) async fn run(shared: Arc<Shared>) {
-    let Shared {
+pub(crate) async fn run(shared: Arc<HostContext>) {
+    let HostContext {
         client,
         policies,
         namespaces,

@@ -11,12 +11,12 @@ use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use serde::de::DeserializeOwned;
 
+use super::host_context::HostContext;
 use crate::cluster::WatchBackoff;
-use crate::host::Shared;
 use crate::objects;
 
 /// Watches roles and their bindings.
-pub(crate) async fn run(shared: Arc<Shared>) {
+pub(crate) async fn run(shared: Arc<HostContext>) {
     let (client, seed) = (&shared.client, shared.seed);
     let mut changes = SelectAll::new();
     changes.push(watch_changes::<Role>(client, seed));

@@ -31,6 +31,7 @@ pub use self::load::check_memory;
 pub use self::modules::check_module;
 use self::reload::LoadResult;
 use super::canary::{Canary, ROLLBACK_ANNOTATION};
+use super::host_context::HostContext;
 use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
 use super::policies::{NamespacePolicy, PolicyChanges};
@@ -42,7 +43,6 @@ use super::sweep::{remove_records, retire_records};
 use super::worker::WorkerHandle;
 use crate::declaration::{self, FlowSet};
 use crate::events::{HostEvent, Subject};
-use crate::host::Shared;
 use crate::module_source::SourceError;
 use crate::observer::Notice;
 use crate::resource::{self, SetsDeletionSpec};
@@ -73,7 +73,7 @@ impl ReconcilerHandle {
 }
 
 pub(crate) struct Reconciler {
-    shared: Arc<Shared>,
+    shared: Arc<HostContext>,
     tasks: Tasks,
     desired: Desired,
     /// Canceled when the resource leaves the scope of the host.
@@ -140,7 +140,7 @@ enum End {
 
 impl Reconciler {
     pub(crate) fn new(
-        shared: Arc<Shared>,
+        shared: Arc<HostContext>,
         tasks: Tasks,
         desired: Desired,
         host_statuses: HostStatuses,
@@ -402,7 +402,7 @@ fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
 
 /// Starts a reconciler once its predecessor has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
 pub(crate) fn start(
-    shared: &Arc<Shared>,
+    shared: &Arc<HostContext>,
     tasks: &Tasks,
     desired: Desired,
     host_statuses: HostStatuses,

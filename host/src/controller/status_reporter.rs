@@ -8,9 +8,9 @@ use configurator_core::time::Timestamp;
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
+use super::host_context::HostContext;
 use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
-use crate::host::Shared;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 
@@ -39,7 +39,7 @@ pub(super) struct StatusReporter {
 
 impl StatusReporter {
     pub(super) fn new(
-        shared: &Shared,
+        shared: &HostContext,
         configurator: &Configurator,
         host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,

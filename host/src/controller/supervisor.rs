@@ -13,12 +13,12 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::canary::ROLLBACK_ANNOTATION;
+use super::host_context::HostContext;
 use super::kinds::{KindEvent, Scope, watch_both};
 use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerHandle};
 use super::report::{HostReport, Reporter};
 use super::sweep::sweep;
 use crate::declaration::FlowSet;
-use crate::host::Shared;
 use crate::objects::{self, key_of};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::{ClusterConfigurator, Configurator, HostStatus};
@@ -38,7 +38,7 @@ struct RunningReconciler {
 }
 
 pub(crate) struct Supervisor {
-    shared: Arc<Shared>,
+    shared: Arc<HostContext>,
     tasks: Tasks,
     running: BTreeMap<ObjectRef, RunningReconciler>,
     /// Configurators that are not in the scope of this host.
@@ -64,7 +64,7 @@ pub(crate) struct Supervisor {
 
 impl Supervisor {
     pub(crate) fn new(
-        shared: Arc<Shared>,
+        shared: Arc<HostContext>,
         tasks: Tasks,
         reports: watch::Sender<HostReport>,
     ) -> Self {

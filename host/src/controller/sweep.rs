@@ -13,8 +13,8 @@ use configurator_core::request::ObjectRef;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
 
+use super::host_context::HostContext;
 use super::state_records::StateRecords;
-use crate::host::Shared;
 use crate::idempotency::Effects;
 use crate::kubernetes_faults::fault_of;
 use crate::ledger::Ledger;
@@ -34,7 +34,7 @@ struct Names {
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
-pub(super) async fn remove_records(shared: &Shared, uid: &str) -> Result<(), Fault> {
+pub(super) async fn remove_records(shared: &HostContext, uid: &str) -> Result<(), Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(());
     };
@@ -48,11 +48,11 @@ pub(super) async fn remove_records(shared: &Shared, uid: &str) -> Result<(), Fau
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
-pub(super) async fn retire_records(shared: &Shared, key: &ObjectRef) -> Result<(), Fault> {
+pub(super) async fn retire_records(shared: &HostContext, key: &ObjectRef) -> Result<(), Fault> {
     retire(shared, &segment_of(key)).await
 }
 
-async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
+async fn retire(shared: &HostContext, owner: &str) -> Result<(), Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), owner) else {
         return Ok(());
     };
@@ -68,7 +68,7 @@ async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
 
 /// Removes the records of deleted Configurators. With `is_thorough`, reads every record to also find Configurators that were deleted while
 /// no host was running.
-pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
+pub(super) async fn sweep(shared: Arc<HostContext>, is_thorough: bool) {
     let sweeping = async {
         let store = shared.config_store.as_ref();
         let mut recorded = Names::default();
@@ -123,7 +123,7 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
     }
 }
 
-async fn configurators(shared: &Shared) -> Result<Names, Fault> {
+async fn configurators(shared: &HostContext) -> Result<Names, Fault> {
     let mut existing = Names::default();
     for kind in [
         ApiResource::erase::<ClusterConfigurator>(&()),

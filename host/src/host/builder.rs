@@ -16,10 +16,11 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
 use tokio::sync::{Semaphore, watch};
 
-use super::{Host, Shared};
+use super::Host;
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
 use crate::controller::call_mode::CallMode;
+use crate::controller::host_context::HostContext;
 use crate::controller::namespace_changes::NamespaceChanges;
 use crate::controller::namespaces::Namespaces;
 use crate::controller::object_watches::ObjectWatches;
@@ -484,7 +485,7 @@ impl HostBuilder {
         });
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(HostContext {
             shards,
             claims,
             scope: self.scope,

@@ -25,9 +25,9 @@ use self::owners::{Owner, OwnerFinder};
 pub use self::report::{OwnerPreview, Preview};
 pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use self::runner::Runner;
+use crate::controller::host_context::HostContext;
 use crate::controller::reconciler::preview::{PreviewConfigurator, load};
 pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
-use crate::host::Shared;
 use crate::impersonation::{acting_as, acting_as_user};
 use crate::{objects, resource};
 
@@ -39,12 +39,12 @@ const CONCURRENCY: usize = 4;
 /// A request may name any declaration and module, so its author can read everything that the host can. Accept requests only from operators.
 #[derive(Clone)]
 pub struct Previewer {
-    shared: Weak<Shared>,
+    shared: Weak<HostContext>,
     lock: Arc<Mutex<()>>,
 }
 
 impl Previewer {
-    pub(crate) fn new(shared: &Arc<Shared>) -> Self {
+    pub(crate) fn new(shared: &Arc<HostContext>) -> Self {
         Self {
             shared: Arc::downgrade(shared),
             lock: Arc::default(),
@@ -86,7 +86,7 @@ impl Previewer {
 }
 
 async fn preview(
-    shared: &Shared,
+    shared: &HostContext,
     request: PreviewRequest,
     executes: bool,
 ) -> Result<Preview, PreviewError> {
@@ -126,7 +126,7 @@ async fn preview(
 }
 
 async fn preview_owner(
-    shared: &Shared,
+    shared: &HostContext,
     loaded: &PreviewConfigurator,
     client: &Client,
     owner: Owner,

@@ -17,6 +17,7 @@ use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
 use crate::controller::call_mode::CallMode;
 use crate::controller::finalizer::finalizer_name;
+use crate::controller::host_context::HostContext;
 use crate::controller::reconciler::preview::PreviewConfigurator;
 use crate::declarative::DeclarativeRequests;
 use crate::dry_run::{
@@ -25,7 +26,6 @@ use crate::dry_run::{
 };
 use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
-use crate::host::Shared;
 use crate::metrics::Metrics;
 use crate::response_budget::PausedResponses;
 use crate::seal::HostKey;
@@ -38,7 +38,7 @@ use crate::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
 pub(super) struct Runner<'a> {
-    pub(super) shared: &'a Shared,
+    pub(super) shared: &'a HostContext,
     pub(super) loaded: &'a PreviewConfigurator,
     pub(super) journal: Arc<Journal>,
     pub(super) client: Client,
@@ -67,7 +67,7 @@ impl Halt {
 
 impl<'a> Runner<'a> {
     pub(super) fn new(
-        shared: &'a Shared,
+        shared: &'a HostContext,
         loaded: &'a PreviewConfigurator,
         client: &Client,
     ) -> Self {
@@ -260,7 +260,7 @@ impl<'a> Runner<'a> {
         mut step: Step,
         owner: &Owner,
     ) -> Result<(), Halt> {
-        let Shared {
+        let HostContext {
             clock,
             response_budget: answers,
             ..

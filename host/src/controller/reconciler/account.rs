@@ -2,9 +2,9 @@
 
 use configurator_core::configurator::Configurator;
 
+use crate::controller::host_context::HostContext;
 use crate::controller::rights::is_allowed;
 use crate::controller::status::Refusal;
-use crate::host::Shared;
 use crate::impersonation::{self, ImpersonationError, acting_as};
 use crate::objects;
 use crate::resource::ConfiguratorSpec;
@@ -12,7 +12,7 @@ use crate::rights::{Rights, WatchedResource};
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
 pub(super) async fn check_account(
-    shared: &Shared,
+    shared: &HostContext,
     configurator: &Configurator,
     spec: &ConfiguratorSpec,
 ) -> Result<(), Refusal> {
@@ -40,7 +40,7 @@ pub(super) async fn check_account(
 
 /// Checks that the ServiceAccount may list and watch the watched objects.
 pub(super) async fn check_watching(
-    shared: &Shared,
+    shared: &HostContext,
     configurator: &Configurator,
     watched: &WatchedResource,
 ) -> Result<(), Refusal> {
@@ -50,7 +50,7 @@ pub(super) async fn check_watching(
 }
 
 async fn check_rights(
-    shared: &Shared,
+    shared: &HostContext,
     configurator: &Configurator,
     rights: &Rights,
 ) -> Result<(), Refusal> {

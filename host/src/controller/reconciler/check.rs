@@ -12,11 +12,11 @@ use super::load::check_memory;
 use super::policy::check_policy;
 use super::quotas::check_configurators;
 use super::remaining_sets::check_sets;
+use crate::controller::host_context::HostContext;
 use crate::controller::parameters::SourcedParameters;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
 use crate::declaration::{self, FlowSet};
-use crate::host::Shared;
 use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource;
@@ -35,7 +35,7 @@ pub(super) struct Checked {
 /// Checks the declaration, the namespace's policies, the quota of Configurators, the ServiceAccount and any remaining sets. Then reads the
 /// parameters.
 pub(super) async fn check(
-    shared: &Shared,
+    shared: &HostContext,
     flows: &FlowSet,
     resource: &resource::Configurator,
 ) -> Result<Checked, Refusal> {

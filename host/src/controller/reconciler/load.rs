@@ -17,6 +17,7 @@ use super::check::Checked;
 use super::modules::{LoadedModules, ModuleLoader};
 use super::quotas::check_objects;
 use crate::controller::canary;
+use crate::controller::host_context::HostContext;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::ParameterSources;
 use crate::controller::pinned_modules::PinnedModules;
@@ -24,7 +25,6 @@ use crate::controller::related::RelatedWatch;
 use crate::controller::state_schema;
 use crate::controller::status::Refusal;
 use crate::declaration::{self, format_bytes};
-use crate::host::Shared;
 use crate::objects;
 use crate::observer::Notice;
 use crate::recording::Recorder;
@@ -50,7 +50,7 @@ pub(super) struct Loaded {
 
 /// Fetches the module of a checked Configurator, and checks both against each other and against the cluster.
 pub(super) async fn load(
-    shared: &Shared,
+    shared: &HostContext,
     checked: Checked,
     resource: &resource::Configurator,
     stable_digest: Option<String>,
@@ -124,7 +124,7 @@ pub(super) async fn load(
 
 /// Discovers the watched kind and the related ones, and checks that the Configurator may watch them.
 pub(super) async fn watched_kinds(
-    shared: &Shared,
+    shared: &HostContext,
     configurator: &Configurator,
     ceiling: &Ceiling,
 ) -> Result<(ApiResource, WatchedResource, Vec<RelatedWatch>), Refusal> {
@@ -145,7 +145,7 @@ pub(super) async fn watched_kinds(
 
 /// Looks up a kind through API discovery.
 pub(super) async fn discover(
-    shared: &Shared,
+    shared: &HostContext,
     kind: &GroupVersionKind,
 ) -> Result<(ApiResource, WatchedResource), Refusal> {
     let (resource, capabilities) =
@@ -170,7 +170,7 @@ pub(super) async fn discover(
 
 /// Discovers the related kinds, and checks that the capabilities and the policies allow watching them.
 async fn discover_related(
-    shared: &Shared,
+    shared: &HostContext,
     configurator: &Configurator,
     ceiling: &Ceiling,
     (owner, watched): (&ApiResource, &WatchedResource),
@@ -203,7 +203,7 @@ async fn discover_related(
 
 /// Evaluates `spec.watch.namespaceSelector`.
 pub(super) async fn select_namespaces(
-    shared: &Shared,
+    shared: &HostContext,
     selector: Option<Selector>,
     watched: &WatchedResource,
 ) -> Result<Option<SelectedNamespaces>, Refusal> {
@@ -290,7 +290,7 @@ pub(super) async fn check_state(
 }
 
 /// Returns the recorder for the runs of a Configurator, if they are recorded.
-pub(super) fn recorder(shared: &Shared, configurator: &Configurator) -> Option<Arc<Recorder>> {
+pub(super) fn recorder(shared: &HostContext, configurator: &Configurator) -> Option<Arc<Recorder>> {
     let recorder = shared.recorder.clone()?;
     let is_enabled = configurator.record.unwrap_or(recorder.records_all());
     is_enabled.then_some(recorder)

@@ -12,16 +12,16 @@ use configurator_guest::owner::owner_of;
 
 use super::handlers::check_handlers;
 use crate::controller::call_mode::CallMode;
+use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::host::Shared;
 use crate::module_source::{Fetched, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
 /// Loads modules on behalf of one Configurator.
 pub(super) struct ModuleLoader<'a> {
-    pub(super) shared: &'a Shared,
+    pub(super) shared: &'a HostContext,
     pub(super) policy: &'a NamespacePolicy,
     pub(super) configurator: &'a Configurator,
     pub(super) recorder: Option<&'a Arc<Recorder>>,

@@ -13,10 +13,10 @@ use kube::core::Selector;
 use super::check::{Checked, check};
 use super::load::{check_state, select_namespaces, watched_kinds};
 use super::modules::ModuleLoader;
+use crate::controller::host_context::HostContext;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::SourcedParameters;
 use crate::controller::status::Refusal;
-use crate::host::Shared;
 use crate::{declaration, resource};
 
 /// A Configurator that has passed the checks of the host, but does not run.
@@ -38,7 +38,7 @@ pub(crate) struct PreviewConfigurator {
 
 /// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module.
 pub(crate) async fn load(
-    shared: &Shared,
+    shared: &HostContext,
     declared: &resource::Configurator,
     stored: &resource::ConfiguratorSpec,
     module: Option<ModuleBytes>,

@@ -4,9 +4,9 @@ use configurator_core::configurator::Configurator;
 use kube::api::{ApiResource, ListParams};
 
 use super::Reconciler;
+use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::host::Shared;
 use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource;
@@ -18,7 +18,7 @@ const PAGE_SIZE: u32 = 500;
 
 /// Checks the quota of Configurators.
 pub(super) async fn check_configurators(
-    shared: &Shared,
+    shared: &HostContext,
     policy: &NamespacePolicy,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
@@ -39,7 +39,7 @@ pub(super) async fn check_configurators(
 
 /// Checks the quota of objects. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining quota.
 pub(super) async fn check_objects(
-    shared: &Shared,
+    shared: &HostContext,
     policy: &NamespacePolicy,
     resource: &resource::Configurator,
     configurator: &Configurator,

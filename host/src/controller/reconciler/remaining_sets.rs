@@ -5,8 +5,8 @@ use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
 use super::release::has_own_finalizer;
+use crate::controller::host_context::HostContext;
 use crate::controller::status::Refusal;
-use crate::host::Shared;
 use crate::objects;
 use crate::resource;
 use crate::resource::object_set::ObjectSet;
@@ -43,7 +43,7 @@ pub(super) async fn remaining_set(
 /// Refuses a Configurator without `spec.sets` that still has sets. The earlier generation keeps running, so that the owners of these sets
 /// can be deleted.
 pub(super) async fn check_sets(
-    shared: &Shared,
+    shared: &HostContext,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
     if resource.spec.sets.is_some() {
