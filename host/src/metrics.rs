@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use configurator_background::work::Background;
 use configurator_core::fault::FaultKind;
-use configurator_core::machine::action::Notice;
+use configurator_core::machine::action::MachineNotice;
 use configurator_core::queue::Counts;
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_guest::runtime::GuestRuntime;
@@ -273,10 +273,10 @@ impl Metrics {
     }
 
     /// Counts a notice from a machine.
-    pub(crate) fn count_notice(&self, configurator: &ObjectRef, notice: &Notice) {
+    pub(crate) fn count_notice(&self, configurator: &ObjectRef, notice: &MachineNotice) {
         let configurator = ConfiguratorLabels::from(configurator);
         let (flow, outcome) = match notice {
-            Notice::PhaseEntered { to, .. } => {
+            MachineNotice::PhaseEntered { to, .. } => {
                 let phase = to.clone();
                 let labels = PhaseLabels {
                     configurator,
@@ -285,21 +285,21 @@ impl Metrics {
                 self.phases.get_or_create(&labels).inc();
                 return;
             }
-            Notice::FlowStarted { flow } => (Some(flow), "started"),
-            Notice::FlowCompleted { flow } => (Some(flow), "completed"),
-            Notice::FlowFailed { flow, .. } => (Some(flow), "failed"),
-            Notice::FlowResumed { flow, .. } => (Some(flow), "resumed"),
-            Notice::FlowRefused { flow, .. } => (Some(flow), "refused"),
-            Notice::StepEnded { error: None, .. } => (None, "done"),
-            Notice::StepEnded { error: Some(_), .. } => (None, "failed"),
-            Notice::StepFailed { .. } => (None, "retried"),
-            Notice::OutcomeUnknown { .. } => (None, "unknown"),
-            Notice::StepStarted { .. }
-            | Notice::ActionNeeded { .. }
-            | Notice::CommandDone { .. }
-            | Notice::CommandRefused { .. }
-            | Notice::UnknownPhase { .. }
-            | Notice::PhasesInCircle { .. } => return,
+            MachineNotice::FlowStarted { flow } => (Some(flow), "started"),
+            MachineNotice::FlowCompleted { flow } => (Some(flow), "completed"),
+            MachineNotice::FlowFailed { flow, .. } => (Some(flow), "failed"),
+            MachineNotice::FlowResumed { flow, .. } => (Some(flow), "resumed"),
+            MachineNotice::FlowRefused { flow, .. } => (Some(flow), "refused"),
+            MachineNotice::StepEnded { error: None, .. } => (None, "done"),
+            MachineNotice::StepEnded { error: Some(_), .. } => (None, "failed"),
+            MachineNotice::StepFailed { .. } => (None, "retried"),
+            MachineNotice::OutcomeUnknown { .. } => (None, "unknown"),
+            MachineNotice::StepStarted { .. }
+            | MachineNotice::ActionNeeded { .. }
+            | MachineNotice::CommandDone { .. }
+            | MachineNotice::CommandRefused { .. }
+            | MachineNotice::UnknownPhase { .. }
+            | MachineNotice::PhasesInCircle { .. } => return,
         };
         let counter = match flow.cloned() {
             Some(flow) => self.flows.get_or_create_owned(&FlowLabels {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use configurator_core::handler::{CallFault, HandlerOutput};
-pub use configurator_core::machine::action::Notice as MachineNotice;
+pub use configurator_core::machine::action::MachineNotice;
 use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;

@@ -39,7 +39,7 @@ pub enum Decision {
 
 /// A decision, with the object's retry state after the failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Verdict {
+pub struct RetryVerdict {
     /// The action to take.
     pub decision: Decision,
     /// The failure. Its kind is [`FaultKind::RetryExceedLimit`] if the attempts are exhausted.
@@ -54,13 +54,18 @@ pub struct Verdict {
 /// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
 /// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.
 #[must_use]
-pub fn decide(failure: Failure, attempts: Attempts, policy: &RetryPolicy, jitter: u64) -> Verdict {
+pub fn decide(
+    failure: Failure,
+    attempts: Attempts,
+    policy: &RetryPolicy,
+    jitter: u64,
+) -> RetryVerdict {
     let requested = failure.retry_after(policy);
     if failure.reaction == Reaction::Park {
         let refusals = attempts.refusals.saturating_add(1);
         let backoff = policy.delay(refusals, jitter);
         let after = requested.map_or(backoff, |requested| requested.max(backoff));
-        return Verdict {
+        return RetryVerdict {
             decision: Decision::Park { after },
             failure,
             attempts: Attempts {
@@ -81,7 +86,7 @@ pub fn decide(failure: Failure, attempts: Attempts, policy: &RetryPolicy, jitter
         Reaction::Resend | Reaction::Restart if is_exhausted => exhausted(failure, failures),
         _ => failure,
     };
-    Verdict {
+    RetryVerdict {
         decision,
         failure,
         attempts: Attempts {

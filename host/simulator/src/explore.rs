@@ -25,7 +25,7 @@ use self::comparison::{difference, state};
 pub use self::report::{Coverage, Entropy, ExplorationReport, Finding, FindingKind};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
-use crate::play::{End, Played, Unsettled, play_with_faults};
+use crate::play::{FinalState, Played, Unsettled, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
 
@@ -118,7 +118,7 @@ struct Baseline {
     is_machine: bool,
     /// True if the scenario deletes an object. A deletion that fails permanently is not retried.
     deletes: bool,
-    end: End,
+    end: FinalState,
 }
 
 impl Explorer<'_> {
@@ -251,7 +251,12 @@ impl Explorer<'_> {
     }
 
     /// Checks that nothing changes after all work is done.
-    fn check_writes(&mut self, end: &End, requests: &[SeenRequest], faults: &[InjectedFault]) {
+    fn check_writes(
+        &mut self,
+        end: &FinalState,
+        requests: &[SeenRequest],
+        faults: &[InjectedFault],
+    ) {
         if !end.outcome.failures.is_empty() {
             return;
         }
@@ -265,7 +270,12 @@ impl Explorer<'_> {
     }
 
     /// Checks that a transient fault has no lasting effect.
-    fn check_final_state(&mut self, baseline: &Baseline, end: &End, faults: &[InjectedFault]) {
+    fn check_final_state(
+        &mut self,
+        baseline: &Baseline,
+        end: &FinalState,
+        faults: &[InjectedFault],
+    ) {
         let (Some(expected), Some(actual)) = (&baseline.end.after_restart, &end.after_restart)
         else {
             return;

@@ -61,11 +61,11 @@ pub(super) struct Played {
     pub(super) is_machine: bool,
     /// The requests that reached the sinks.
     pub(super) requests: Vec<SeenRequest>,
-    pub(super) end: Result<End, Unsettled>,
+    pub(super) end: Result<FinalState, Unsettled>,
 }
 
 /// The final state of a scenario that settled.
-pub(super) struct End {
+pub(super) struct FinalState {
     pub(super) outcome: Outcome,
     /// The outcome after the host was restarted for a repeat pass, if it was.
     pub(super) after_restart: Option<Outcome>,
@@ -168,7 +168,7 @@ struct Running {
 }
 
 impl<'a> World<'a> {
-    async fn play(&self, with_repeat_pass: bool) -> Result<End, BoxError> {
+    async fn play(&self, with_repeat_pass: bool) -> Result<FinalState, BoxError> {
         self.create_initial_state().await?;
         let mut running = self.start()?;
         self.apply(&self.configurator).await?;
@@ -190,7 +190,7 @@ impl<'a> World<'a> {
         }
         running.stop.cancel();
         running.task.await?;
-        Ok(End {
+        Ok(FinalState {
             outcome,
             after_restart,
         })

@@ -1,7 +1,7 @@
 //! Converts a machine's notices into Events on its object.
 
 use configurator_core::configurator::Configurator;
-use configurator_core::machine::action::Notice;
+use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::tree::RecoverFrom;
 use configurator_core::run::Member;
 
@@ -11,7 +11,7 @@ use crate::events::{HostEvent, Subject};
 pub(crate) fn event_of(
     configurator: &Configurator,
     member: &Member,
-    notice: &Notice,
+    notice: &MachineNotice,
 ) -> Option<HostEvent> {
     let (is_warning, reason, message) = describe(notice)?;
     Some(HostEvent {
@@ -24,42 +24,44 @@ pub(crate) fn event_of(
 }
 
 /// Returns the phase, flow, step or Command that the notice is about.
-fn topic_of(notice: &Notice) -> &str {
+fn topic_of(notice: &MachineNotice) -> &str {
     match notice {
-        Notice::PhaseEntered { to: phase, .. }
-        | Notice::UnknownPhase { phase }
-        | Notice::PhasesInCircle { phase } => phase,
-        Notice::FlowStarted { flow }
-        | Notice::FlowCompleted { flow }
-        | Notice::FlowFailed { flow, .. }
-        | Notice::FlowResumed { flow, .. }
-        | Notice::FlowRefused { flow, .. } => flow,
-        Notice::StepStarted { path }
-        | Notice::StepFailed { path, .. }
-        | Notice::StepEnded { path, .. }
-        | Notice::ActionNeeded { path, .. }
-        | Notice::OutcomeUnknown { path } => path,
-        Notice::CommandDone { uid } | Notice::CommandRefused { uid, .. } => uid,
+        MachineNotice::PhaseEntered { to: phase, .. }
+        | MachineNotice::UnknownPhase { phase }
+        | MachineNotice::PhasesInCircle { phase } => phase,
+        MachineNotice::FlowStarted { flow }
+        | MachineNotice::FlowCompleted { flow }
+        | MachineNotice::FlowFailed { flow, .. }
+        | MachineNotice::FlowResumed { flow, .. }
+        | MachineNotice::FlowRefused { flow, .. } => flow,
+        MachineNotice::StepStarted { path }
+        | MachineNotice::StepFailed { path, .. }
+        | MachineNotice::StepEnded { path, .. }
+        | MachineNotice::ActionNeeded { path, .. }
+        | MachineNotice::OutcomeUnknown { path } => path,
+        MachineNotice::CommandDone { uid } | MachineNotice::CommandRefused { uid, .. } => uid,
     }
 }
 
-fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
+fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
     Some(match notice {
-        Notice::PhaseEntered { from, to } if from.is_empty() => {
+        MachineNotice::PhaseEntered { from, to } if from.is_empty() => {
             (false, "PhaseEntered", format!("the object begins in {to}"))
         }
-        Notice::PhaseEntered { from, to } => (false, "PhaseEntered", format!("{from} → {to}")),
-        Notice::FlowStarted { flow } => {
+        MachineNotice::PhaseEntered { from, to } => {
+            (false, "PhaseEntered", format!("{from} → {to}"))
+        }
+        MachineNotice::FlowStarted { flow } => {
             (false, "FlowStarted", format!("the flow {flow} has begun"))
         }
-        Notice::FlowCompleted { flow } => {
+        MachineNotice::FlowCompleted { flow } => {
             (false, "FlowCompleted", format!("the flow {flow} is done"))
         }
-        Notice::FlowFailed { flow, message } => {
+        MachineNotice::FlowFailed { flow, message } => {
             let message = format!("the flow {flow} was aborted: {message}");
             (true, "FlowFailed", message)
         }
-        Notice::FlowResumed { flow, from } => {
+        MachineNotice::FlowResumed { flow, from } => {
             let resume_point = match from {
                 RecoverFrom::FailedStep => "the step that failed",
                 RecoverFrom::FirstStep => "its first step",
@@ -70,13 +72,13 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
                 format!("the flow {flow} resumes at {resume_point}"),
             )
         }
-        Notice::FlowRefused { flow, unfinished } => {
+        MachineNotice::FlowRefused { flow, unfinished } => {
             let message = format!(
                 "the flow {flow} cannot start: the flow of the phase {unfinished} has not finished"
             );
             (true, "FlowRefused", message)
         }
-        Notice::StepFailed {
+        MachineNotice::StepFailed {
             path,
             error,
             failures,
@@ -85,7 +87,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
                 format!("{path} failed, {failures} in a row, and the host retries: {error}");
             (true, "StepFailed", message)
         }
-        Notice::StepEnded {
+        MachineNotice::StepEnded {
             path,
             error: Some(error),
             ..
@@ -94,8 +96,8 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             "StepEnded",
             format!("{path} failed permanently: {error}"),
         ),
-        Notice::StepStarted { .. } | Notice::StepEnded { .. } => return None,
-        Notice::ActionNeeded {
+        MachineNotice::StepStarted { .. } | MachineNotice::StepEnded { .. } => return None,
+        MachineNotice::ActionNeeded {
             path,
             code,
             guidance,
@@ -103,25 +105,25 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             let message = format!("{path} failed with {code}, and a person must act. {guidance}");
             (true, "ActionNeeded", message)
         }
-        Notice::OutcomeUnknown { path } => {
+        MachineNotice::OutcomeUnknown { path } => {
             let message = format!(
                 "the outcome of the requests of {path} is unknown, and they may be sent only once: check the server, then skip the step or resume"
             );
             (true, "OutcomeUnknown", message)
         }
-        Notice::CommandDone { .. } => return None,
-        Notice::CommandRefused { reason: why, .. } => (
+        MachineNotice::CommandDone { .. } => return None,
+        MachineNotice::CommandRefused { reason: why, .. } => (
             true,
             "CommandRefused",
             format!("a Command was refused: {why}"),
         ),
-        Notice::UnknownPhase { phase } => {
+        MachineNotice::UnknownPhase { phase } => {
             let message = format!(
                 "the object is in the phase {phase:?}, which its Configurator does not declare, so the machine stops"
             );
             (true, "UnknownPhase", message)
         }
-        Notice::PhasesInCircle { phase } => {
+        MachineNotice::PhasesInCircle { phase } => {
             let message = format!("phases without work form a cycle; the object stays in {phase}");
             (true, "PhasesInCircle", message)
         }

@@ -36,7 +36,7 @@ use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
 use super::policies::{NamespacePolicy, PolicyChanges};
 use super::report::Reporter;
-use super::rights::{ReviewOutcome, RightsReview, Verdict, may_wait_for_rights};
+use super::rights::{ReviewOutcome, RightsReview, RightsVerdict, may_wait_for_rights};
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use super::sweep::{remove_records, retire_records};
@@ -129,7 +129,7 @@ pub(crate) struct Reconciler {
 }
 
 /// The reason why a reconciler ends.
-enum End {
+enum StopReason {
     /// The host is draining.
     Drained,
     /// The resource was deleted.
@@ -205,19 +205,19 @@ impl Reconciler {
         Box::pin(self.initialize()).await;
         let shards = self.shared.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
-        let end = loop {
+        let reason = loop {
             let event = match self.next(&mut changes).await {
                 Ok(event) => event.or_else(|| self.due()),
-                Err(end) => break end,
+                Err(reason) => break reason,
             };
             if let Some(event) = event {
                 Box::pin(self.handle(event)).await;
             }
         };
-        match end {
-            End::Deleted => Box::pin(self.end()).await,
-            End::OutOfScope => Box::pin(self.leave()).await,
-            End::Drained => {
+        match reason {
+            StopReason::Deleted => Box::pin(self.end()).await,
+            StopReason::OutOfScope => Box::pin(self.leave()).await,
+            StopReason::Drained => {
                 if let Some(worker) = self.worker.take() {
                     worker.stop().await;
                 }
@@ -298,7 +298,7 @@ impl Reconciler {
         {
             worker.retry();
         }
-        if let Some(verdict @ Verdict::Refused { .. }) = self.rights.verdict()
+        if let Some(verdict @ RightsVerdict::Refused { .. }) = self.rights.verdict()
             && reviewed.has_changed
         {
             let resource = self.desired.borrow().clone();

@@ -65,7 +65,7 @@ const RBAC_DEBOUNCE: Duration = Duration::from_secs(1);
 
 /// The result of a review.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RightsVerdict {
     /// All checked rights are granted.
     Allowed {
         /// The number of required rights.
@@ -85,7 +85,7 @@ pub enum Verdict {
     },
 }
 
-impl Verdict {
+impl RightsVerdict {
     /// Returns the status, reason and message of the condition.
     #[must_use]
     pub fn condition(&self) -> (&'static str, &'static str, String) {
@@ -156,11 +156,11 @@ pub struct RightsReview {
     clock: SharedClock,
     seed: u64,
     subject: Option<Subject>,
-    verdict: Option<Verdict>,
+    verdict: Option<RightsVerdict>,
     /// The rights that were denied in the last review that reached the cluster.
     refused: Vec<NeededRight>,
     /// The review in progress. The mutex is never locked. It only makes the future `Sync`, which the reconciler must be.
-    in_flight: Option<Mutex<BoxFuture<'static, Verdict>>>,
+    in_flight: Option<Mutex<BoxFuture<'static, RightsVerdict>>>,
     due: Option<Timestamp>,
     /// True if rights have changed since the review in progress started.
     is_outdated: bool,
@@ -213,7 +213,7 @@ impl RightsReview {
 
     /// Returns the result of the last review.
     #[must_use]
-    pub fn verdict(&self) -> Option<&Verdict> {
+    pub fn verdict(&self) -> Option<&RightsVerdict> {
         self.verdict.as_ref()
     }
 
@@ -287,10 +287,10 @@ impl RightsReview {
         self.in_flight = None;
         self.last_review_at = self.clock.now();
         let (wait, refused) = match &verdict {
-            Verdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
-            Verdict::Refused { rights, .. } => (REFUSED_REVIEW_INTERVAL, rights.clone()),
+            RightsVerdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
+            RightsVerdict::Refused { rights, .. } => (REFUSED_REVIEW_INTERVAL, rights.clone()),
             // No right is known to have been granted, so keep the previous denials.
-            Verdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
+            RightsVerdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
         };
         // Add jitter, so that the Configurators and hosts of a cluster do not all query at the same moment.
         let jitter = self.seed ^ self.last_review_at.as_millis().unsigned_abs();
@@ -360,7 +360,7 @@ fn needed_rights(subject: &Subject) -> Vec<NeededRight> {
     host_rights.chain(all).collect()
 }
 
-async fn review(client: Client, subject: Subject) -> Verdict {
+async fn review(client: Client, subject: Subject) -> RightsVerdict {
     let mut rights = needed_rights(&subject);
     let needed = rights.len();
     rights.truncate(MAX_ACCESS_CHECKS);
@@ -378,11 +378,11 @@ async fn review(client: Client, subject: Subject) -> Verdict {
         Ok(refused) => {
             let rights: Vec<NeededRight> = refused.into_iter().flatten().collect();
             match rights.is_empty() {
-                true => Verdict::Allowed { needed },
-                false => Verdict::Refused { rights, needed },
+                true => RightsVerdict::Allowed { needed },
+                false => RightsVerdict::Refused { rights, needed },
             }
         }
-        Err(error) => Verdict::CheckFailed {
+        Err(error) => RightsVerdict::CheckFailed {
             message: objects::describe_error(&error),
         },
     }

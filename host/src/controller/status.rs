@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde_json::json;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
-use super::rights::Verdict;
+use super::rights::RightsVerdict;
 use super::worker::{MAX_LISTED, WorkerReport};
 use crate::objects::{self, WrittenObject};
 use crate::resource::{
@@ -132,7 +132,7 @@ pub struct ObservedState {
     /// The worker's latest report.
     pub report: WorkerReport,
     /// The result of the latest rights review.
-    pub permitted: Option<Verdict>,
+    pub permitted: Option<RightsVerdict>,
 }
 
 impl ObservedState {

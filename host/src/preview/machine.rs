@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use configurator_core::handler::{Outcome, WatchEvent};
-use configurator_core::machine::action::{Action, Entry, Notice, Role};
+use configurator_core::machine::action::{Action, Entry, MachineNotice, Role};
 use configurator_core::machine::apply::{apply, deadline};
 use configurator_core::machine::event::{EntryResult, Event};
 use configurator_core::machine::phase::{Machine, PhaseKind, When};
@@ -138,7 +138,7 @@ impl MachinePreview<'_> {
                 let passed = self.results.is_empty() && self.check(token, index).await?;
                 return Ok(Some(Event::Checked { token, passed }));
             }
-            Action::Notify(Notice::PhaseEntered { from, .. }) => {
+            Action::Notify(MachineNotice::PhaseEntered { from, .. }) => {
                 if let Some(tree) = self.machine.tree(&from) {
                     self.previous = tree.last_leaves();
                 }

@@ -20,7 +20,7 @@ pub enum Action {
     /// Store the state. Later actions must not start until the state is stored.
     Persist,
     /// Publish this notice.
-    Notify(Notice),
+    Notify(MachineNotice),
     /// Call a handler and execute its requests, then report [`Event::Ended`](super::event::Event::Ended).
     Enter(Box<Entry>),
     /// Evaluate this check of the phase, then report [`Event::Checked`](super::event::Event::Checked).
@@ -111,7 +111,7 @@ impl Entry {
 
 /// A notification about the progress of a machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Notice {
+pub enum MachineNotice {
     /// The object entered a phase.
     PhaseEntered {
         /// The previous phase. Empty for the first phase.

@@ -7,7 +7,7 @@ mod phases;
 mod results;
 mod wakes;
 
-use super::action::{Action, Notice};
+use super::action::{Action, MachineNotice};
 use super::event::Event;
 use super::phase::Machine;
 use super::state::{NodeState, State};
@@ -71,7 +71,7 @@ struct Engine<'m> {
     state: State,
     now: Timestamp,
     abandoned: Vec<u64>,
-    notices: Vec<Notice>,
+    notices: Vec<MachineNotice>,
     started: Vec<Action>,
     is_dirty: bool,
     transitions: usize,

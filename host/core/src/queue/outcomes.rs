@@ -13,7 +13,7 @@ use crate::handler::WatchEvent;
 use crate::parking::Unavailable;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
-use crate::retry::{self, Attempts, Decision, Verdict};
+use crate::retry::{self, Attempts, Decision, RetryVerdict};
 use crate::run::{Chain, Departed, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome};
 use crate::time::Timestamp;
 
@@ -288,7 +288,7 @@ impl<R> Queue<R> {
         for Departed { member, failure } in departed {
             let jitter = self.seed ^ u64::from_be_bytes(first_half(member.content.bytes()));
             let before = self.attempts(chain, &member);
-            let Verdict {
+            let RetryVerdict {
                 decision,
                 failure,
                 attempts: tries,

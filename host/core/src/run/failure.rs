@@ -8,7 +8,7 @@ use crate::machine::event::LeafFailure;
 use crate::machine::state::NodeError;
 use crate::parking::Server;
 use crate::plan::Failure;
-use crate::retry::{self, Decision, Verdict};
+use crate::retry::{self, Decision, RetryVerdict};
 
 impl Run {
     /// Handles a failure of the host's own work before the plan was executed. Nothing was sent, so the run restarts or waits for the sink.
@@ -36,7 +36,7 @@ impl Run {
         if self.members.len() > 1 && failure.reaction != Reaction::Park {
             return Finish::Split { failure };
         }
-        let Verdict {
+        let RetryVerdict {
             decision,
             failure,
             attempts: tries,
@@ -142,7 +142,7 @@ impl Run {
         if self.members.len() > 1 && !is_parked {
             return Step::Finish(Finish::Split { failure });
         }
-        let Verdict {
+        let RetryVerdict {
             decision,
             failure,
             attempts: tries,
@@ -170,7 +170,7 @@ impl Run {
         }
     }
 
-    fn decide(&mut self, failure: Failure) -> Verdict {
+    fn decide(&mut self, failure: Failure) -> RetryVerdict {
         let jitter = jitter(&self.id, self.attempts);
         let verdict = retry::decide(failure, self.attempts, &self.configurator.retry, jitter);
         self.attempts = verdict.attempts;

@@ -1,6 +1,6 @@
 //! Executes the actions that a machine returns.
 
-use configurator_core::machine::action::{Action, Notice};
+use configurator_core::machine::action::{Action, MachineNotice};
 
 use super::{MachineRun, TurnEnd};
 use crate::controller::commands::{self, CommandOutcome};
@@ -44,8 +44,8 @@ impl MachineRun {
         Ok(())
     }
 
-    async fn publish_notice(&mut self, notice: &Notice) {
-        if let Notice::PhaseEntered { from, .. } = notice {
+    async fn publish_notice(&mut self, notice: &MachineNotice) {
+        if let MachineNotice::PhaseEntered { from, .. } = notice {
             self.leave_phase(from);
         }
         let configurator = &self.start.configurator.key;
@@ -57,8 +57,10 @@ impl MachineRun {
             self.context.publisher.publish(event);
         }
         let (uid, outcome) = match notice {
-            Notice::CommandDone { uid } => (uid, CommandOutcome::Done),
-            Notice::CommandRefused { uid, reason: why } => (uid, CommandOutcome::Refused(why)),
+            MachineNotice::CommandDone { uid } => (uid, CommandOutcome::Done),
+            MachineNotice::CommandRefused { uid, reason: why } => {
+                (uid, CommandOutcome::Refused(why))
+            }
             _ => return,
         };
         if let Some(resource) = self.memory.commands.remove(uid) {

@@ -1,6 +1,6 @@
 //! Waits for changes during a turn, and converts them into events for the machine.
 
-use configurator_core::machine::action::{Action, Notice};
+use configurator_core::machine::action::{Action, MachineNotice};
 use configurator_core::machine::apply::deadline;
 use configurator_core::machine::event::Event;
 use configurator_core::time::Timestamp;
@@ -67,7 +67,7 @@ impl MachineRun {
                     let uid = command.uid.clone();
                     self.memory.commands.insert(uid.clone(), resource);
                     if self.memory.state.commands.contains(&uid) {
-                        let notice = Notice::CommandDone { uid };
+                        let notice = MachineNotice::CommandDone { uid };
                         self.memory.pending.push_back(Action::Notify(notice));
                         continue;
                     }

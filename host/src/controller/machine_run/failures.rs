@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::Failure;
-use configurator_core::retry::{self, Attempts, Decision, Verdict};
+use configurator_core::retry::{self, Attempts, Decision, RetryVerdict};
 use configurator_core::run::{Finish, Pause, Run, RunEnd, RunStart, host_failure};
 
 use super::{MachineRun, TurnEnd};
@@ -17,7 +17,7 @@ pub(super) fn end_by_fault(start: &RunStart, fault: Fault) -> RunEnd {
 
 pub(super) fn end_by_failure(start: &RunStart, failure: Failure) -> RunEnd {
     let policy = &start.configurator.retry;
-    let Verdict {
+    let RetryVerdict {
         decision,
         failure,
         attempts: tries,

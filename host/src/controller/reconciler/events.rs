@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use tokio::sync::watch;
 
 use super::reload::LoadResult;
-use super::{End, Reconciler};
+use super::{Reconciler, StopReason};
 use crate::clock::sleep_until;
 use crate::controller::namespace_changes::NamespaceReceiver;
 use crate::controller::parameters::ParameterSources;
@@ -67,7 +67,7 @@ impl Reconciler {
     pub(super) async fn next(
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
-    ) -> Result<Option<ReconcilerEvent>, End> {
+    ) -> Result<Option<ReconcilerEvent>, StopReason> {
         let due = pin!(sleep_until(self.shared.clock.clone(), self.next_deadline()));
         // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
@@ -85,11 +85,11 @@ impl Reconciler {
         let host_statuses = pin!(self.status_reporter.host_statuses_changed());
         let event = tokio::select! {
             biased;
-            () = drained => return Err(End::Drained),
-            () = leaving => return Err(End::OutOfScope),
+            () = drained => return Err(StopReason::Drained),
+            () = leaving => return Err(StopReason::OutOfScope),
             changed = desired => match changed {
                 Ok(()) => ReconcilerEvent::Desired,
-                Err(_) => return Err(End::Deleted),
+                Err(_) => return Err(StopReason::Deleted),
             },
             Ok(()) = flows => ReconcilerEvent::Flows,
             () = policies => ReconcilerEvent::Policies,

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::Engine;
 use crate::document::Document;
 use crate::handler::Signal;
-use crate::machine::action::Notice;
+use crate::machine::action::MachineNotice;
 use crate::machine::command::{APPROVED, Command, Requester, Verb};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{MAX_COMMANDS, NodeState, State, push_bounded};
@@ -26,8 +26,8 @@ impl<'m> Engine<'m> {
         push_bounded(&mut self.state.commands, uid.clone(), MAX_COMMANDS);
         let position = self.notices.len();
         let notice = match self.execute_command(&requester, verb) {
-            Ok(()) => Notice::CommandDone { uid },
-            Err(reason) => Notice::CommandRefused { uid, reason },
+            Ok(()) => MachineNotice::CommandDone { uid },
+            Err(reason) => MachineNotice::CommandRefused { uid, reason },
         };
         self.notices.insert(position, notice);
     }

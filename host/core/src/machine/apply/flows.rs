@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Engine;
-use crate::machine::action::Notice;
+use crate::machine::action::MachineNotice;
 use crate::machine::state::{Execution, MAX_HISTORY, NodeState, Turn, push_bounded};
 use crate::machine::tree::{Node, NodeKind, RecoverFrom};
 
@@ -35,10 +35,10 @@ impl<'m> Engine<'m> {
             ),
         };
         self.notices.push(match &error {
-            None => Notice::FlowCompleted {
+            None => MachineNotice::FlowCompleted {
                 flow: flow.name.clone(),
             },
-            Some(message) => Notice::FlowFailed {
+            Some(message) => MachineNotice::FlowFailed {
                 flow: flow.name.clone(),
                 message: message.clone(),
             },
@@ -85,7 +85,7 @@ impl<'m> Engine<'m> {
         }
         if let NodeKind::Flow(flow) = &node.kind {
             let from = from.unwrap_or(flow.recover_from);
-            self.notices.push(Notice::FlowResumed {
+            self.notices.push(MachineNotice::FlowResumed {
                 flow: flow.name.clone(),
                 from,
             });

@@ -3,7 +3,7 @@
 use super::Engine;
 use crate::document::Document;
 use crate::handler::Cause;
-use crate::machine::action::{Action, Entry, Notice, Role};
+use crate::machine::action::{Action, Entry, MachineNotice, Role};
 use crate::machine::phase::Remedy;
 use crate::machine::state::{NodeError, NodeState, Turn};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
@@ -187,7 +187,7 @@ impl<'m> Engine<'m> {
             state.start_time = Some(self.now);
             if let NodeKind::Flow(flow) = &node.kind {
                 let flow = flow.name.clone();
-                self.notices.push(Notice::FlowStarted { flow });
+                self.notices.push(MachineNotice::FlowStarted { flow });
             }
         }
         let inherited = position.with_node(node, state);
@@ -234,7 +234,7 @@ impl<'m> Engine<'m> {
         if !was_entered {
             state.start_time = Some(self.now);
             let path = position.path.clone();
-            self.notices.push(Notice::StepStarted { path });
+            self.notices.push(MachineNotice::StepStarted { path });
         }
         let remedy = state.leaf.remedy.as_ref().and_then(|remedy| {
             match &self.machine.error_codes.get(&remedy.code)?.remedy {

@@ -2,7 +2,7 @@
 
 use super::Engine;
 use super::leaves::{LeafInputs, NodePosition};
-use crate::machine::action::{Action, Notice};
+use crate::machine::action::{Action, MachineNotice};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{NodeError, NodeState, Turn};
 use crate::machine::tree::{Node, WhenUnfinished};
@@ -147,7 +147,8 @@ impl<'m> Engine<'m> {
                 }
                 WhenUnfinished::Refuse => {
                     let flow = flow.name.clone();
-                    self.notices.push(Notice::FlowRefused { flow, unfinished });
+                    self.notices
+                        .push(MachineNotice::FlowRefused { flow, unfinished });
                     let is_active = self.tree(&self.state.phase).is_some();
                     self.state.is_halted = is_active;
                     return false;
@@ -186,12 +187,12 @@ impl<'m> Engine<'m> {
         self.transitions += 1;
         if self.transitions > self.machine.phases.len() + 1 {
             let phase = to.to_owned();
-            self.notices.push(Notice::PhasesInCircle { phase });
+            self.notices.push(MachineNotice::PhasesInCircle { phase });
             self.state.is_halted = true;
             return false;
         }
         let to = to.to_owned();
-        self.notices.push(Notice::PhaseEntered { from, to });
+        self.notices.push(MachineNotice::PhaseEntered { from, to });
         match self
             .machine
             .phase(&self.state.phase)
@@ -212,7 +213,7 @@ impl<'m> Engine<'m> {
             }
             None => {
                 let phase = self.state.phase.clone();
-                self.notices.push(Notice::UnknownPhase { phase });
+                self.notices.push(MachineNotice::UnknownPhase { phase });
                 false
             }
         }

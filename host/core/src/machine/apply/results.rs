@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::Engine;
 use super::leaves::NodePosition;
 use crate::handler::{Cause, Outcome, Signal, Wake};
-use crate::machine::action::Notice;
+use crate::machine::action::MachineNotice;
 use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
 use crate::machine::phase::Remedy;
 use crate::machine::state::{NodeError, NodeState, RemedyState, State, Turn};
@@ -183,7 +183,7 @@ impl<'m> Engine<'m> {
         if is_unknown {
             leaf.fail_with_unknown_outcome(now);
             let path = path.clone();
-            return self.notices.push(Notice::OutcomeUnknown { path });
+            return self.notices.push(MachineNotice::OutcomeUnknown { path });
         }
         let remedied = leaf.leaf.remedy.take();
         if remedied.is_none() {
@@ -220,7 +220,7 @@ impl<'m> Engine<'m> {
                     return self.step_failed(path, &error, failures);
                 }
                 Remedy::Handler { .. } | Remedy::Manual => {
-                    let notice = Notice::ActionNeeded {
+                    let notice = MachineNotice::ActionNeeded {
                         path: path.clone(),
                         code: code.clone(),
                         guidance: rule.guidance.clone(),
@@ -268,7 +268,7 @@ impl<'m> Engine<'m> {
     }
 
     fn step_failed(&mut self, path: &str, error: &NodeError, failures: u32) {
-        self.notices.push(Notice::StepFailed {
+        self.notices.push(MachineNotice::StepFailed {
             path: path.to_owned(),
             error: error.message.clone(),
             failures,
@@ -281,7 +281,7 @@ impl<'m> Engine<'m> {
         start: Option<Timestamp>,
         error: Option<String>,
     ) {
-        self.notices.push(Notice::StepEnded {
+        self.notices.push(MachineNotice::StepEnded {
             path: path.to_owned(),
             error,
             elapsed: start.map(|start| self.now.since(start)).unwrap_or_default(),

@@ -3,7 +3,7 @@
 use super::Engine;
 use super::leaves::join_path;
 use crate::handler::{Cause, Signal};
-use crate::machine::action::Notice;
+use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{MAX_SIGNALS, NodeError, NodeState, Seen, State, Turn, push_bounded};
 use crate::machine::tree::Node;
@@ -20,7 +20,7 @@ impl<'m> Engine<'m> {
         }
         let Some(phase) = self.machine.phase(&self.state.phase) else {
             let phase = self.state.phase.clone();
-            return self.notices.push(Notice::UnknownPhase { phase });
+            return self.notices.push(MachineNotice::UnknownPhase { phase });
         };
         match &phase.kind {
             PhaseKind::Terminal => {}
@@ -58,7 +58,7 @@ impl<'m> Engine<'m> {
                 state.fail_with_unknown_outcome(self.now);
                 self.is_dirty = true;
                 let path = path.to_owned();
-                self.notices.push(Notice::OutcomeUnknown { path });
+                self.notices.push(MachineNotice::OutcomeUnknown { path });
             }
         }
         for (name, child) in &mut state.children {
@@ -114,7 +114,7 @@ impl<'m> Engine<'m> {
                 self.abandon(state);
                 state.fail_with_unknown_outcome(self.now);
                 let path = path.to_owned();
-                return self.notices.push(Notice::OutcomeUnknown { path });
+                return self.notices.push(MachineNotice::OutcomeUnknown { path });
             }
             self.cancel_node(state, None);
             state.is_broken = !node.is_leaf();
