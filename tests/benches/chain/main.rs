@@ -11,7 +11,6 @@
 )]
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
@@ -270,11 +269,9 @@ async fn chain(stubbed: bool) -> Result<ChainFigures> {
     let location = StoreLocation {
         folder: (!stubbed).then(|| folder.path().to_owned()),
     };
-    let executed = Arc::new(AtomicU64::new(0));
-    let counter = executed.clone();
     let world = World::start_at(&location, move |builder| {
         if stubbed {
-            builder.decorate_sinks(move |_| Stub::sinks(counter))
+            builder.decorate_sinks(|_| Stub::sinks())
         } else {
             builder
         }
@@ -438,13 +435,11 @@ async fn create_objects(world: &World) -> Result<()> {
 }
 
 /// A sink that responds immediately. Reads find nothing, and writes succeed.
-struct Stub {
-    executed: Arc<AtomicU64>,
-}
+struct Stub;
 
 impl Stub {
-    fn sinks(executed: Arc<AtomicU64>) -> Sinks {
-        let stub: Arc<dyn Sink> = Arc::new(Self { executed });
+    fn sinks() -> Sinks {
+        let stub: Arc<dyn Sink> = Arc::new(Self);
         Sinks {
             kubernetes: stub.clone(),
             configstore: stub.clone(),
@@ -462,7 +457,6 @@ impl Sink for Stub {
         operation: &AuthorizedOperation,
         _: &Scope,
     ) -> Result<SinkResponse, Fault> {
-        self.executed.fetch_add(1, Ordering::Relaxed);
         if operation.is_mutating() {
             Ok(SinkResponse::default())
         } else {
