@@ -21,11 +21,11 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// byColor is the index of Widgets by their colour.
+// byColor is the index of Widgets by color.
 const byColor = "color"
 
-// inform keeps copies of what the namespace has: ConfigMaps that carry the label `watched`, by the typed client, all
-// Widgets by the dynamic one, and of the red ones another copy, which the server selects by a field.
+// inform caches the namespace's ConfigMaps with the label `watched` through the typed client, and all Widgets through
+// the dynamic client. A second Widget cache uses a field selector to hold only the red ones.
 func inform(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
@@ -96,7 +96,7 @@ func inform(ctx context.Context) error {
 	return nil
 }
 
-// follow says what an informer hands out, and what went wrong with its watch.
+// follow prints an informer's events and watch errors.
 func follow(name string, informer cache.SharedIndexInformer) error {
 	err := informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, reflector *cache.Reflector, err error) {
 		say(line{"broken": name, "error": err.Error()})
@@ -110,7 +110,7 @@ func follow(name string, informer cache.SharedIndexInformer) error {
 			say(line{"added": name, "name": key(object), "value": value(object), "initial": initial})
 		},
 		UpdateFunc: func(before, object any) {
-			// A resync hands out what the informer has; so does a new listing, when nothing has changed meanwhile.
+			// A resync delivers the cached objects again. A relist does the same for unchanged objects.
 			if version(before) == version(object) {
 				say(line{"again": name, "name": key(object), "value": value(object)})
 				return
@@ -159,7 +159,7 @@ func version(object any) string {
 	return accessor.GetResourceVersion()
 }
 
-// value is what a test changes: the datum of a ConfigMap, the colour of a Widget.
+// value returns the field that a test changes: the value of a ConfigMap, or the color of a Widget.
 func value(object any) string {
 	switch object := object.(type) {
 	case *corev1.ConfigMap:

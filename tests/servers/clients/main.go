@@ -1,15 +1,15 @@
-// Clients of the Kubernetes API that tests let loose on a server: informers of client-go, and managers of
-// controller-runtime.
+// Kubernetes API clients that tests run against a server: client-go informers and controller-runtime
+// managers.
 //
 // Usage:
 //
-//	clients informer -kubeconfig FILE -namespace NAME    keeps copies of ConfigMaps and Widgets by shared informers
+//	clients informer -kubeconfig FILE -namespace NAME    caches ConfigMaps and Widgets with shared informers
 //	clients manager -kubeconfig FILE -namespace NAME     reconciles Widgets, as an operator does
-//	clients sets -kubeconfig FILE -namespace NAME        keeps sets of ConfigMaps, to be compared with
-//	clients typed -kubeconfig FILE -namespace NAME       does each thing once, in protobuf
+//	clients sets -kubeconfig FILE -namespace NAME        reconciles sets of ConfigMaps, as a baseline for comparison
+//	clients typed -kubeconfig FILE -namespace NAME       performs each operation once, in protobuf
 //
-// Each prints one JSON document a line for what it has seen or done, and ends when its standard input does. What the
-// libraries log goes to standard error.
+// Each client prints one line of JSON per event or action, and exits when its standard input closes. The libraries log
+// to standard error.
 package main
 
 import (
@@ -26,7 +26,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-// A set of its own: controller-runtime has put flags into the usual one.
+// A separate flag set, because controller-runtime adds flags to the default one.
 var flags = flag.NewFlagSet("clients", flag.ExitOnError)
 
 var (
@@ -42,9 +42,9 @@ func main() {
 		os.Exit(2)
 	}
 	name := os.Args[1]
-	// It ends the program at a mistake.
+	// Parse exits the program on an error.
 	_ = flags.Parse(os.Args[2:])
-	// One JSON document a line, with its level.
+	// Logs one JSON document per line, with its level.
 	ctrl.SetLogger(zap.New())
 	klog.SetLogger(ctrl.Log)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -55,7 +55,7 @@ func main() {
 	}
 }
 
-// line is what a test awaits: what happened, to what, and whatever else is to be known.
+// line is an output line that a test waits for: the event, its object, and any details.
 type line map[string]any
 
 var output sync.Mutex
@@ -63,9 +63,9 @@ var output sync.Mutex
 func say(what line) {
 	output.Lock()
 	defer output.Unlock()
-	// A map of plain values has a JSON form, with sorted names.
+	// A map of plain values always encodes as JSON, with sorted keys.
 	_ = json.NewEncoder(os.Stdout).Encode(what)
 }
 
-// impatient is how long a client keeps an election, so that tests need not wait for the usual fifteen seconds.
+// impatient is the leader election lease duration. It is short, so that tests need not wait the usual fifteen seconds.
 const impatient = 4 * time.Second

@@ -34,12 +34,12 @@ const (
 	managerName = "widget-manager"
 	finalizer   = "clients.configurator.dev/manager"
 	managedBy   = "app.kubernetes.io/managed-by"
-	// behind is how far a cache may be behind.
+	// behind is how long a cache may lag.
 	behind = 50 * time.Millisecond
 )
 
-// manage reconciles Widgets when it leads: each gets a finalizer, a ConfigMap and a ServiceAccount of its own, a status
-// and Events; a Secret `palette`, watched by its name, says what a colour is.
+// manage reconciles Widgets while it is the leader. Each Widget gets a finalizer, a ConfigMap, a ServiceAccount, a status
+// and Events. The Secret `palette`, which is watched by name, defines the colors.
 func manage(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
@@ -84,10 +84,10 @@ func manage(ctx context.Context) error {
 		direct: manager.GetAPIReader(),
 		scheme: scheme,
 		events: manager.GetEventRecorder(managerName),
-		//nolint:staticcheck // Both kinds of Events are still sent by programs that are in use.
+		//nolint:staticcheck // Programs in current use still send both kinds of Events.
 		old: manager.GetEventRecorderFor(managerName),
 	}
-	// What all Widgets of a colour say changes with each of them.
+	// A change to one Widget affects the status of all Widgets of its color.
 	alike := handler.EnqueueRequestsFromMapFunc(reconciler.alike)
 	everything := handler.EnqueueRequestsFromMapFunc(reconciler.everything)
 	err = ctrl.NewControllerManagedBy(manager).
@@ -122,13 +122,13 @@ type reconciler struct {
 	old    record.EventRecorder
 }
 
-// Reconcile brings one Widget to what it wants. The cache may be a moment behind: then it is tried again.
+// Reconcile brings one Widget to its desired state. It requeues the Widget if the cache is stale.
 func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	result, err := r.reconcile(ctx, request)
 	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 		return reconcile.Result{RequeueAfter: behind}, nil
 	}
-	// What was cut off by the end is no failure.
+	// An interruption by shutdown is not a failure.
 	if ctx.Err() != nil {
 		return reconcile.Result{}, nil
 	}
@@ -158,7 +158,7 @@ func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (
 	return reconcile.Result{}, r.status(ctx, &widget)
 }
 
-// configMap is kept by reading, comparing and updating.
+// configMap reconciles the Widget's ConfigMap by reading, comparing and updating it.
 func (r *reconciler) configMap(ctx context.Context, widget *Widget) error {
 	var palette corev1.Secret
 	name := types.NamespacedName{Namespace: widget.Namespace, Name: "palette"}
@@ -185,7 +185,7 @@ func (r *reconciler) configMap(ctx context.Context, widget *Widget) error {
 	return nil
 }
 
-// serviceAccount is kept by server-side apply.
+// serviceAccount reconciles the Widget's ServiceAccount with server-side apply.
 func (r *reconciler) serviceAccount(ctx context.Context, widget *Widget) error {
 	wanted := corev1apply.ServiceAccount(widget.Name, widget.Namespace).
 		WithLabels(map[string]string{managedBy: managerName, "color": widget.Spec.Color}).
@@ -196,7 +196,7 @@ func (r *reconciler) serviceAccount(ctx context.Context, widget *Widget) error {
 	return r.cached.Apply(ctx, wanted, client.FieldOwner(managerName), client.ForceOwnership)
 }
 
-// status counts by the index of the cache, asks the server the same, and writes what it has found.
+// status counts Widgets with the cache's index, sends the same query to the server, and writes the result.
 func (r *reconciler) status(ctx context.Context, widget *Widget) error {
 	wanted := client.MatchingFields{"spec.color": widget.Spec.Color}
 	var cached, direct WidgetList
@@ -228,7 +228,7 @@ func (r *reconciler) status(ctx context.Context, widget *Widget) error {
 	return nil
 }
 
-// release lets a Widget go.
+// release removes the finalizer from a Widget.
 func (r *reconciler) release(ctx context.Context, widget *Widget) error {
 	before := widget.DeepCopy()
 	if !controllerutil.RemoveFinalizer(widget, finalizer) {
@@ -243,7 +243,7 @@ func (r *reconciler) release(ctx context.Context, widget *Widget) error {
 	return nil
 }
 
-// alike are the other Widgets of the same colour.
+// alike returns requests for the Widgets of the same color.
 func (r *reconciler) alike(ctx context.Context, object client.Object) []reconcile.Request {
 	var found WidgetList
 	color := client.MatchingFields{"spec.color": object.(*Widget).Spec.Color}

@@ -8,20 +8,20 @@ import (
 	"sync"
 )
 
-// questions are what a test asks on standard input, by their first word.
+// questions holds the handlers for a test's queries on standard input, keyed by the first word.
 var questions = struct {
 	sync.Mutex
 	known map[string]func(argument string) line
 }{known: map[string]func(string) line{}}
 
-// onQuestion answers lines that begin with this word.
+// onQuestion registers a handler for lines that begin with this word.
 func onQuestion(word string, answer func(argument string) line) {
 	questions.Lock()
 	defer questions.Unlock()
 	questions.known[word] = answer
 }
 
-// answer answers questions until there are no more, and then ends the program.
+// answer handles queries until standard input closes, and then ends the program.
 func answer(end context.CancelFunc) {
 	defer end()
 	lines := bufio.NewScanner(os.Stdin)

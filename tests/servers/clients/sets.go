@@ -25,18 +25,18 @@ import (
 
 const (
 	setManager = "set-manager"
-	// parallel is how many objects of a set are applied at one time.
+	// parallel is the number of objects of a set that are applied concurrently.
 	parallel = 32
 )
 
-// keepSets keeps sets of ConfigMaps as an operator does: a ConfigMap with the label `app: set-owner` has in `data.set`
-// which others there should be. They are its own, and watched; one that differs is applied.
+// keepSets reconciles sets of ConfigMaps as an operator does. A ConfigMap with the label `app: set-owner` lists the
+// desired ConfigMaps in `data.set`, and owns them. The controller watches them, and applies any that differ.
 func keepSets(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
 		return err
 	}
-	// It is measured what it costs, not how long it is made to wait.
+	// Disables client-side rate limiting, so that the measurement shows the cost and not the throttling.
 	config.QPS = -1
 	scheme := runtime.NewScheme()
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
@@ -68,7 +68,7 @@ type sets struct {
 	client client.Client
 }
 
-// Reconcile brings the objects of one owner to what it wants.
+// Reconcile brings the objects of one owner to their desired state.
 func (s *sets) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	var owner corev1.ConfigMap
 	if err := s.client.Get(ctx, request.NamespacedName, &owner); err != nil {

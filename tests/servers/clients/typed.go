@@ -31,7 +31,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// useTyped does each thing once with clients that take nothing but protobuf.
+// useTyped performs each operation once, with clients that accept only protobuf.
 func useTyped(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
@@ -79,7 +79,7 @@ func useTyped(ctx context.Context) error {
 	return nil
 }
 
-// shown is an object without what differs from server to server.
+// shown returns the object without the fields that differ between servers.
 func shown[T metav1.Object](object T) T {
 	object.SetUID("")
 	object.SetResourceVersion("")
@@ -203,7 +203,7 @@ func useDefinition(ctx context.Context, client apiextensions.Interface) error {
 	return nil
 }
 
-// definitionSchema has each form that a part of a schema can have.
+// definitionSchema covers every form that a part of a schema can take.
 func definitionSchema() *apiextensionsv1.CustomResourceValidation {
 	text := apiextensionsv1.JSONSchemaProps{Type: "string"}
 	return &apiextensionsv1.CustomResourceValidation{OpenAPIV3Schema: &apiextensionsv1.JSONSchemaProps{
@@ -237,7 +237,7 @@ func useMetadata(ctx context.Context, client metadata.Interface) error {
 	return nil
 }
 
-// watchAllKinds keeps the metadata of all objects of all kinds, as consoles do, and says of which kinds it cannot.
+// watchAllKinds caches the metadata of all objects of all kinds, as consoles do, and reports the kinds that fail to sync.
 func watchAllKinds(ctx context.Context, client discovery.DiscoveryInterface, names metadata.Interface) error {
 	lists, err := client.ServerPreferredResources()
 	if err != nil {
@@ -304,7 +304,7 @@ func useSchemas(ctx context.Context, client discovery.DiscoveryInterface) error 
 	return nil
 }
 
-// rewriteYAML brings the YAML inside a document into one form, since the same value can be written in several.
+// rewriteYAML normalizes the YAML inside a document, because the same value can be written in several ways.
 func rewriteYAML(message protoreflect.Message) (err error) {
 	if value, ok := message.Interface().(*openapi_v2.Any); ok {
 		var content any

@@ -6,10 +6,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// widgets are the custom kind of these tests; widget.yaml defines it.
+// widgets is the API group and version of the custom kind in these tests. widget.yaml defines the kind.
 var widgets = schema.GroupVersion{Group: "clients.configurator.dev", Version: "v1"}
 
-// Widget wants a ConfigMap of its colour.
+// Widget requests a ConfigMap with its color.
 type Widget struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -17,17 +17,17 @@ type Widget struct {
 	Status            WidgetStatus `json:"status,omitempty"`
 }
 
-// WidgetSpec is what a person wants.
+// WidgetSpec is the desired state of a Widget.
 type WidgetSpec struct {
 	Color string `json:"color"`
 	// Size has a default in the definition.
 	Size int32 `json:"size,omitempty"`
 }
 
-// WidgetStatus is what the manager says.
+// WidgetStatus is the state that the manager reports.
 type WidgetStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Alike is how many Widgets have this colour.
+	// Alike is the number of Widgets with this color.
 	Alike      int32              `json:"alike,omitempty"`
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
@@ -39,7 +39,7 @@ type WidgetList struct {
 	Items           []Widget `json:"items"`
 }
 
-// DeepCopy is what code generators write.
+// DeepCopy replaces the method that a code generator would write.
 func (w *Widget) DeepCopy() *Widget {
 	copied := *w
 	copied.ObjectMeta = *w.ObjectMeta.DeepCopy()
@@ -47,10 +47,10 @@ func (w *Widget) DeepCopy() *Widget {
 	return &copied
 }
 
-// DeepCopyObject makes it an object of Kubernetes' libraries.
+// DeepCopyObject implements runtime.Object.
 func (w *Widget) DeepCopyObject() runtime.Object { return w.DeepCopy() }
 
-// DeepCopyObject makes it an object of Kubernetes' libraries.
+// DeepCopyObject implements runtime.Object.
 func (l *WidgetList) DeepCopyObject() runtime.Object {
 	copied := *l
 	copied.ListMeta = *l.ListMeta.DeepCopy()

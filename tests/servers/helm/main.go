@@ -1,4 +1,4 @@
-// Helm, of the packages that its own program is made of: for the tests of the chart in deploy/helm.
+// Helm, built from the same packages as the official program. It tests the chart in deploy/helm.
 package main
 
 import (

@@ -1,8 +1,8 @@
-// A registry of OCI artifacts for tests: that of the CNCF project Distribution, with TLS, and a login where there is one.
+// An OCI registry for tests. It runs the CNCF project Distribution, with TLS and optional authentication.
 //
 // Usage: registry -data DIR -cert FILE -key FILE [-listen 127.0.0.1:0] [-user NAME -password PASSWORD]
 //
-// It says where it listens in one line on standard output. With a user, anonymous requests are refused. It ends when standard input does. Data
+// It prints its address as one line on standard output. With a user, it refuses anonymous requests. It exits when standard input closes. Data
 // outlives the process.
 package main
 

@@ -19,8 +19,8 @@ const (
 	queue = "steps"
 )
 
-// walk is the workflow. Each of its activities is an ordinary one: scheduled, started and completed in the history of
-// the workflow on the server.
+// walk is the workflow. It uses regular activities, so the server records in the workflow history when each one is
+// scheduled, started and completed.
 func walk(ctx workflow.Context) error {
 	ctx = workflow.WithActivityOptions(ctx, workflow.ActivityOptions{StartToCloseTimeout: 10 * time.Second})
 	for range steps {
@@ -31,12 +31,12 @@ func walk(ctx workflow.Context) error {
 	return nil
 }
 
-// step is the activity, which costs nothing but what its durability does.
+// step is the activity. It does nothing, so its only cost is durability.
 func step(context.Context) error {
 	return nil
 }
 
-// bench is who carries workflows out, and who asks for them.
+// bench holds the worker that executes workflows and the client that starts them.
 type bench struct {
 	client client.Client
 	worker worker.Worker
@@ -54,10 +54,10 @@ func startBench(ctx context.Context, address string) (*bench, error) {
 	}
 	scaled := worker.NewPollerBehaviorAutoscaling(worker.PollerBehaviorAutoscalingOptions{})
 	worker := worker.New(connection, queue, worker.Options{
-		// As many pollers as there is work for: with the default of two of each kind a step takes some 10 % more processor
-		// time. With eager activities, the default, the server hands an activity to the worker in its answer to the task
-		// that asked for it; without them a step takes some 20 % more. As many as a thousand are carried out at once, and as
-		// many as ten thousand workflows are kept in memory, by default.
+		// Scales the pollers with the load. With the default of two of each kind, a step takes about 10 % more CPU time.
+		// Eager activities are on by default: the server returns an activity to the worker in its response to the task that
+		// requested it. Without them, a step takes about 20 % more. By default, the worker executes up to 1,000 activities at
+		// once, and keeps up to 10,000 workflows in memory.
 		WorkflowTaskPollerBehavior: scaled,
 		ActivityTaskPollerBehavior: scaled,
 	})
@@ -75,7 +75,7 @@ func (b *bench) stop() {
 	b.client.Close()
 }
 
-// run returns when as many workflows are completed, or one is not.
+// run returns when count workflows have completed, or when one fails.
 func (b *bench) run(ctx context.Context, count, parallel int) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallel)
@@ -89,7 +89,7 @@ func (b *bench) run(ctx context.Context, count, parallel int) error {
 }
 
 func (b *bench) one(ctx context.Context) error {
-	// The worker is in the same process, so the answer to the start may bring the first task along.
+	// The worker is in the same process, so the response to the start request can include the first task.
 	options := client.StartWorkflowOptions{TaskQueue: queue, EnableEagerStart: true}
 	run, err := b.client.ExecuteWorkflow(ctx, options, walk)
 	if err != nil {

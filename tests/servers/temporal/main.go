@@ -1,10 +1,10 @@
-// The other side of a benchmark of durable workflows: a Temporal server, a worker, and a client that counts steps.
+// The baseline for the durable workflow benchmark: a Temporal server, a worker, and a client that counts steps.
 //
 // Usage: temporal [-workflows N] [-parallel P] [-warmup W]
 //
-// A workflow is ten activities that do nothing, one after another; an activity is a step. One line of JSON on standard
-// output says how many there were and what they took: wall time, and processor time of all three together, as they are
-// one process. What the libraries log goes to standard error, and only where it is an error.
+// A workflow runs ten no-op activities in sequence. Each activity is a step. The program prints one line of JSON with the
+// number of steps, the wall time and the CPU time. The CPU time covers all three parts, because they share one process.
+// The libraries log only errors, to standard error.
 package main
 
 import (
@@ -29,7 +29,7 @@ var (
 	warmup    = flag.Int("warmup", 20, "how many workflows come before those, and do not count")
 )
 
-// figures are of the measured part: from the start of the first workflow until the last is known to be completed.
+// figures describes the measured interval, from the start of the first workflow until the last is known to be complete.
 type figures struct {
 	Steps      int     `json:"steps"`
 	Seconds    float64 `json:"seconds"`
@@ -43,12 +43,12 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: temporal [-workflows N] [-parallel P] [-warmup W], with N and P of at least 1")
 		os.Exit(2)
 	}
-	// A signal ends the waiting, so that what is deferred is done; a second one changes nothing.
+	// A signal ends the wait, so that deferred cleanup runs. A second signal has no effect.
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer cancel()
-	// Whoever reads the log may be gone before that, and what is deferred is to be done all the same.
+	// The reader of the log may exit first. Deferred cleanup must still run.
 	signal.Ignore(syscall.SIGPIPE)
-	// Memory is there, and with a heap of five times what is in use, instead of twice, a step takes some 5 % less processor
+	// Trades memory for CPU time. With a heap of five times the live data instead of twice, a step takes about 5 % less CPU
 	// time.
 	debug.SetGCPercent(400)
 	result, err := run(ctx)
@@ -59,11 +59,11 @@ func main() {
 		fmt.Fprintln(os.Stderr, "temporal:", err)
 		os.Exit(1)
 	}
-	// Numbers and a string have a JSON form.
+	// Numbers and a string always encode as JSON.
 	_ = json.NewEncoder(os.Stdout).Encode(result)
 }
 
-// run starts everything, measures, stops everything and leaves nothing behind.
+// run starts the server and the worker, measures, stops them and removes their files.
 func run(ctx context.Context) (result figures, err error) {
 	dir, err := os.MkdirTemp("", "temporal-")
 	if err != nil {
@@ -83,7 +83,7 @@ func run(ctx context.Context) (result figures, err error) {
 	return measure(ctx, bench)
 }
 
-// measure runs the workflows that do not count, then those that do.
+// measure runs the warm-up workflows, then the measured ones.
 func measure(ctx context.Context, bench *bench) (figures, error) {
 	if err := bench.run(ctx, *warmup, *parallel); err != nil {
 		return figures{}, fmt.Errorf("while warming up: %w", err)
@@ -96,10 +96,10 @@ func measure(ctx context.Context, bench *bench) (figures, error) {
 	return figures{Steps: *workflows * steps, Seconds: seconds, CPUSeconds: cpu, Server: headers.ServerVersion}, nil
 }
 
-// processorTime is what this process has used until now, in user and in system mode.
+// processorTime returns the user and system CPU time that this process has used so far.
 func processorTime() time.Duration {
 	var usage syscall.Rusage
-	// It fails for nothing but a wrong argument.
+	// Getrusage fails only for an invalid argument.
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -19,13 +19,13 @@ import (
 const (
 	host      = "127.0.0.1"
 	namespace = "default"
-	// What `temporal server start-dev` calls its cluster and its database.
+	// The names that `temporal server start-dev` gives its cluster and its database.
 	clusterName = "active"
 	storeName   = "sqlite-default"
 )
 
-// startServer starts what `temporal server start-dev --headless --db-filename FILE` does, in this process, and returns
-// the address of its frontend.
+// startServer runs the equivalent of `temporal server start-dev --headless --db-filename FILE` in this process. It returns
+// the address of the frontend.
 func startServer(file string) (temporal.Server, string, error) {
 	database, err := newDatabase(file)
 	if err != nil {
@@ -49,19 +49,19 @@ func startServer(file string) (temporal.Server, string, error) {
 	return server, settings.PublicClient.HostPort, nil
 }
 
-// newDatabase makes the file with everything in it that the server expects to find.
+// newDatabase creates the database file, with the schema and the namespace that the server expects.
 func newDatabase(file string) (*config.SQL, error) {
 	database := &config.SQL{
 		PluginName:   sqlite.PluginName,
 		DatabaseName: file,
 		ConnectAttributes: map[string]string{
 			"mode": "rwc",
-			// What is committed is on the disk, as without these two, but for one sync instead of several. Temporal's own
-			// configuration files for SQLite have both; the command leaves it to --sqlite-pragma.
+			// With these two settings, commits are still durable, but take one sync instead of several. Temporal's own SQLite
+			// configuration files set both. `start-dev` leaves them to --sqlite-pragma.
 			"journal_mode": "wal",
 			"synchronous":  "2",
 		},
-		// One connection, which is the default: with several, transactions fail because the database is locked.
+		// Uses the default of one connection. With several, transactions fail because the database is locked.
 	}
 	if err := schema.SetupSchema(database); err != nil {
 		return nil, err
@@ -73,14 +73,14 @@ func newDatabase(file string) (*config.SQL, error) {
 	return database, schema.CreateNamespaces(database, home)
 }
 
-// configuration is that of the command, without what costs processor time and is of no use here: metrics, the HTTP API,
-// the user interface, and authorization that allows everything, which is what there is without any as well.
+// configuration returns the configuration of `start-dev`, without the unneeded parts that cost CPU time: metrics, the HTTP
+// API, the user interface, and the allow-all authorizer. A server without an authorizer also allows everything.
 func configuration(database *config.SQL) (*config.Config, map[primitives.ServiceName]static.Hosts) {
 	services := map[string]config.Service{}
 	addresses := map[primitives.ServiceName]string{}
 	hosts := map[primitives.ServiceName]static.Hosts{}
 	for _, name := range temporal.DefaultServices {
-		// No other program is given this port for a minute, so that there is time to listen on it.
+		// The port stays reserved for a minute, which leaves time to listen on it.
 		port := freeport.MustGetFreePort()
 		service := primitives.ServiceName(name)
 		services[name] = config.Service{RPC: config.RPC{BindOnIP: host, GRPCPort: port}}
@@ -94,7 +94,7 @@ func configuration(database *config.SQL) (*config.Config, map[primitives.Service
 		Persistence: config.Persistence{
 			DefaultStore:    storeName,
 			VisibilityStore: storeName,
-			// More shards take more processor time here, as there is one database and one host.
+			// More shards would take more CPU time here, because there is one database and one host.
 			NumHistoryShards: 1,
 			DataStores:       map[string]config.DataStore{storeName: {SQL: database}},
 		},
@@ -119,15 +119,15 @@ func configuration(database *config.SQL) (*config.Config, map[primitives.Service
 	return settings, hosts
 }
 
-// tuning is what the command sets, and what serves this benchmark.
+// tuning holds the dynamic settings of `start-dev`, and those that help this benchmark.
 var tuning = dynamicconfig.StaticClient{
 	dynamicconfig.HistoryCacheHostLevelMaxSize.Key():                 8096,
 	dynamicconfig.FrontendMaxNamespaceVisibilityRPSPerInstance.Key(): 100,
 	dynamicconfig.FrontendPersistenceMaxQPS.Key():                    10000,
 	dynamicconfig.HistoryPersistenceMaxQPS.Key():                     45000,
-	// One partition of a task queue instead of four: with one host, tasks would only be forwarded between them.
+	// Uses one task queue partition instead of four. With one host, partitions would only forward tasks to each other.
 	dynamicconfig.MatchingNumTaskqueueReadPartitions.Key():  1,
 	dynamicconfig.MatchingNumTaskqueueWritePartitions.Key(): 1,
-	// Of what the command sets, immediate search attributes and endpoints are missing. No one here asks for either, and
-	// without them they are read from the cache.
+	// Omits the `start-dev` settings that make search attributes and endpoints visible immediately. The benchmark uses
+	// neither, and without these settings the server reads them from the cache.
 }

@@ -8,24 +8,24 @@
 
 /* --- Texts --- */
 
-/* Returns the SDK's text. A U+0000 becomes the two bytes with which the SDK writes it. */
+/* Converts a string to the SDK's form. U+0000 becomes the SDK's two-byte encoding of it. */
 const char *cfgr_text_in(configurator_string_t text);
 
-/* Returns the text of a document, which has no U+0000. */
+/* Returns the text of a document, which never contains U+0000. */
 static inline const char *cfgr_document_in(configurator_string_t text) {
     return text.len == 0 ? "" : (const char *)text.ptr;
 }
 
-/* Returns the contract's text. NULL becomes an empty one. */
+/* Converts a string to the contract's form. NULL becomes an empty string. */
 configurator_string_t cfgr_text_out(const char *text);
 
-/* Converts an option of a text. None becomes NULL. */
+/* Converts an optional string. None becomes NULL. */
 #define TEXT_IN(option) ((option).is_some ? cfgr_text_in((option).val) : NULL)
 
-/* Converts an option of a document. None becomes NULL. */
+/* Converts an optional document. None becomes NULL. */
 #define DOCUMENT_IN(option) ((option).is_some ? cfgr_document_in((option).val) : NULL)
 
-/* Converts a text or a document to an option. NULL becomes none. */
+/* Converts a string or a document to an option. NULL becomes none. */
 #define TEXT_OUT(option, text)                          \
     do {                                                \
         const char *option_text_ = (text);              \
@@ -35,7 +35,7 @@ configurator_string_t cfgr_text_out(const char *text);
         }                                               \
     } while (0)
 
-/* Converts an option of a number. None becomes 0. */
+/* Converts an optional number. None becomes 0. */
 #define NUMBER_IN(option) ((option).is_some ? (option).val : 0)
 
 /* Converts a number to an option. 0 becomes none. */
@@ -45,7 +45,7 @@ configurator_string_t cfgr_text_out(const char *text);
         (option).val = (number);          \
     } while (0)
 
-/* Converts an option of an enum to the SDK's, where 0 means unset. In the contract the values begin with 0. */
+/* Converts an optional enum to the SDK's enum, where 0 means unset. The contract's values start at 0. */
 #define ENUM_IN(option) ((option).is_some ? (option).val + 1 : 0)
 
 /* Converts an enum of the SDK to an option. 0 means unset. */
@@ -67,7 +67,7 @@ void cfgr_transaction_out(const cfgr_transaction *from, configurator_handler_req
 
 cfgr_headers cfgr_headers_in(configurator_list_tuple2_string_string_t list);
 
-/* Each interface has option types of its own, so these convert what is inside; the macros convert the options. */
+/* Each interface has its own option types. These functions convert the contents, and the macros convert the options. */
 cfgr_readiness cfgr_readiness_in(const configurator_handler_requests_readiness_t *from);
 configurator_handler_requests_readiness_t cfgr_readiness_out(cfgr_readiness from);
 configurator_handler_types_object_ref_t cfgr_ref_out(cfgr_object_ref from);

@@ -1,7 +1,7 @@
 /* Operations of the config store. */
 #include "component.h"
 
-/* The contract has its verbs in another order. */
+/* The contract lists its verbs in a different order. */
 static const uint8_t entry_verbs[] = {
     [CFGR_CONFIG_GET] = CONFIGURATOR_HANDLER_REQUESTS_CONFIG_VERB_GET,
     [CFGR_CONFIG_CREATE] = CONFIGURATOR_HANDLER_REQUESTS_CONFIG_VERB_CREATE,
