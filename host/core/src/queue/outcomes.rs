@@ -272,7 +272,8 @@ impl<R> Queue<R> {
                 is_ahead
             });
             if is_ahead {
-                self.timer(now.after(OWN_WRITE_TIMEOUT), Timer::OwnWrite(key.clone()));
+                let timer = Timer::OwnWrite(key.clone(), *version);
+                self.timer(now.after(OWN_WRITE_TIMEOUT), timer);
             }
         }
         if outcome.has_written {

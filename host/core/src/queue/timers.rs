@@ -16,7 +16,8 @@ pub(super) enum Timer {
     Delay(ObjectRef),
     Resync(ObjectRef),
     Requeue(ObjectRef),
-    OwnWrite(ObjectRef),
+    /// Ends the wait for the watch to deliver this resource version.
+    OwnWrite(ObjectRef, u64),
     Overdue(ObjectRef),
     Paused(Ticket),
     Close(Lane),
@@ -77,9 +78,9 @@ impl<R> Queue<R> {
                 }
             }
             Timer::Requeue(key) => self.requeue(&key, now),
-            Timer::OwnWrite(key) => {
+            Timer::OwnWrite(key, version) => {
                 if let Some(live) = self.live_mut(&key) {
-                    live.awaited_version = None;
+                    live.awaited_version.take_if(|awaited| *awaited == version);
                 }
                 self.wake(&key, now);
             }
