@@ -1,0 +1,149 @@
+//! Tests of deleted objects and finalizers.
+
+use super::*;
+
+#[test]
+fn a_deletion_waits_for_the_run_and_has_phases_of_its_own() {
+    Harness::listed(configurator())
+        .observe("a", 1)
+        .gone("a")
+        .check(expect![[r#"
+            start Phases a:Added after 0 failures
+        "#]])
+        .succeed("a")
+        .succeed("a")
+        .check(expect![[r#"
+            start Deletion a:Deleted after 0 failures
+            forget a-uid
+        "#]]);
+}
+
+#[test]
+fn a_new_uid_under_an_old_name_is_a_deletion_then_an_addition() {
+    Harness::listed(configurator())
+        .observe("a", 1)
+        .succeed("a")
+        .observe_with_uid("a", "other", 1)
+        .succeed("a")
+        .check(expect![[r#"
+            start Phases a:Added after 0 failures
+            start Deletion a:Deleted after 0 failures
+            forget a-uid
+            start Phases a:Added after 0 failures
+        "#]]);
+}
+
+#[test]
+fn a_recorded_object_missing_from_the_listing_counts_as_deleted() {
+    let mut harness = Harness::new(configurator());
+    harness.queue.list("");
+    harness.observe("a", 1);
+    let recorded = vec![
+        (key("a"), "a-uid".to_owned()),
+        (key("b"), "b-uid".to_owned()),
+    ];
+    let actions = harness.queue.listed("", recorded, true, harness.now);
+    harness.record(actions).check(expect![[r#"
+        start Phases a:Added after 0 failures
+        start Deletion b:Deleted after 0 failures
+    "#]]);
+    harness.succeed("b").succeed("a").check(expect![[r#"
+        forget b-uid
+        bootstrapped, 0 failed
+    "#]]);
+}
+
+#[test]
+fn a_relist_detects_missed_deletions() {
+    let mut harness = Harness::listed(configurator());
+    harness
+        .observe("a", 1)
+        .observe("b", 1)
+        .succeed("a")
+        .succeed("b");
+    harness.queue.list("");
+    harness.observe("a", 1);
+    harness.text.clear();
+    let actions = harness.queue.listed("", Vec::new(), true, harness.now);
+    harness.record(actions).check(expect![[r#"
+        start Deletion b:Deleted after 0 failures
+    "#]]);
+}
+
+#[test]
+fn without_deletion_phases_a_deletion_is_forgotten_at_once() {
+    let mut plain = configurator();
+    plain.deletion.phases.clear();
+    Harness::listed(plain)
+        .observe("a", 1)
+        .succeed("a")
+        .gone("a")
+        .check(expect![[r#"
+        start Phases a:Added after 0 failures
+        forget a-uid
+    "#]]);
+}
+
+#[test]
+fn a_deletion_runs_the_phases_if_deleted_is_a_watched_event() {
+    let mut plain = configurator();
+    plain.deletion.phases.clear();
+    plain.watch.events.push(WatchEvent::Deleted);
+    Harness::listed(plain)
+        .observe("a", 1)
+        .succeed("a")
+        .gone("a")
+        .succeed("a")
+        .check(expect![[r#"
+        start Phases a:Added after 0 failures
+        start Phases a:Deleted after 0 failures
+        forget a-uid
+    "#]]);
+}
+
+#[test]
+fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
+    let mut with_finalizer = configurator();
+    with_finalizer.deletion.detection = DeletionDetection::Finalizer;
+    with_finalizer.suspend = true;
+    let deleting = |harness: &mut Harness| {
+        let observed = Observed {
+            key: key("a"),
+            uid: "a-uid".into(),
+            version: Some(2),
+            content: content(2),
+            object: Document::empty_object(),
+            deleting_since: Some(harness.now),
+            appeared: None,
+        };
+        let actions = harness.queue.observe(observed, harness.now);
+        harness.record(actions);
+    };
+    let mut harness = Harness::listed(with_finalizer.clone());
+    deleting(harness.observe("a", 1));
+    harness.succeed("a").gone("a").check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+        forget a-uid
+        forget a-uid
+    "#]]);
+    let mut harness = Harness::listed(with_finalizer.clone());
+    deleting(harness.observe("a", 1));
+    harness
+        .end("a", restart(1))
+        .wait(600_000)
+        .check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+        release a-uid
+    "#]]);
+    // With sets, the object waits for its members, however long they take.
+    with_finalizer.sets = Some(Box::new(set_options()));
+    let mut harness = Harness::listed(with_finalizer);
+    deleting(harness.observe("a", 1));
+    harness
+        .end("a", restart(1))
+        .wait(600_000)
+        .check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+        start Deletion a:Deleted after 1 failures
+    "#]]);
+}
