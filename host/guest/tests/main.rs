@@ -16,4 +16,6 @@ mod fixture;
 mod hostile;
 mod load;
 mod memory;
+mod output_fields;
+mod plan_fields;
 mod wasi;

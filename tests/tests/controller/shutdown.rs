@@ -1,0 +1,59 @@
+//! Active runs of a host that stops.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use configurator_tests::gate::{Gate, GateMode};
+use configurator_tests::world::{StoreLocation, World};
+use serde_json::json;
+
+use crate::fixture::{object, put, scripted};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result<()> {
+    let gate = Gate::new(GateMode::Held);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder.decorate_sinks(move |sinks| host_gate.wrap_configstore(sinks))
+    })
+    .await?;
+    let mut configurator = scripted("slow", json!({"requests": [put("made", "made-{name}")]}));
+    configurator["spec"]["concurrency"] = json!(1);
+    world.apply(&configurator).await?;
+    world.apply(&object("a")).await?;
+    gate.arrivals(1).await;
+    world.apply(&object("b")).await?;
+    let config = world.config.clone();
+    world.begin_stop().await;
+    gate.set(GateMode::Open);
+    world.stop().await?;
+    let keys = config.scan("basic/").await?;
+    assert_eq!(
+        keys.len(),
+        1,
+        "the first run ended, the second never started: {keys:?}"
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn active_runs_are_dropped_after_the_grace_period() -> Result<()> {
+    let gate = Gate::new(GateMode::Held);
+    let host_gate = gate.clone();
+    let world = World::start_at(&StoreLocation::default(), |builder| {
+        builder
+            .grace(Duration::from_millis(200))
+            .decorate_sinks(move |sinks| host_gate.wrap_configstore(sinks))
+    })
+    .await?;
+    world
+        .apply(&scripted(
+            "stuck",
+            json!({"requests": [put("made", "made-{name}")]}),
+        ))
+        .await?;
+    world.apply(&object("a")).await?;
+    gate.arrivals(1).await;
+    // The gate never opens, so only the second stage of the shutdown can end the run.
+    world.stop().await
+}
