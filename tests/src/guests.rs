@@ -20,6 +20,16 @@ pub fn folder() -> Result<PathBuf> {
     Ok(folder)
 }
 
+/// Returns the bytes of the module `scripted`, which sends the requests that its parameters specify.
+///
+/// # Panics
+/// Panics if the modules have not been built.
+#[must_use]
+#[allow(clippy::unwrap_used, reason = "a panic fails the test")]
+pub fn scripted() -> Vec<u8> {
+    std::fs::read(folder().unwrap().join("scripted.wasm")).unwrap()
+}
+
 /// Returns an equivalent module with a different digest, by appending an unused section.
 #[must_use]
 pub fn variant(module: &[u8], number: u8) -> Vec<u8> {
@@ -53,7 +63,8 @@ pub fn workspace() -> PathBuf {
     let package =
         env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
     Path::new(&package)
-        .parent()
+        .ancestors()
+        .find(|folder| folder.join("Cargo.lock").is_file())
         .map(Path::to_path_buf)
         .unwrap_or_default()
 }

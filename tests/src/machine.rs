@@ -239,3 +239,24 @@ fn render_nodes(nodes: Option<&Value>, depth: usize, rendered: &mut String) {
         render_nodes(node.get("state"), depth + 1, rendered);
     }
 }
+
+/// Returns a step with this name that runs a script of the module `scripted`.
+#[must_use]
+pub fn step(name: &str, script: Value) -> Value {
+    json!({"name": name, "handler": "root", "parameters": {"script": script}})
+}
+
+/// Like [`step`], with one script per entry.
+#[must_use]
+pub fn steps(name: &str, scripts: Value) -> Value {
+    json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})
+}
+
+/// Returns a step that writes a plain key.
+#[must_use]
+pub fn put(name: &str, value: &str) -> Value {
+    step(
+        name,
+        json!({"requests": [{"name": "put", "put": {"key": name, "value": value}}]}),
+    )
+}

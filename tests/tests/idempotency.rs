@@ -103,7 +103,7 @@ async fn changed_parameters_take_effect_again() -> Result<()> {
 async fn another_module_takes_effect_again() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let options = endpoint.options()?;
-    let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
+    let module = guests::scripted();
     // A custom section gives the same program a different digest.
     let another = [&module[..], &[0, 2, 1, b'x']].concat();
     let module_source = FakeModuleSource::with(module);

@@ -166,7 +166,7 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
     let found = Recording::find(folder.path())?;
     assert_eq!(found.len(), 2);
     let guest = runtime();
-    let bytes = fs::read(guests::folder()?.join("scripted.wasm"))?;
+    let bytes = guests::scripted();
     let module = guest.load_blocking(&bytes, "scripted.wasm")?;
     for path in &found {
         let text = fs::read_to_string(path)?;

@@ -275,7 +275,7 @@ impl Month {
             secrets: Arc::new(EmbeddedSecretStore::from_store(stores[2].clone(), &key).await?),
         };
         let runs = Runs::default();
-        let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
+        let module = guests::scripted();
         precompile(&module)?;
         let module_source = FakeModuleSource::with(module.clone());
         let (host_clock, observer, modules) = (clock.clone(), runs.clone(), module_source.clone());

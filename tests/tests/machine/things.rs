@@ -10,6 +10,8 @@ use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
+pub use configurator_tests::machine::{put, step, steps};
+
 /// A host with the kind Thing.
 pub struct Things {
     pub world: World,
@@ -216,24 +218,6 @@ pub fn thing(name: &str, spec: Value) -> Value {
         "metadata": {"name": name, "namespace": "default"},
         "spec": spec,
     })
-}
-
-/// Returns a step with this name that runs a script.
-pub fn step(name: &str, script: Value) -> Value {
-    json!({"name": name, "handler": "root", "parameters": {"script": script}})
-}
-
-/// Like [`step`], with one script per entry.
-pub fn steps(name: &str, scripts: Value) -> Value {
-    json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})
-}
-
-/// Returns a step that writes a plain key.
-pub fn put(name: &str, value: &str) -> Value {
-    step(
-        name,
-        json!({"requests": [{"name": "put", "put": {"key": name, "value": value}}]}),
-    )
 }
 
 /// Starts a host with the kind Thing. A gate blocks the requests of handlers to its config store.

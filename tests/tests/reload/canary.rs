@@ -7,14 +7,14 @@ use configurator_core::canary::Fraction;
 use configurator_core::request::ObjectRef;
 use configurator_host::observer::Notice;
 use configurator_host::preview::{PreviewRequest, Subject};
-use configurator_tests::guests::{digest, variant};
+use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::{RecordedRun, RunRecorder};
 use configurator_tests::world::World;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::fixture::{Guest, handler};
-use crate::swap::{condition, config_map, configurator, event, scripted, status, world};
+use crate::swap::{condition, config_map, configurator, event, status, world};
 use configurator_tests::fake_module_source::FakeModuleSource;
 
 /// Enough objects that a canary of 50 % handles some of them, but not all.

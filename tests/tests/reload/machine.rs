@@ -11,31 +11,20 @@ use configurator_host::module_source::{
 use configurator_host::observer::Notice;
 use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Recorder, Recording, module_path};
 use configurator_tests::gate::{Gate, GateMode};
-use configurator_tests::guests::{digest, variant};
-use configurator_tests::machine::{Machine, definition};
+use configurator_tests::guests::{digest, scripted, variant};
+use configurator_tests::machine::{Machine, definition, put};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::swap::scripted;
 use configurator_tests::fake_module_source::FakeModuleSource;
-
-/// Returns a step of the phase Work.
-fn step(name: &str, script: Value) -> Value {
-    json!({"name": name, "handler": "root", "parameters": {"script": script}})
-}
 
 /// Returns a step that waits for the signal `go`.
 fn pause() -> Value {
     let scripts = json!([{"wait": {"signals": ["go"]}}, {}]);
     json!({"name": "pause", "handler": "root", "parameters": {"scripts": scripts}})
-}
-
-fn put(key: &str) -> Value {
-    let request = json!({"name": "put", "put": {"key": key, "value": "1"}});
-    step(key, json!({"requests": [request]}))
 }
 
 fn configurator(work: Value, upgrade: &str) -> Value {
@@ -51,7 +40,7 @@ fn configurator(work: Value, upgrade: &str) -> Value {
                 "requeueAfter": "10ms",
                 "phases": [
                     {"name": "Work", "onDone": "More", "serial": work},
-                    {"name": "More", "onDone": "Done", "serial": [put("more")]},
+                    {"name": "More", "onDone": "Done", "serial": [put("more", "1")]},
                     {"name": "Done", "terminal": true},
                 ],
             },
@@ -143,7 +132,7 @@ async fn an_entry_finishes_on_its_module_and_the_next_entry_uses_the_new_one() -
             .decorate_sinks(move |sinks| sink_gate.wrap_configstore(sinks))
     })
     .await?;
-    let work = json!([put("first"), put("second")]);
+    let work = json!([put("first", "1"), put("second", "1")]);
     let fixture = Fixture::start(world, &configurator(work, "NextEntry")).await?;
     gate.arrivals(1).await;
     module_source.put(Ok(two));
@@ -164,7 +153,7 @@ async fn a_pinned_phase_ends_on_the_module_that_it_started_with() -> Result<()> 
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, run_recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let world = crate::swap::world(&module_source, &run_recorder).await?;
-    let work = json!([pause(), put("after")]);
+    let work = json!([pause(), put("after", "1")]);
     let fixture = Fixture::start(world, &configurator(work, "Pinned")).await?;
     fixture.until_paused().await?;
     module_source.put(Ok(two));
@@ -186,7 +175,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     let good = variant(&scripted(), 1);
     let (module_source, run_recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let world = crate::swap::world(&module_source, &run_recorder).await?;
-    let mut configurator = configurator(json!([pause(), put("after")]), "Pinned");
+    let mut configurator = configurator(json!([pause(), put("after", "1")]), "Pinned");
     let canary = json!({"percent": 99, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     configurator["spec"]["module"]["rollout"] = json!({"canary": canary});
     configurator["spec"]["retry"] = json!({"initialDelay": "10ms", "maxDelay": "10ms"});
@@ -254,7 +243,7 @@ async fn restart_mid_phase(
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("scripted.wasm");
     std::fs::write(&file, &one)?;
-    let work = json!([pause(), put("after")]);
+    let work = json!([pause(), put("after", "1")]);
     let configurator = configurator(work, "Pinned");
     let world = host_in(&folder, run_recorder, has_copies).await?;
     let fixture = Fixture::start(world, &configurator).await?;

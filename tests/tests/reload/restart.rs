@@ -3,13 +3,13 @@
 use anyhow::Result;
 use configurator_host::observer::Notice;
 use configurator_tests::fake_module_source::FakeModuleSource;
-use configurator_tests::guests::{digest, variant};
+use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{Servers, StoreLocation, World};
 use serde_json::json;
 
 use crate::canary::{broken, with_canary};
-use crate::swap::{condition, config_map, event, scripted, status};
+use crate::swap::{condition, config_map, event, status};
 
 const OBJECTS: usize = 8;
 

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use configurator_host::observer::Notice;
-use configurator_tests::guests::{digest, variant};
+use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
 use serde_json::json;
 
 use crate::fixture::{Guest, handler};
-use crate::swap::{config_map, configurator, scripted, world};
+use crate::swap::{config_map, configurator, world};
 use configurator_tests::fake_module_source::FakeModuleSource;
 
 const RELOADS: usize = 1000;

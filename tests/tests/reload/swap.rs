@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
-use configurator_tests::guests::{self, digest, variant};
+use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DynamicObject};
@@ -16,10 +16,6 @@ use tokio::sync::watch;
 
 use crate::fixture::{Guest, handler};
 use configurator_tests::fake_module_source::FakeModuleSource;
-
-pub fn scripted() -> Vec<u8> {
-    std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
-}
 
 /// Returns a Configurator with two phases that each write a key.
 pub fn configurator() -> Value {

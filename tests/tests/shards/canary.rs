@@ -4,17 +4,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use configurator_host::resource::ConfiguratorStatus;
-use configurator_tests::guests::{self, digest, variant};
+use configurator_tests::guests::{digest, scripted, variant};
 use serde_json::json;
 
 use crate::fleet::Fleet;
 
 const OBJECTS: usize = 60;
-
-fn scripted(number: u8) -> Vec<u8> {
-    let module = std::fs::read(guests::folder().unwrap().join("scripted.wasm"));
-    variant(&module.unwrap(), number)
-}
 
 fn publish_module(folder: &Path, module: &[u8]) -> Result<()> {
     let temporary = folder.join("aside");
@@ -24,7 +19,7 @@ fn publish_module(folder: &Path, module: &[u8]) -> Result<()> {
 
 /// Starts two hosts that each have some of the objects.
 async fn fleet(folder: &Path, canary: serde_json::Value) -> Result<Fleet> {
-    publish_module(folder, &scripted(1))?;
+    publish_module(folder, &variant(&scripted(), 1))?;
     let mut fleet = Fleet::open(2).await?.with_modules(folder);
     fleet.join("a").await?;
     fleet.join("b").await?;
@@ -49,7 +44,7 @@ async fn a_canary_is_evaluated_on_the_combined_runs_of_all_hosts() -> Result<()>
     let folder = tempfile::tempdir()?;
     let canary = json!({"percent": 50, "duration": "10m", "minRuns": 1000});
     let fleet = fleet(folder.path(), canary).await?;
-    let two = scripted(2);
+    let two = variant(&scripted(), 2);
     publish_module(folder.path(), &two)?;
     fleet
         .until_status("the runs of both hosts are summed", |status| {
@@ -98,7 +93,7 @@ async fn a_faulty_canary_is_rolled_back_by_all_hosts() -> Result<()> {
             let is_rolled_back = |host: &configurator_host::resource::HostStatus| {
                 let rolled_back = host.rolled_back.as_ref();
                 let is_bad = rolled_back.is_some_and(|module| module.digest == digest(&bad));
-                is_bad && host.module_digest == Some(digest(&scripted(1)))
+                is_bad && host.module_digest == Some(digest(&variant(&scripted(), 1)))
             };
             status.hosts.len() == 2 && status.hosts.iter().all(is_rolled_back)
         })
