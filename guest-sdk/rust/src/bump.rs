@@ -175,7 +175,7 @@ mod global {
     unsafe impl GlobalAlloc for Global {
         #[inline]
         unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-            match self.bump().place(layout.size(), layout.align(), grow) {
+            match self.bump().allocate(layout.size(), layout.align(), grow) {
                 Some(address) => ptr::with_exposed_provenance_mut(address),
                 None => ptr::null_mut(),
             }

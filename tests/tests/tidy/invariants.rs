@@ -149,7 +149,32 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
             graph += "\n";
         }
     }
-    expect![[""]].assert_eq(&graph);
+    expect![[r#"
+        configurators/cluster: sdk
+        configurators/component: sdk
+        configurators/disruption-budget: sdk
+        configurators/integration-test: sdk
+        configurators/load-test: sdk
+        configurators/manifests: sdk
+        configurators/move-to-vpc: sdk
+        configurators/pod-config: sdk
+        configurators/shared-storage-cluster: sdk
+        configurators/workload-config: sdk
+        configurators/workloads: sdk
+        host: apiserver background core guest schema store
+        host/apiserver: background schema store
+        host/background:
+        host/build: wasmtime
+        host/cli: apiserver background build core etcd guest host schema simulator store vault
+        host/core:
+        host/etcd: core host
+        host/guest: background core wasmtime
+        host/schema:
+        host/simulator: apiserver core guest host store
+        host/store:
+        host/vault: core host
+    "#]]
+    .assert_eq(&graph);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::selector::Selector;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum State {
     Passed,
-    /// There is no data to evaluate.
+    /// The function found no data to evaluate.
     NoData,
     /// The function could not be evaluated.
     Unknown,
