@@ -1845,7 +1845,9 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them
+              message: >-
+                Pods, Nodes and Namespaces cannot own a set, because the host adds no
+                finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
           status:
             description: The state of a Configurator, as its hosts report it.
@@ -4164,7 +4166,9 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them
+              message: >-
+                Pods, Nodes and Namespaces cannot own a set, because the host adds no
+                finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
           status:
             description: The state of a Configurator, as its hosts report it.

@@ -3,7 +3,7 @@
 use std::fs;
 
 use anyhow::{Context as _, Result};
-use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
 use configurator_tests::registry::RegistryServer;
 use configurator_tests::{guests, tutorial};
@@ -22,7 +22,7 @@ async fn the_production_tutorial_works() -> Result<()> {
         client: info.client().await?,
     };
     let registry = RegistryServer::start().await?;
-    prepare_vault(info).await?;
+    prepare_vault(&cluster).await?;
     let mut node = Node::new(&cluster, "configurator")?;
     let setup = format!(
         "export KUBECONFIG={kubeconfig:?} PATH={kubectl:?}:{helm:?}:$PATH
@@ -59,13 +59,19 @@ async fn the_production_tutorial_works() -> Result<()> {
 }
 
 /// Sets up the Kubernetes login, with the policy from the documentation.
-async fn prepare_vault(info: &ConnectionInfo) -> Result<()> {
+async fn prepare_vault(cluster: &Cluster) -> Result<()> {
+    let info = &cluster.info;
+    cluster.kubectl("create serviceaccount vault --namespace default", "");
+    cluster.kubectl(
+        "create clusterrolebinding vault --clusterrole system:auth-delegator --serviceaccount default:vault",
+        "",
+    );
     let page = fs::read_to_string(file("docs/vault.md"))?;
     let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
     let config = json!({
         "kubernetes_host": info.kubernetes.url,
         "kubernetes_ca_cert": fs::read_to_string(&info.ca)?,
-        "token_reviewer_jwt": info.kubernetes.token,
+        "token_reviewer_jwt": cluster.token("default", "vault"),
         "disable_local_ca_jwt": true,
     });
     let role = json!({

@@ -47,6 +47,12 @@ fn a_failure_is_found_replayed_and_fixed() -> Result<()> {
     sandbox.write("web.yaml", DEPLOYMENT)?;
     let arguments = "-f shop.yaml -f web.yaml -f configurator.yaml --record runs";
     let cluster = Cluster::start_in(sandbox, arguments)?;
-    expect![[""]].assert_eq(&shell::run(cluster.sandbox.folder(), SCRIPT)?);
+    expect![[r#"
+        shop/web  ResourceGeneric           1         phase "root": the handler returned an error: the object has no namespace, name, uid or spec.selector: watch Deployments with the field .spec.selector
+        ✓ 1 runs with 1 calls, 0 of them with a difference
+        configurator.configurator.dev/disruption-budget serverside-applied
+        poddisruptionbudget.policy/web
+        (0 failed, 0 delayed)
+    "#]].assert_eq(&shell::run(cluster.sandbox.folder(), SCRIPT)?);
     Ok(())
 }

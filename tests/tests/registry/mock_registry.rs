@@ -203,7 +203,7 @@ async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
             true => ok(&variant(2)),
             false => ok(&manifest(&variant(1), variant(1).len())),
         },
-        "the registry answers",
+        "the registry returned content that does not match the manifest",
     )
     .await?;
     // The host does not store more bytes than were announced.

@@ -95,13 +95,13 @@ fn a_node_can_be_skipped() {
     check(
         &mut harness,
         expect![[r#"
-        abandon Work/b
-        persist
-        CommandDone { uid: "c1" }
-        StepEnded { path: "Work/b", error: None, took: 0ns }
-        StepStarted { path: "Work/c" }
-        enter Work/c 1/1 Entered
-    "#]],
+            abandon Work/b
+            persist
+            CommandDone { uid: "c1" }
+            StepEnded { path: "Work/b", error: None, elapsed: 0ns }
+            StepStarted { path: "Work/c" }
+            enter Work/c 1/1 Entered
+        "#]],
     );
     assert_eq!(
         harness.node("Work/b").skipped.unwrap(),
@@ -113,13 +113,13 @@ fn a_node_can_be_skipped() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandRefused { uid: "d0", why: "\"Work/a\" is done" }
-        persist
-        CommandRefused { uid: "d1", why: "there is no node \"Work/nothing\"" }
-        persist
-        CommandRefused { uid: "d2", why: "\"Elsewhere/a\" is not in the current phase or in an interrupted phase" }
-    "#]],
+            persist
+            CommandRefused { uid: "d0", reason: "\"Work/a\" is done" }
+            persist
+            CommandRefused { uid: "d1", reason: "there is no node \"Work/nothing\"" }
+            persist
+            CommandRefused { uid: "d2", reason: "\"Elsewhere/a\" is not in the current phase or in an interrupted phase" }
+        "#]],
     );
     harness.fail_permanently("Work/c");
     harness.command("c2", skip("Work/c"));
@@ -206,11 +206,11 @@ fn a_refused_command_cancels_nothing() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandRefused { uid: "c1", why: "requests that may be sent only once are in flight" }
-        persist
-        CommandRefused { uid: "c2", why: "requests that may be sent only once are in flight" }
-    "#]],
+            persist
+            CommandRefused { uid: "c1", reason: "requests that may be sent only once are in flight" }
+            persist
+            CommandRefused { uid: "c2", reason: "requests that may be sent only once are in flight" }
+        "#]],
     );
 }
 
@@ -227,13 +227,13 @@ fn commands_that_do_not_fit_the_state_are_refused() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandRefused { uid: "c1", why: "the phase \"Work\" is in progress" }
-        persist
-        StepEnded { path: "Work", error: Some("oh no"), took: 0ns }
-        persist
-        CommandRefused { uid: "c2", why: "nothing is in progress" }
-    "#]],
+            persist
+            CommandRefused { uid: "c1", reason: "the phase \"Work\" is in progress" }
+            persist
+            StepEnded { path: "Work", error: Some("oh no"), elapsed: 0ns }
+            persist
+            CommandRefused { uid: "c2", reason: "nothing is in progress" }
+        "#]],
     );
     // No phase follows, so the object stays in this one until a person resumes it.
     harness.command("c3", Verb::Resume(None));
@@ -242,14 +242,14 @@ fn commands_that_do_not_fit_the_state_are_refused() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandDone { uid: "c3" }
-        PhaseEntered { from: "Work", to: "Work" }
-        enter Work 1/1 Retry
-        persist
-        StepEnded { path: "Work", error: None, took: 0ns }
-        persist
-        CommandRefused { uid: "c4", why: "no phase was interrupted" }
-    "#]],
+            persist
+            CommandDone { uid: "c3" }
+            PhaseEntered { from: "Work", to: "Work" }
+            enter Work 1/1 Retry
+            persist
+            StepEnded { path: "Work", error: None, elapsed: 0ns }
+            persist
+            CommandRefused { uid: "c4", reason: "no phase was interrupted" }
+        "#]],
     );
 }

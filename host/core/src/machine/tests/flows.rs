@@ -51,23 +51,23 @@ fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
     check(
         &mut harness,
         expect![[r#"
-        PhaseEntered { from: "", to: "Creating" }
-        FlowStarted { flow: "install" }
-        StepStarted { path: "Creating/storage" }
-        enter Creating/storage 1/1 Entered
-        persist
-        StepEnded { path: "Creating/storage", error: None, took: 0ns }
-        StepStarted { path: "Creating/rw-pod" }
-        enter Creating/rw-pod 1/1 Entered
-        persist
-        StepFailed { path: "Creating/rw-pod", error: "oh no", failures: 1 }
-        enter Creating/rw-pod 1/2 Retry
-        persist
-        StepEnded { path: "Creating/rw-pod", error: Some("still failing after 2 attempts: oh no"), took: 10s }
-        FlowFailed { flow: "install", message: "still failing after 2 attempts: oh no" }
-        PhaseEntered { from: "Creating", to: "Interrupted" }
-        check 0
-    "#]],
+            PhaseEntered { from: "", to: "Creating" }
+            FlowStarted { flow: "install" }
+            StepStarted { path: "Creating/storage" }
+            enter Creating/storage 1/1 Entered
+            persist
+            StepEnded { path: "Creating/storage", error: None, elapsed: 0ns }
+            StepStarted { path: "Creating/rw-pod" }
+            enter Creating/rw-pod 1/1 Entered
+            persist
+            StepFailed { path: "Creating/rw-pod", error: "oh no", failures: 1 }
+            enter Creating/rw-pod 1/2 Retry
+            persist
+            StepEnded { path: "Creating/rw-pod", error: Some("still failing after 2 attempts: oh no"), elapsed: 10s }
+            FlowFailed { flow: "install", message: "still failing after 2 attempts: oh no" }
+            PhaseEntered { from: "Creating", to: "Interrupted" }
+            check 0
+        "#]],
     );
     harness.command("c1", Verb::Resume(None));
     check(
@@ -85,16 +85,16 @@ fn a_step_that_reaches_its_threshold_interrupts_the_flow() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        StepEnded { path: "Creating/rw-pod", error: None, took: 0ns }
-        StepStarted { path: "Creating/ro-pods" }
-        enter Creating/ro-pods 1/1 Entered
-        persist
-        StepEnded { path: "Creating/ro-pods", error: None, took: 0ns }
-        FlowCompleted { flow: "install" }
-        PhaseEntered { from: "Creating", to: "Running" }
-        check 0
-    "#]],
+            persist
+            StepEnded { path: "Creating/rw-pod", error: None, elapsed: 0ns }
+            StepStarted { path: "Creating/ro-pods" }
+            enter Creating/ro-pods 1/1 Entered
+            persist
+            StepEnded { path: "Creating/ro-pods", error: None, elapsed: 0ns }
+            FlowCompleted { flow: "install" }
+            PhaseEntered { from: "Creating", to: "Running" }
+            check 0
+        "#]],
     );
     expect![[r#"
         [
@@ -282,42 +282,42 @@ fn an_unfinished_flow_is_finished_abandoned_or_blocking() {
         (
             WhenUnfinished::Finish,
             expect![[r#"
-            persist
-            FlowResumed { flow: "install", from: FailedStep }
-            PhaseEntered { from: "Interrupted", to: "Creating" }
-            enter Creating/rw-pod 1/1 Retry
-            persist
-            StepEnded { path: "Creating/rw-pod", error: None, took: 0ns }
-            StepStarted { path: "Creating/ro-pods" }
-            enter Creating/ro-pods 1/1 Entered
-            persist
-            StepEnded { path: "Creating/ro-pods", error: None, took: 0ns }
-            FlowCompleted { flow: "install" }
-            PhaseEntered { from: "Creating", to: "Modifying" }
-            FlowStarted { flow: "modify" }
-            StepStarted { path: "Modifying/m" }
-            enter Modifying/m 1/1 Entered
-            persist
-            StepEnded { path: "Modifying/m", error: None, took: 0ns }
-            FlowCompleted { flow: "modify" }
-            PhaseEntered { from: "Modifying", to: "Running" }
-            check 0
-        "#]],
+                persist
+                FlowResumed { flow: "install", from: FailedStep }
+                PhaseEntered { from: "Interrupted", to: "Creating" }
+                enter Creating/rw-pod 1/1 Retry
+                persist
+                StepEnded { path: "Creating/rw-pod", error: None, elapsed: 0ns }
+                StepStarted { path: "Creating/ro-pods" }
+                enter Creating/ro-pods 1/1 Entered
+                persist
+                StepEnded { path: "Creating/ro-pods", error: None, elapsed: 0ns }
+                FlowCompleted { flow: "install" }
+                PhaseEntered { from: "Creating", to: "Modifying" }
+                FlowStarted { flow: "modify" }
+                StepStarted { path: "Modifying/m" }
+                enter Modifying/m 1/1 Entered
+                persist
+                StepEnded { path: "Modifying/m", error: None, elapsed: 0ns }
+                FlowCompleted { flow: "modify" }
+                PhaseEntered { from: "Modifying", to: "Running" }
+                check 0
+            "#]],
         ),
         (
             WhenUnfinished::Cancel,
             expect![[r#"
-            persist
-            PhaseEntered { from: "Interrupted", to: "Modifying" }
-            FlowStarted { flow: "modify" }
-            StepStarted { path: "Modifying/m" }
-            enter Modifying/m 1/1 Entered
-            persist
-            StepEnded { path: "Modifying/m", error: None, took: 0ns }
-            FlowCompleted { flow: "modify" }
-            PhaseEntered { from: "Modifying", to: "Running" }
-            check 0
-        "#]],
+                persist
+                PhaseEntered { from: "Interrupted", to: "Modifying" }
+                FlowStarted { flow: "modify" }
+                StepStarted { path: "Modifying/m" }
+                enter Modifying/m 1/1 Entered
+                persist
+                StepEnded { path: "Modifying/m", error: None, elapsed: 0ns }
+                FlowCompleted { flow: "modify" }
+                PhaseEntered { from: "Modifying", to: "Running" }
+                check 0
+            "#]],
         ),
         (
             WhenUnfinished::Refuse,
@@ -393,11 +393,11 @@ fn an_error_code_requests_manual_action_or_runs_a_remedy() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        ActionNeeded { path: "Work", code: "ENI_BUSY", guidance: "Detach it by hand." }
-        StepEnded { path: "Work", error: Some("no"), took: 0ns }
-        PhaseEntered { from: "Work", to: "Stopped" }
-    "#]],
+            persist
+            ActionNeeded { path: "Work", code: "ENI_BUSY", guidance: "Detach it by hand." }
+            StepEnded { path: "Work", error: Some("no"), elapsed: 0ns }
+            PhaseEntered { from: "Work", to: "Stopped" }
+        "#]],
     );
 
     let mut harness = Harness::started(machine());
@@ -421,14 +421,14 @@ fn an_error_code_requests_manual_action_or_runs_a_remedy() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        StepFailed { path: "Work", error: "no", failures: 1 }
-        enter Work 1/2 Retry
-        persist
-        ActionNeeded { path: "Work", code: "QUOTA", guidance: "Ask for more." }
-        StepEnded { path: "Work", error: Some("no; the remedy failed: oh no"), took: 0ns }
-        PhaseEntered { from: "Work", to: "Stopped" }
-    "#]],
+            persist
+            StepFailed { path: "Work", error: "no", failures: 1 }
+            enter Work 1/2 Retry
+            persist
+            ActionNeeded { path: "Work", code: "QUOTA", guidance: "Ask for more." }
+            StepEnded { path: "Work", error: Some("no; the remedy failed: oh no"), elapsed: 0ns }
+            PhaseEntered { from: "Work", to: "Stopped" }
+        "#]],
     );
     assert_eq!(harness.state.phase, "Stopped");
 }
@@ -469,15 +469,15 @@ fn a_flow_keeps_the_tree_that_it_started_with() {
     check(
         &mut harness,
         expect![[r#"
-        enter Work/b 1/1 Recovered
-        persist
-        StepFailed { path: "Work/b", error: "oh no", failures: 1 }
-        enter Work/b 1/2 Retry
-        persist
-        StepEnded { path: "Work/b", error: None, took: 60s }
-        FlowCompleted { flow: "install" }
-        PhaseEntered { from: "Work", to: "Done" }
-    "#]],
+            enter Work/b 1/1 Recovered
+            persist
+            StepFailed { path: "Work/b", error: "oh no", failures: 1 }
+            enter Work/b 1/2 Retry
+            persist
+            StepEnded { path: "Work/b", error: None, elapsed: 60s }
+            FlowCompleted { flow: "install" }
+            PhaseEntered { from: "Work", to: "Done" }
+        "#]],
     );
     // A restarted phase uses the current declaration, and so does a resumed phase.
     harness.command("1", Verb::Restart);

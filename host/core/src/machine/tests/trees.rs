@@ -26,20 +26,20 @@ fn the_children_of_a_serial_node_run_one_after_another() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        StepEnded { path: "Work/a", error: None, took: 0ns }
-        StepStarted { path: "Work/b" }
-        enter Work/b 1/1 Entered
-    "#]],
+            persist
+            StepEnded { path: "Work/a", error: None, elapsed: 0ns }
+            StepStarted { path: "Work/b" }
+            enter Work/b 1/1 Entered
+        "#]],
     );
     harness.done("Work/b");
     check(
         &mut harness,
         expect![[r#"
-        persist
-        StepEnded { path: "Work/b", error: None, took: 0ns }
-        PhaseEntered { from: "Work", to: "Done" }
-    "#]],
+            persist
+            StepEnded { path: "Work/b", error: None, elapsed: 0ns }
+            PhaseEntered { from: "Work", to: "Done" }
+        "#]],
     );
 }
 
@@ -141,13 +141,13 @@ fn an_approval_counts_only_while_a_leaf_waits_for_it() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandRefused { uid: "c1", why: "nothing waits for an approval" }
-        persist
-        persist
-        CommandDone { uid: "c2" }
-        enter Work 2/1 Signal(Signal { name: "approved", data: Some({"by":"ann","verified":true}) })
-    "#]],
+            persist
+            CommandRefused { uid: "c1", reason: "nothing waits for an approval" }
+            persist
+            persist
+            CommandDone { uid: "c2" }
+            enter Work 2/1 Signal(Signal { name: "approved", data: Some({"by":"ann","verified":true}) })
+        "#]],
     );
 }
 
@@ -265,11 +265,11 @@ fn a_handler_may_name_the_next_phase() {
     check(
         &mut harness,
         expect![[r#"
-        abandon Work/b
-        persist
-        StepEnded { path: "Work/a", error: None, took: 0ns }
-        PhaseEntered { from: "Work", to: "Done" }
-    "#]],
+            abandon Work/b
+            persist
+            StepEnded { path: "Work/a", error: None, elapsed: 0ns }
+            PhaseEntered { from: "Work", to: "Done" }
+        "#]],
     );
 
     let mut harness = Harness::started(single_phase(leaf("")));
@@ -278,10 +278,10 @@ fn a_handler_may_name_the_next_phase() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        StepEnded { path: "Work", error: Some("`next` names \"Nowhere\", which is not a declared phase"), took: 0ns }
-        PhaseEntered { from: "Work", to: "Stopped" }
-    "#]],
+            persist
+            StepEnded { path: "Work", error: Some("`next` names \"Nowhere\", which is not a declared phase"), elapsed: 0ns }
+            PhaseEntered { from: "Work", to: "Stopped" }
+        "#]],
     );
 }
 
@@ -457,15 +457,15 @@ fn a_once_request_is_recorded_before_sending_and_unknown_after_a_crash() {
     check(
         &mut harness,
         expect![[r#"
-        persist
-        CommandDone { uid: "c2" }
-        StepEnded { path: "Work/once", error: None, took: 0ns }
-        persist
-        CommandDone { uid: "c3" }
-        PhaseEntered { from: "Stopped", to: "Work" }
-        StepStarted { path: "Work/b" }
-        enter Work/b 1/1 Entered
-    "#]],
+            persist
+            CommandDone { uid: "c2" }
+            StepEnded { path: "Work/once", error: None, elapsed: 0ns }
+            persist
+            CommandDone { uid: "c3" }
+            PhaseEntered { from: "Stopped", to: "Work" }
+            StepStarted { path: "Work/b" }
+            enter Work/b 1/1 Entered
+        "#]],
     );
 }
 
