@@ -154,7 +154,7 @@ on_both!(
         scene.world.until("the change is refused", || async {
             Ok(message().await?.contains("`spec.sets` is missing"))
         }).await?;
-        assert!(message().await?.contains("one of ConfigMap "), "{}", message().await?);
+        assert!(message().await?.contains("the set of ConfigMap "), "{}", message().await?);
         scene.owner("web", json!([entry("a", "2")])).await?;
         scene.world.until("the previous generation keeps running", || async {
             Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "2")
