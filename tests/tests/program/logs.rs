@@ -156,7 +156,8 @@ pub fn secret_values(sandbox: &Sandbox) -> Result<Vec<String>> {
 fn no_color_turns_off_the_colors_of_the_log_on_a_terminal() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let has_colors = |environment: &str| {
-        let host = "configurator run -f shop.yaml --until-settled --log info";
+        let host =
+            "configurator run --modules modules -f pod-config.yaml --until-settled --log info";
         let script = format!("env {environment} TERM=xterm script -qec '{host}' /dev/null");
         let printed = shell::run(sandbox.folder(), &script)?;
         assert!(printed.contains("INFO"), "{printed}");

@@ -360,6 +360,9 @@ fn flows_are_listed_with_rights_in_one_namespace_only() -> Result<()> {
         )
     };
     list("-n shop").succeeds()?;
-    expect![[""]].assert_eq(&list("-A").fails()?);
+    expect![[r#"
+        warning: /apis/configurator.dev/v1alpha1/clusterconfigurators? is forbidden
+        error: cannot read the Configurators: /apis/configurator.dev/v1alpha1/configurators? is forbidden
+    "#]].assert_eq(&list("-A").fails()?);
     Ok(())
 }
