@@ -193,7 +193,7 @@ fn the_files_of_a_new_module_name_schemas_that_accept_them() -> Result<()> {
 fn the_reference_page_lists_every_setting() -> Result<()> {
     let reference = fs::read_to_string(workspace().join("docs/program.md"))?;
     let schemas = schemas()?;
-    for name in schemas["settings"]["properties"]
+    for name in schemas["Settings"]["properties"]
         .as_object()
         .unwrap()
         .keys()
