@@ -282,7 +282,7 @@ impl RunObserver for Journal {
         let notice = format!("{object}: {notice:?}");
         // Omit the duration and the Command's identity.
         let summary = notice
-            .split(", took:")
+            .split(", elapsed:")
             .next()
             .and_then(|summary| summary.split(" { uid").next());
         let summary = summary.unwrap_or_default().to_owned();
