@@ -143,7 +143,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
             let line = fault.to_string().replace(&port, ":PORT");
             let reason = match fault.kind {
                 FaultKind::ResourcePermission => "not permitted",
-                FaultKind::ResourceGeneric if line.contains("plainly") => "not plain",
+                FaultKind::ResourceGeneric if line.contains("is ambiguous") => "not plain",
                 FaultKind::ResourceGeneric if line.contains("credentials") => "credentials",
                 FaultKind::ResourceGeneric => "no URL",
                 _ => panic!("{host}: {line}"),
@@ -158,34 +158,34 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         127.0.0.1: not permitted
         127.0.0.2: not permitted
         127.255.255.254: not permitted
-        127.1: no URL
-        127.0.1: no URL
-        2130706433: no URL
-        017700000001: no URL
-        0177.0.0.1: no URL
-        0177.0.0.01: no URL
-        00000177.0.0.1: no URL
-        0x7f.0.0.1: no URL
-        0x7f000001: no URL
-        0X7F000001: no URL
-        0x7f.1: no URL
-        0x7f.0x0.0x0.0x1: no URL
-        0177.0.0x0.1: no URL
-        127.0.0.1.: no URL
-        127.1.: no URL
-        0x7f000001.: no URL
-        %31%32%37.0.0.1: no URL
-        127%2e0%2e0%2e1: no URL
-        ①②⑦.⓪.⓪.①: no URL
-        １２７.０.０.１: no URL
-        127。0。0。1: no URL
-        127．0｡0.1: no URL
-        𝟏𝟐𝟕.𝟎.𝟎.𝟏: no URL
+        127.1: not plain
+        127.0.1: not plain
+        2130706433: not plain
+        017700000001: not plain
+        0177.0.0.1: not plain
+        0177.0.0.01: not plain
+        00000177.0.0.1: not plain
+        0x7f.0.0.1: not plain
+        0x7f000001: not plain
+        0X7F000001: not plain
+        0x7f.1: not plain
+        0x7f.0x0.0x0.0x1: not plain
+        0177.0.0x0.1: not plain
+        127.0.0.1.: not plain
+        127.1.: not plain
+        0x7f000001.: not plain
+        %31%32%37.0.0.1: not plain
+        127%2e0%2e0%2e1: not plain
+        ①②⑦.⓪.⓪.①: not plain
+        １２７.０.０.１: not plain
+        127。0。0。1: not plain
+        127．0｡0.1: not plain
+        𝟏𝟐𝟕.𝟎.𝟎.𝟏: not plain
         localhost: not permitted
         LOCALHOST: not permitted
         localhost.: not permitted
-        %6cocalhost: no URL
-        ⓛⓞⓒⓐⓛⓗⓞⓢⓣ: no URL
+        %6cocalhost: not plain
+        ⓛⓞⓒⓐⓛⓗⓞⓢⓣ: not plain
         user@127.0.0.1: no URL
         user:password@127.0.0.1: no URL
         1.1.1.1@127.0.0.1: no URL
@@ -193,17 +193,17 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         127.0.0.1#@1.1.1.1: not permitted
         127.0.0.1?@1.1.1.1: not permitted
         [::1]: not permitted
-        [0:0:0:0:0:0:0:1]: no URL
-        [0000:0000:0000:0000:0000:0000:0000:0001]: no URL
-        [::0001]: no URL
-        [::ffff:127.0.0.1]: no URL
+        [0:0:0:0:0:0:0:1]: not plain
+        [0000:0000:0000:0000:0000:0000:0000:0001]: not plain
+        [::0001]: not plain
+        [::ffff:127.0.0.1]: not plain
         [::ffff:7f00:1]: not permitted
-        [0:0:0:0:0:ffff:7f00:1]: no URL
-        [::127.0.0.1]: no URL
+        [0:0:0:0:0:ffff:7f00:1]: not plain
+        [::127.0.0.1]: not plain
         [::7f00:1]: not permitted
-        [::ffff:0:127.0.0.1]: no URL
+        [::ffff:0:127.0.0.1]: not plain
         [::ffff:0:7f00:1]: not permitted
-        [64:ff9b::127.0.0.1]: no URL
+        [64:ff9b::127.0.0.1]: not plain
         [64:ff9b::7f00:1]: not permitted
         [64:ff9b:1::7f00:1]: not permitted
         [2002:7f00:1::]: not permitted
@@ -213,22 +213,22 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         [::1%25lo]: no URL
         [::1%lo]: no URL
         0.0.0.0: not permitted
-        0: no URL
-        0x0: no URL
+        0: not plain
+        0x0: not plain
         0.1.2.3: not permitted
         [::]: not permitted
-        [::ffff:0.0.0.0]: no URL
+        [::ffff:0.0.0.0]: not plain
         169.254.169.254: not permitted
-        2852039166: no URL
-        0xa9fea9fe: no URL
-        0251.0376.0251.0376: no URL
-        169.254.43518: no URL
+        2852039166: not plain
+        0xa9fea9fe: not plain
+        0251.0376.0251.0376: not plain
+        169.254.43518: not plain
         169.254.170.2: not permitted
         [::ffff:a9fe:a9fe]: not permitted
         [64:ff9b::a9fe:a9fe]: not permitted
         [fe80::a9fe:a9fe]: not permitted
         168.63.129.16: not permitted
-        2822734096: no URL
+        2822734096: not plain
         [::ffff:a83f:8110]: not permitted
         100.100.100.200: not permitted
         192.0.0.192: not permitted
@@ -236,13 +236,13 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         [fd20:ce::254]: not permitted
         [fd00:c1::a9fe:a9fe]: not permitted
         10.0.0.1: not permitted
-        10.1: no URL
-        167772161: no URL
-        012.0.0.1: no URL
+        10.1: not plain
+        167772161: not plain
+        012.0.0.1: not plain
         172.16.0.1: not permitted
         172.31.255.255: not permitted
         192.168.1.1: not permitted
-        192.168.257: no URL
+        192.168.257: not plain
         100.64.0.1: not permitted
         [fc00::1]: not permitted
         [fd12:3456::1]: not permitted
@@ -256,7 +256,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         224.0.0.1: not permitted
         240.0.0.1: not permitted
         255.255.255.255: not permitted
-        4294967295: no URL
+        4294967295: not plain
         [ff02::1]: not permitted
         [fe80::1]: not permitted
         [100::1]: not permitted
