@@ -191,7 +191,12 @@ fn a_data_folder_that_cannot_be_created_or_written_is_reported() -> Result<()> {
         println!("skipped: this user can write to read-only folders");
         return Ok(());
     }
-    check_refused(run("closed"), expect![[""]]);
+    check_refused(
+        run("closed"),
+        expect![[r#"
+        error: cannot open closed/config.redb: Permission denied (os error 13). Check that its folder exists, is writable and has space left
+    "#]],
+    );
     Ok(())
 }
 
