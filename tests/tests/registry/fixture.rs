@@ -13,16 +13,11 @@ use configurator_host::module_source::{
 };
 use configurator_host::network::Reach;
 use configurator_tests::guests;
-pub use configurator_tests::guests::digest;
+pub use configurator_tests::guests::{digest, scripted};
 use configurator_tests::registry::RegistryServer;
 use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
-
-/// Returns a module that sends the requests specified in its parameters.
-pub fn scripted() -> Vec<u8> {
-    std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
-}
 
 /// Returns an equivalent module with a different digest.
 pub fn variant(number: u8) -> Vec<u8> {

@@ -276,7 +276,7 @@ async fn check_declaration_changes(scene: Scene) -> Result<()> {
 /// The module `nothing` returns no set, so the members stay until the next swap.
 async fn check_module_swaps(scene: Scene) -> Result<()> {
     let mut generator = Generator::new()?;
-    let module = std::fs::read(configurator_tests::guests::folder()?.join("scripted.wasm"))?;
+    let module = configurator_tests::guests::scripted();
     for round in 0..MODULE_ROUNDS {
         scene
             .configure(|object| {
