@@ -6,6 +6,7 @@
 //! safe to repeat.
 
 mod batching;
+mod coalescing;
 mod socket;
 
 use std::pin::Pin;
@@ -38,6 +39,7 @@ use tower::{BoxError, Service, ServiceBuilder, ServiceExt as _};
 use tracing::Instrument as _;
 
 use self::batching::{Connector, ReadMode};
+use self::coalescing::CoalescingStream;
 
 /// The interval between pings on an idle connection.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -221,13 +223,16 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryAfterPolicy {
     }
 }
 
-type Connection = HttpClient<HttpsConnector<Connector>, Body>;
+type TlsStream = <HttpsConnector<Connector> as Service<http::Uri>>::Response;
+type TlsConnector = BoxCloneSyncService<http::Uri, CoalescingStream<TlsStream>, BoxError>;
+type Connection = HttpClient<TlsConnector, Body>;
 
 /// The connections to one server: two for short requests, and more as watches need them.
 #[derive(Clone)]
 struct Connections {
     short: Connection,
-    /// The connection that applies members of desired sets. A wave waits for all its responses, so they are read in batches.
+    /// The connection that applies members of desired sets. A wave starts many requests at once and waits for all their responses,
+    /// so both are handled in batches.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
     /// The connections that watch members of desired sets. Most events only confirm a write of the host, so they are read in batches.
@@ -236,7 +241,7 @@ struct Connections {
 
 /// A pool of connections for watches.
 struct Pool {
-    connector: HttpsConnector<Connector>,
+    connector: TlsConnector,
     connections: Mutex<Vec<CountedConnection>>,
 }
 
@@ -265,7 +270,7 @@ impl Connections {
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(config.connect_timeout);
         let tls = config.rustls_client_config()?;
-        let connector = |reads| {
+        let connector = |reads, wrap: fn(TlsStream) -> CoalescingStream<TlsStream>| {
             let mut builder = HttpsConnectorBuilder::new()
                 .with_tls_config(tls.clone())
                 .https_or_http();
@@ -277,17 +282,24 @@ impl Connections {
             }
             let tcp = tcp.clone();
             let builder = builder.enable_http1().enable_http2();
-            Ok::<_, kube::Error>(builder.wrap_connector(Connector { tcp, reads }))
+            let connector = builder.wrap_connector(Connector { tcp, reads });
+            Ok::<_, kube::Error>(TlsConnector::new(connector.map_response(wrap)))
         };
         let applies = Arc::<AtomicUsize>::default();
+        let immediate = connector(ReadMode::Immediate, CoalescingStream::disabled)?;
+        let batched = connector(ReadMode::Batched, CoalescingStream::disabled)?;
+        let waves = connector(
+            ReadMode::BatchedWhileBusy(applies.clone()),
+            CoalescingStream::new,
+        )?;
         Ok(Self {
-            short: connection(connector(ReadMode::Immediate)?),
+            short: connection(immediate.clone()),
             member_applies: CountedConnection {
-                connection: connection(connector(ReadMode::BatchedWhileBusy(applies.clone()))?),
+                connection: connection(waves),
                 open_streams: applies,
             },
-            watches: Pool::new(connector(ReadMode::Immediate)?),
-            member_watches: Pool::new(connector(ReadMode::Batched)?),
+            watches: Pool::new(immediate),
+            member_watches: Pool::new(batched),
         })
     }
 
@@ -312,7 +324,7 @@ impl Connections {
 }
 
 impl Pool {
-    fn new(connector: HttpsConnector<Connector>) -> Arc<Self> {
+    fn new(connector: TlsConnector) -> Arc<Self> {
         Arc::new(Self {
             connector,
             connections: Mutex::default(),
@@ -339,7 +351,7 @@ impl Pool {
     }
 }
 
-fn connection(connector: HttpsConnector<Connector>) -> Connection {
+fn connection(connector: TlsConnector) -> Connection {
     HttpClient::builder(TokioExecutor::new())
         .timer(TokioTimer::new())
         .pool_timer(TokioTimer::new())
