@@ -23,12 +23,12 @@ use configurator_core::result::RequestResult;
 use configurator_core::run::{Member, Run};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
+use configurator_guest::module::Module;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 
 use crate::cipher::Cipher;
 use crate::clock::SharedClock;
-use crate::controller::rollout::Rollout;
 use crate::executor::IdempotencyKeys;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
@@ -126,7 +126,7 @@ impl Effects {
         &self,
         plan: &Plan,
         run: &Run,
-        rollout: &Rollout,
+        module: &Module,
         known: &mut RunEffects,
         fences: &[Fence],
     ) -> Result<KeyedPlan, Fault> {
@@ -140,7 +140,7 @@ impl Effects {
         let members = requests
             .iter()
             .flat_map(|(_, step, _)| members_of(step, run));
-        let module = rollout.chosen(run.module()).digest().hex();
+        let module = module.digest().hex();
         let mut writes = self
             .load_missing(run, members, module.as_bytes(), known)
             .await?;

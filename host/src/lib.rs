@@ -6,6 +6,7 @@ pub mod resource;
 pub mod rights;
 pub mod scope;
 
+pub mod call_mode;
 mod cipher;
 pub mod controller;
 pub mod declarative;

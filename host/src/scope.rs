@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use configurator_core::request::ObjectRef;
 use kube::core::{Selector, SelectorExt as _};
 
-use crate::controller::namespaces::NamespaceSet;
-
 /// The Configurators that a host runs: by default all.
 ///
 /// A selector matches the labels of a Configurator's namespace, never the Configurator's own labels. A user who can write Configurators in a
@@ -49,13 +47,13 @@ impl HostScope {
         !self.namespaces.is_empty() || !self.selector.selects_all()
     }
 
-    /// Returns whether a Configurator with these labels is in scope. If `namespaces` is `None`, the namespaces are unknown and a selector
-    /// matches none of them.
+    /// Returns whether a Configurator with these labels is in scope. `namespace_labels` is `None` if its namespace is unknown. No selector
+    /// matches an unknown namespace.
     pub(crate) fn contains(
         &self,
         key: &ObjectRef,
         labels: &BTreeMap<String, String>,
-        namespaces: Option<&NamespaceSet>,
+        namespace_labels: Option<&BTreeMap<String, String>>,
     ) -> bool {
         if key.namespace.is_empty() {
             return self.namespaces.is_empty() && self.selector.matches(labels);
@@ -66,8 +64,7 @@ impl HostScope {
         if self.selector.selects_all() {
             return true;
         }
-        let namespace = namespaces.and_then(|namespaces| namespaces.get(&key.namespace));
-        namespace.is_some_and(|namespace| self.selector.matches(&namespace.labels))
+        namespace_labels.is_some_and(|labels| self.selector.matches(labels))
     }
 }
 
@@ -79,40 +76,29 @@ mod tests {
     use kube::core::{Expression, Selector};
 
     use super::HostScope;
-    use crate::controller::namespaces::{KnownNamespace, NamespaceSet};
 
     #[test]
     fn configurators_are_chosen_by_the_labels_of_their_namespace() {
         let gold = BTreeMap::from([("tier".to_owned(), "gold".to_owned())]);
-        let known = |labels: &BTreeMap<String, String>| KnownNamespace {
-            uid: String::new(),
-            labels: labels.clone(),
-        };
         let none = BTreeMap::new();
-        let namespaces = NamespaceSet::from([
-            ("rich".to_owned(), known(&gold)),
-            ("poor".to_owned(), known(&none)),
-        ]);
         let selector = Selector::from(Expression::Equal("tier".into(), "gold".into()));
         let by_label = HostScope::default().selector(selector);
         let by_name = HostScope::default().namespaces(["poor".to_owned()]);
         let both = by_label.clone().namespaces(["poor".to_owned()]);
-        let check = |namespace: &str, labels, listed, expected: [bool; 4]| {
+        let check = |namespace: &str, labels, namespace_labels, expected: [bool; 4]| {
             let key = ObjectRef {
                 namespace: namespace.to_owned(),
                 name: "one".to_owned(),
             };
             let scopes = [&HostScope::default(), &by_label, &by_name, &both];
-            let contained = scopes.map(|scope| scope.contains(&key, labels, listed));
+            let contained = scopes.map(|scope| scope.contains(&key, labels, namespace_labels));
             assert_eq!(contained, expected, "{namespace}");
         };
-        let listed = Some(&namespaces);
-        check("rich", &none, listed, [true, true, false, false]);
+        check("rich", &none, Some(&gold), [true, true, false, false]);
         // The labels of the Configurator itself do not count.
-        check("poor", &gold, listed, [true, false, true, false]);
-        check("unknown", &none, listed, [true, false, false, false]);
-        check("", &gold, listed, [true, true, false, false]);
-        check("", &none, listed, [true, false, false, false]);
+        check("poor", &gold, Some(&none), [true, false, true, false]);
+        check("", &gold, None, [true, true, false, false]);
+        check("", &none, None, [true, false, false, false]);
         check("rich", &none, None, [true, false, false, false]);
         check("poor", &none, None, [true, false, true, false]);
     }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use async_trait::async_trait;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::controller::call_mode::CallMode;
 use configurator_host::host::HostBuilder;
 use configurator_host::module_source::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,

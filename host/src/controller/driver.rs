@@ -21,10 +21,10 @@ use tracing::Instrument as _;
 
 pub use self::context::RunContext;
 use super::awaited::AwaitedObject;
-use super::call_mode::CallMode;
 use super::handler_status::HandlerStatus;
 use super::machine_run::{Checkpoint, MachineMemory, SetClaim};
 use super::slots::SlotUser;
+use crate::call_mode::CallMode;
 use crate::executor::{GraphPlan, ReadyConditions, SendContext};
 use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::recording::RecordingInProgress;
@@ -352,10 +352,10 @@ impl Driver {
             ..
         } = self;
         let fences = Permit::fences_of(permit.as_deref());
-        let rollout = &context.rollout;
+        let module = context.rollout.chosen(run.module());
         context
             .effects
-            .key(plan, run, rollout, run_effects, fences)
+            .key(plan, run, &module, run_effects, fences)
             .await
     }
 

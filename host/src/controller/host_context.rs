@@ -9,7 +9,6 @@ use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
 use tokio::sync::{Semaphore, watch};
 
-use super::call_mode::CallMode;
 use super::namespace_changes::NamespaceChanges;
 use super::namespaces::Namespaces;
 use super::object_watches::ObjectWatches;
@@ -19,6 +18,7 @@ use super::policies::Policies;
 use super::quota_usage::QuotaUsage;
 use super::requesters::Requesters;
 use super::run_rates::RunRates;
+use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::declaration::FlowSet;
 use crate::declarative::DeclarativeRequests;

@@ -6,7 +6,6 @@
 //! machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
 
 mod awaited;
-pub mod call_mode;
 pub mod canary;
 mod cleanup;
 pub(crate) mod commands;

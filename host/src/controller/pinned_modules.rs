@@ -9,9 +9,9 @@ use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
 
-use super::call_mode::CallMode;
 use super::host_context::HostContext;
 use super::policies::Policies;
+use crate::call_mode::CallMode;
 use crate::module_source::ModuleSource;
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};

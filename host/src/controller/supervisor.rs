@@ -271,8 +271,10 @@ impl Supervisor {
 
     fn is_in_scope(&self, key: &ObjectRef, resource: &Configurator) -> bool {
         let namespaces = self.shared.namespaces.known();
+        let namespace = namespaces.as_ref().and_then(|all| all.get(&key.namespace));
+        let namespace_labels = namespace.map(|namespace| &namespace.labels);
         let scope = &self.shared.scope;
-        scope.contains(key, resource.labels(), namespaces.as_deref())
+        scope.contains(key, resource.labels(), namespace_labels)
     }
 
     /// Ends the reconcilers of Configurators that have left the scope, and starts reconcilers for Configurators that have entered it.

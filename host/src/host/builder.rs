@@ -17,9 +17,9 @@ use configurator_guest::runtime::{GuestError, GuestRuntime};
 use tokio::sync::{Semaphore, watch};
 
 use super::Host;
+use crate::call_mode::CallMode;
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
-use crate::controller::call_mode::CallMode;
 use crate::controller::host_context::HostContext;
 use crate::controller::namespace_changes::NamespaceChanges;
 use crate::controller::namespaces::Namespaces;

@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
-use crate::controller::call_mode::CallMode;
+use crate::call_mode::CallMode;
 use crate::controller::finalizer::finalizer_name;
 use crate::controller::host_context::HostContext;
 use crate::controller::reconciler::preview::PreviewConfigurator;

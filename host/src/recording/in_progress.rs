@@ -16,7 +16,7 @@ use super::parts::{self, Part};
 use super::recorder::Recorder;
 use super::stand_in::{ReplaceError, Replacer, StandIns};
 use super::{RecordedCall, Recording, recorded_form};
-use crate::controller::call_mode::CallMode;
+use crate::call_mode::CallMode;
 
 /// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
 const MAX_CALLS: usize = 128;

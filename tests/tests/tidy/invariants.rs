@@ -94,6 +94,21 @@ fn the_host_connects_to_a_cluster_in_one_place() {
 }
 
 #[test]
+fn only_the_host_and_the_preview_import_the_controller() {
+    let users = sources("host/src").into_iter().filter(|(path, text)| {
+        !path.starts_with("host/src/controller/") && text.contains("use crate::controller")
+    });
+    expect![[r#"
+        host/src/host.rs
+        host/src/host/builder.rs
+        host/src/preview/machine.rs
+        host/src/preview/mod.rs
+        host/src/preview/owners.rs
+        host/src/preview/runner.rs"#]]
+    .assert_eq(&Vec::from_iter(users.map(|(path, _)| path)).join("\n"));
+}
+
+#[test]
 fn the_embedded_api_knows_nothing_about_configurators() {
     let known = r"configurator_(core|host|guest)";
     check("host/apiserver/src", known, expect![[""]]);

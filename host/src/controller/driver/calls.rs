@@ -10,7 +10,7 @@ use configurator_guest::report::CallReport;
 use tracing::Instrument as _;
 
 use super::Driver;
-use crate::controller::call_mode::CallMode;
+use crate::call_mode::CallMode;
 
 impl Driver {
     pub(super) async fn call(&mut self, call: &Call) -> Step {

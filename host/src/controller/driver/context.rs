@@ -11,8 +11,8 @@ use kube::Client;
 use kube::api::{ApiResource, PatchParams};
 use serde_json::{Value, json};
 
+use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
-use crate::controller::call_mode::CallMode;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
 use crate::controller::rollout::Rollout;

@@ -11,7 +11,7 @@ use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 
 use super::handlers::check_handlers;
-use crate::controller::call_mode::CallMode;
+use crate::call_mode::CallMode;
 use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
