@@ -25,7 +25,7 @@ use crate::tasks::{TaskKind, Tasks};
 
 /// A host that has not been started.
 pub struct Host {
-    shared: Arc<HostContext>,
+    context: Arc<HostContext>,
     tasks: Tasks,
     reports: watch::Sender<HostReport>,
     prober: Prober,
@@ -62,13 +62,13 @@ impl Host {
     /// Returns a handle that previews changes before the host makes them. It works while the host runs.
     #[must_use]
     pub fn previewer(&self) -> Previewer {
-        Previewer::new(&self.shared)
+        Previewer::new(&self.context)
     }
 
     /// Returns the host's metrics.
     #[must_use]
     pub fn metrics(&self) -> Arc<Metrics> {
-        self.shared.metrics.clone()
+        self.context.metrics.clone()
     }
 
     /// Returns the host's tasks. Call [`Tasks::abort`] on them to stop the host immediately, for example on a second signal.
@@ -81,7 +81,7 @@ impl Host {
     /// period, the remaining tasks are dropped. The next start repairs any unfinished work.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         let Self {
-            shared,
+            context,
             tasks,
             reports,
             prober,
@@ -89,34 +89,34 @@ impl Host {
             event_delay,
             grace,
         } = self;
-        let clock = shared.clock.clone();
+        let clock = context.clock.clone();
         tasks.spawn(
             TaskKind::Publisher,
-            events::publish(shared.client.clone(), events, event_delay),
+            events::publish(context.client.clone(), events, event_delay),
         );
         tasks.spawn(TaskKind::Worker, prober.run(tasks.clone()));
-        if let Some(shards) = &shared.shards {
+        if let Some(shards) = &context.shards {
             let election = Election::new(
                 shards.clone(),
-                shared.client.clone(),
-                shared.config_store.clone(),
-                shared.metrics.clone(),
-                shared.publisher.clone(),
+                context.client.clone(),
+                context.config_store.clone(),
+                context.metrics.clone(),
+                context.publisher.clone(),
             );
             tasks.spawn(TaskKind::Election, election.run(tasks.clone()));
         }
-        if let Some(recorder) = shared.recorder.clone() {
+        if let Some(recorder) = context.recorder.clone() {
             let expiry = recorder.expire_periodically(clock.clone());
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }
         let watch = TaskKind::Watch;
-        tasks.spawn_until_drained(watch, rbac_changes::run(shared.clone()));
-        tasks.spawn_until_drained(watch, policies::run(shared.clone()));
-        tasks.spawn_until_drained(watch, namespaces::run(shared.clone()));
-        tasks.spawn_until_drained(watch, partitions::run(shared.clone()));
+        tasks.spawn_until_drained(watch, rbac_changes::run(context.clone()));
+        tasks.spawn_until_drained(watch, policies::run(context.clone()));
+        tasks.spawn_until_drained(watch, namespaces::run(context.clone()));
+        tasks.spawn_until_drained(watch, partitions::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,
-            Supervisor::new(shared, tasks.clone(), reports).run(),
+            Supervisor::new(context, tasks.clone(), reports).run(),
         );
         shutdown.await;
         tasks.drain();

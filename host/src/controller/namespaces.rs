@@ -105,12 +105,12 @@ impl SelectedNamespaces {
 }
 
 /// Watches the namespaces.
-pub(crate) async fn run(shared: Arc<HostContext>) {
-    let api: Api<PartialObjectMeta<Namespace>> = Api::all(shared.client.clone());
+pub(crate) async fn run(host: Arc<HostContext>) {
+    let api: Api<PartialObjectMeta<Namespace>> = Api::all(host.client.clone());
     let mut events = watch_kind(api, watcher::Config::default())
-        .backoff(WatchBackoff::new(shared.seed))
+        .backoff(WatchBackoff::new(host.seed))
         .boxed();
-    let known = &shared.namespaces.0;
+    let known = &host.namespaces.0;
     let mut listed = NamespaceSet::new();
     let mut has_failed = false;
     while let Some(event) = events.next().await {

@@ -34,15 +34,15 @@ const ORPHANS: &str = "orphans/";
 type NamespaceId = (String, String);
 
 /// Removes partitions as namespaces are deleted. Where hosts share objects, the host that holds the shard of a namespace's uid removes them.
-pub(crate) async fn run(shared: Arc<HostContext>) {
-    let clock = &shared.clock;
-    let mut namespaces = shared.namespaces.subscribe();
+pub(crate) async fn run(host: Arc<HostContext>) {
+    let clock = &host.clock;
+    let mut namespaces = host.namespaces.subscribe();
     // The namespaces may already be listed.
     namespaces.mark_changed();
-    let mut changes = shared.shards.as_ref().map(|shards| shards.changes());
+    let mut changes = host.shards.as_ref().map(|shards| shards.changes());
     let mut before: Option<Arc<NamespaceSet>> = None;
     let mut cleaner = Cleaner {
-        shared: &shared,
+        host: &host,
         deleted: BTreeMap::new(),
         orphans: BTreeSet::new(),
         expiry: None,
@@ -86,7 +86,7 @@ pub(crate) async fn run(shared: Arc<HostContext>) {
 
 /// The state that the removal of partitions keeps between scans.
 struct Cleaner<'a> {
-    shared: &'a HostContext,
+    host: &'a HostContext,
     /// The namespaces whose deletion this host saw, with the time of the deletion or of the last removal. Their partitions get no grace
     /// period. An entry stays until a scan finds no partition, at least [`RESCAN_DELAY`] after that time.
     deleted: BTreeMap<NamespaceId, Timestamp>,
@@ -103,8 +103,8 @@ impl Cleaner<'_> {
         before: &NamespaceSet,
         after: &NamespaceSet,
     ) -> Result<bool, Fault> {
-        let shared = self.shared;
-        let now = shared.clock.now();
+        let host = self.host;
+        let now = host.clock.now();
         let exists =
             |(name, uid): &NamespaceId| after.get(name).is_some_and(|known| known.uid == *uid);
         let ids = before
@@ -113,14 +113,14 @@ impl Cleaner<'_> {
         let gone: Vec<NamespaceId> = ids.filter(|id| !exists(id)).collect();
         // Deletions in other shards are kept in case this host takes over. A standby host rarely scans, so they must also expire.
         self.deleted.retain(|(_, uid), deleted_at| {
-            now < deleted_at.after(shared.partition_grace)
-                || Shards::permit(shared.shards.as_ref(), uid).is_ok()
+            now < deleted_at.after(host.partition_grace)
+                || Shards::permit(host.shards.as_ref(), uid).is_ok()
         });
         // Record all deletions first, so that a scan retries them after a failure.
         self.deleted.extend(gone.iter().map(|id| (id.clone(), now)));
         let mut has_removed = false;
         for id in &gone {
-            has_removed |= remove(shared, id).await?;
+            has_removed |= remove(host, id).await?;
         }
         if self.orphans.iter().any(exists) {
             has_removed |= self.scan().await?;
@@ -130,11 +130,11 @@ impl Cleaner<'_> {
 
     /// Marks new orphans, and removes obsolete markers and the partitions that are due. Returns whether it removed a partition.
     async fn scan(&mut self) -> Result<bool, Fault> {
-        let shared = self.shared;
-        let now = shared.clock.now();
+        let host = self.host;
+        let now = host.clock.now();
         self.expiry = None;
-        self.orphans = find_orphans(shared).await?;
-        let mut markers = read_markers(shared).await?;
+        self.orphans = find_orphans(host).await?;
+        let mut markers = read_markers(host).await?;
         self.deleted.retain(|id, deleted_at| {
             self.orphans.contains(id) || now < deleted_at.after(RESCAN_DELAY)
         });
@@ -144,9 +144,9 @@ impl Cleaner<'_> {
             if let Some(deleted_at) = self.deleted.get_mut(id) {
                 *deleted_at = now;
             } else {
-                let due = found.unwrap_or(now).after(shared.partition_grace);
+                let due = found.unwrap_or(now).after(host.partition_grace);
                 if found.is_none() {
-                    mark(shared, id, now, due).await?;
+                    mark(host, id, now, due).await?;
                 }
                 if now < due {
                     self.expiry = Some(self.expiry.map_or(due, |expiry| expiry.min(due)));
@@ -154,13 +154,13 @@ impl Cleaner<'_> {
                 }
             }
             // The marker goes last, so that a failure does not restart the grace period.
-            if remove(shared, id).await? {
+            if remove(host, id).await? {
                 has_removed = true;
-                write(shared, id, Write::Delete(marker_key(id))).await?;
+                write(host, id, Write::Delete(marker_key(id))).await?;
             }
         }
         for id in markers.keys() {
-            write(shared, id, Write::Delete(marker_key(id))).await?;
+            write(host, id, Write::Delete(marker_key(id))).await?;
         }
         Ok(has_removed)
     }
@@ -178,9 +178,9 @@ fn marker_key((name, uid): &NamespaceId) -> String {
 
 /// Returns the time in each marker, or `None` for a marker that is unreadable.
 async fn read_markers(
-    shared: &HostContext,
+    host: &HostContext,
 ) -> Result<BTreeMap<NamespaceId, Option<Timestamp>>, Fault> {
-    let stored = shared.config_store.scan(ORPHANS).await?;
+    let stored = host.config_store.scan(ORPHANS).await?;
     let markers = stored.iter().filter_map(|(key, value)| {
         let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
         Some(((name.to_owned(), uid.to_owned()), value.parse().ok()))
@@ -190,13 +190,13 @@ async fn read_markers(
 
 /// Starts the grace period of an orphan and logs a warning, unless another host is responsible for it.
 async fn mark(
-    shared: &HostContext,
+    host: &HostContext,
     id: &NamespaceId,
     now: Timestamp,
     due: Timestamp,
 ) -> Result<(), Fault> {
     let marker = Write::Put(marker_key(id), now.to_string());
-    if write(shared, id, marker).await? {
+    if write(host, id, marker).await? {
         let (namespace, uid) = id;
         tracing::warn!(
             %namespace,
@@ -208,38 +208,38 @@ async fn mark(
 }
 
 /// Writes to the config store unless another host is responsible for the namespace. Returns whether this host was responsible.
-async fn write(shared: &HostContext, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
-    let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
+async fn write(host: &HostContext, (_, uid): &NamespaceId, write: Write) -> Result<bool, Fault> {
+    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
         return Ok(false);
     };
     let fences = Permit::fences_of(permit.as_ref());
-    shared.config_store.write(vec![write], fences).await?;
+    host.config_store.write(vec![write], fences).await?;
     Ok(true)
 }
 
 /// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
-async fn remove(shared: &HostContext, (name, uid): &NamespaceId) -> Result<bool, Fault> {
-    let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
+async fn remove(host: &HostContext, (name, uid): &NamespaceId) -> Result<bool, Fault> {
+    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
         return Ok(false);
     };
     let fences = Permit::fences_of(permit.as_ref());
     let partition = Partition::of_namespace(name, uid);
     let write = Write::DeletePrefix(partition.prefix().to_owned());
-    shared.config_store.write(vec![write], fences).await?;
-    shared.secret_store.delete_all(partition.prefix()).await?;
+    host.config_store.write(vec![write], fences).await?;
+    host.secret_store.delete_all(partition.prefix()).await?;
     Ok(true)
 }
 
 /// Returns the partitions of both stores whose namespaces do not exist.
-async fn find_orphans(shared: &HostContext) -> Result<BTreeSet<NamespaceId>, Fault> {
+async fn find_orphans(host: &HostContext) -> Result<BTreeSet<NamespaceId>, Fault> {
     let mut found = BTreeSet::new();
-    let config = shared.config_store.as_ref();
+    let config = host.config_store.as_ref();
     for name in segments_below(config, NAMESPACES).await? {
         let uids = segments_below(config, &format!("{NAMESPACES}{name}/")).await?;
         found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
     }
-    for name in shared.secret_store.folders(NAMESPACES).await? {
-        let uids = shared
+    for name in host.secret_store.folders(NAMESPACES).await? {
+        let uids = host
             .secret_store
             .folders(&format!("{NAMESPACES}{name}/"))
             .await?;
@@ -249,7 +249,7 @@ async fn find_orphans(shared: &HostContext) -> Result<BTreeSet<NamespaceId>, Fau
         return Ok(found);
     }
     // List the namespaces after the partitions, because a namespace may have been created meanwhile.
-    let namespaces: Api<Namespace> = Api::all(shared.client.clone());
+    let namespaces: Api<Namespace> = Api::all(host.client.clone());
     let listed = namespaces.list_metadata(&ListParams::default()).await;
     let listed = listed.map_err(|error| fault_of("the Namespaces", false, &error))?;
     for namespace in listed {

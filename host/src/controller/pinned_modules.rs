@@ -40,12 +40,12 @@ pub(crate) struct PinnedModules {
 impl PinnedModules {
     /// Creates the cache for a Configurator. If runs are recorded, the recorder stores the modules with them.
     pub(crate) fn new(
-        shared: &HostContext,
+        host: &HostContext,
         resource: &Configurator,
         recorder: Option<Arc<Recorder>>,
     ) -> Self {
         let namespace = resource.key().namespace;
-        let policies = shared.policies.clone();
+        let policies = host.policies.clone();
         let uid = resource.metadata.uid.as_deref().unwrap_or_default();
         let limits = CallLimits {
             weight: policies.of(&namespace).weight,
@@ -53,10 +53,10 @@ impl PinnedModules {
         };
         let limits = limits.owned_by(uid).shared_in(&namespace);
         Self {
-            source: shared.modules.clone(),
-            guest: shared.guest.clone(),
+            source: host.modules.clone(),
+            guest: host.guest.clone(),
             owner: owner_of(&limits),
-            call_mode: shared.call_mode.clone(),
+            call_mode: host.call_mode.clone(),
             spec: resource.spec.module.clone(),
             policies,
             namespace,

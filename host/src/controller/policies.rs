@@ -319,14 +319,14 @@ impl PolicyChanges {
 }
 
 /// Watches the policies, and the namespaces that they select.
-pub(crate) async fn run(shared: Arc<HostContext>) {
+pub(crate) async fn run(host: Arc<HostContext>) {
     let HostContext {
         client,
         policies,
         namespaces,
         seed,
         ..
-    } = &*shared;
+    } = &*host;
     let api: Api<DeserializeGuard<ConfiguratorPolicy>> = Api::all(client.clone());
     let mut events = watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(*seed))

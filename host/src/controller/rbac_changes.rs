@@ -16,15 +16,15 @@ use crate::cluster::WatchBackoff;
 use crate::objects;
 
 /// Watches roles and their bindings.
-pub(crate) async fn run(shared: Arc<HostContext>) {
-    let (client, seed) = (&shared.client, shared.seed);
+pub(crate) async fn run(host: Arc<HostContext>) {
+    let (client, seed) = (&host.client, host.seed);
     let mut changes = SelectAll::new();
     changes.push(watch_changes::<Role>(client, seed));
     changes.push(watch_changes::<RoleBinding>(client, seed));
     changes.push(watch_changes::<ClusterRole>(client, seed));
     changes.push(watch_changes::<ClusterRoleBinding>(client, seed));
     while let Some(namespace) = changes.next().await {
-        shared.rbac_changes.notify(&namespace);
+        host.rbac_changes.notify(&namespace);
     }
 }
 

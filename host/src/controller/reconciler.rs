@@ -73,7 +73,7 @@ impl ReconcilerHandle {
 }
 
 pub(crate) struct Reconciler {
-    shared: Arc<HostContext>,
+    host: Arc<HostContext>,
     tasks: Tasks,
     desired: Desired,
     /// Canceled when the resource leaves the scope of the host.
@@ -140,7 +140,7 @@ enum StopReason {
 
 impl Reconciler {
     pub(crate) fn new(
-        shared: Arc<HostContext>,
+        host: Arc<HostContext>,
         tasks: Tasks,
         desired: Desired,
         host_statuses: HostStatuses,
@@ -149,22 +149,22 @@ impl Reconciler {
     ) -> Self {
         let observed = restore_observed_state(&desired.borrow());
         let rights = RightsReview::new(
-            shared.client.clone(),
-            shared.reviews.clone(),
-            shared.clock.clone(),
-            shared.seed,
+            host.client.clone(),
+            host.reviews.clone(),
+            host.clock.clone(),
+            host.seed,
         );
-        let claim = shared.shards.as_ref().map(Shards::configurator_claim);
+        let claim = host.shards.as_ref().map(Shards::configurator_claim);
         let status_reporter =
-            StatusReporter::new(&shared, &desired.borrow(), host_statuses, claim.clone());
-        let flows = shared.flows.subscribe();
+            StatusReporter::new(&host, &desired.borrow(), host_statuses, claim.clone());
+        let flows = host.flows.subscribe();
         let namespace = desired.borrow().key().namespace;
         let is_namespaced = !namespace.is_empty();
         Self {
-            policies: is_namespaced.then(|| shared.policies.changes()),
-            policy: shared.policies.of(&namespace),
-            rbac: is_namespaced.then(|| shared.rbac_changes.subscribe(&namespace)),
-            usage: is_namespaced.then(|| shared.quota_usage.subscribe(&namespace)),
+            policies: is_namespaced.then(|| host.policies.changes()),
+            policy: host.policies.of(&namespace),
+            rbac: is_namespaced.then(|| host.rbac_changes.subscribe(&namespace)),
+            usage: is_namespaced.then(|| host.quota_usage.subscribe(&namespace)),
             is_over_quota: false,
             claim,
             claiming: None,
@@ -173,7 +173,7 @@ impl Reconciler {
             parameters: None,
             flows,
             flow_changes: 0,
-            shared,
+            host,
             tasks,
             desired,
             leaving,
@@ -203,7 +203,7 @@ impl Reconciler {
     /// The future that handles each event is boxed, so that an idle reconciler stays small.
     pub(crate) async fn run(mut self: Box<Self>) {
         Box::pin(self.initialize()).await;
-        let shards = self.shared.shards.as_ref();
+        let shards = self.host.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
         let reason = loop {
             let event = match self.next(&mut changes).await {
@@ -313,7 +313,7 @@ impl Reconciler {
         let uid = resource.uid().unwrap_or_default();
         let subject = Subject::configurator(&resource.key(), &uid);
         let event = HostEvent::warning(subject, reason, message);
-        self.shared.publisher.publish(event);
+        self.host.publisher.publish(event);
     }
 
     /// Stops the worker of a deleted Configurator and removes its records, which are no longer needed.
@@ -325,9 +325,9 @@ impl Reconciler {
         }
         let is_machine = self.desired.borrow().spec.machine.is_some();
         let removing = async {
-            remove_records(&self.shared, &uid).await?;
+            remove_records(&self.host, &uid).await?;
             match is_machine {
-                true => retire_records(&self.shared, &key).await,
+                true => retire_records(&self.host, &key).await,
                 false => Ok(()),
             }
         };
@@ -336,7 +336,7 @@ impl Reconciler {
         if let Err(fault) = removed {
             tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");
         }
-        self.shared.observer.on_notice(&key, &Notice::Stopped);
+        self.host.observer.on_notice(&key, &Notice::Stopped);
         tracing::info!(configurator = %key, "stopped");
     }
 
@@ -380,7 +380,7 @@ impl Reconciler {
             .await;
         let is_up_to_date =
             |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
-        if self.shared.shards.is_some()
+        if self.host.shards.is_some()
             && self.status_reporter.is_status_writer()
             && self.status_reporter.others().iter().all(is_up_to_date)
         {
@@ -402,7 +402,7 @@ fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
 
 /// Starts a reconciler once its predecessor has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
 pub(crate) fn start(
-    shared: &Arc<HostContext>,
+    host: &Arc<HostContext>,
     tasks: &Tasks,
     desired: Desired,
     host_statuses: HostStatuses,
@@ -413,7 +413,7 @@ pub(crate) fn start(
     let (alive, receiver) = watch::channel(());
     // A future stores its arguments twice, so pass a box.
     let reconciler = Box::new(Reconciler::new(
-        shared.clone(),
+        host.clone(),
         tasks.clone(),
         desired,
         host_statuses,

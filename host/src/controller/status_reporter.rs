@@ -39,15 +39,15 @@ pub(super) struct StatusReporter {
 
 impl StatusReporter {
     pub(super) fn new(
-        shared: &HostContext,
+        host: &HostContext,
         configurator: &Configurator,
         host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,
     ) -> Self {
         Self {
-            client: shared.client.clone(),
-            clock: shared.clock.clone(),
-            shards: shared.shards.clone(),
+            client: host.client.clone(),
+            clock: host.clock.clone(),
+            shards: host.shards.clone(),
             claim,
             key: configurator.key(),
             uid: configurator.uid().unwrap_or_default(),

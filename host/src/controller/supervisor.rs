@@ -38,7 +38,7 @@ struct RunningReconciler {
 }
 
 pub(crate) struct Supervisor {
-    shared: Arc<HostContext>,
+    host: Arc<HostContext>,
     tasks: Tasks,
     running: BTreeMap<ObjectRef, RunningReconciler>,
     /// Configurators that are not in the scope of this host.
@@ -64,12 +64,12 @@ pub(crate) struct Supervisor {
 
 impl Supervisor {
     pub(crate) fn new(
-        shared: Arc<HostContext>,
+        host: Arc<HostContext>,
         tasks: Tasks,
         reports: watch::Sender<HostReport>,
     ) -> Self {
         Self {
-            shared,
+            host,
             tasks,
             running: BTreeMap::new(),
             out_of_scope: BTreeMap::new(),
@@ -87,23 +87,23 @@ impl Supervisor {
 
     /// Runs until the host drains.
     pub(crate) async fn run(mut self) {
-        let (client, seed) = (&self.shared.client, self.shared.seed);
+        let (client, seed) = (&self.host.client, self.host.seed);
         let mut events = watch_both::<Configurator, ClusterConfigurator>(client, seed).boxed();
         let mut flows = watch_both::<Flow, ClusterFlow>(client, seed).boxed();
         let drain = self.tasks.drain_token().clone();
-        let mut changes = self.shared.shards.as_ref().map(|shards| shards.changes());
+        let mut changes = self.host.shards.as_ref().map(|shards| shards.changes());
         let mut held = BTreeSet::new();
-        let mut namespaces = self.shared.namespaces.subscribe();
+        let mut namespaces = self.host.namespaces.subscribe();
         namespaces.mark_changed();
         let mut sweeping: Fuse<BoxFuture<'static, ()>> = Fuse::terminated();
         loop {
             if sweeping.is_terminated()
                 && let Some(is_thorough) = self.sweep_due.take()
             {
-                sweeping = sweep(self.shared.clone(), is_thorough).boxed().fuse();
+                sweeping = sweep(self.host.clone(), is_thorough).boxed().fuse();
             }
             // A Configurator may need any of the flows.
-            let has_flows = self.shared.flows.borrow().is_some();
+            let has_flows = self.host.flows.borrow().is_some();
             tokio::select! {
                 biased;
                 () = drain.cancelled() => return,
@@ -115,7 +115,7 @@ impl Supervisor {
                         self.sweep_due = Some(true);
                     }
                 }
-                Ok(()) = namespaces.changed(), if self.shared.scope.is_limited() => {
+                Ok(()) = namespaces.changed(), if self.host.scope.is_limited() => {
                     self.apply_scope();
                 }
                 Some(event) = flows.next() => self.on_flow(event),
@@ -125,7 +125,7 @@ impl Supervisor {
     }
 
     fn held(&self) -> BTreeSet<u16> {
-        let shards = self.shared.shards.as_ref();
+        let shards = self.host.shards.as_ref();
         shards.map(|shards| shards.held()).unwrap_or_default()
     }
 
@@ -162,7 +162,7 @@ impl Supervisor {
             return;
         }
         let flows = &self.flows;
-        self.shared.flows.send_if_modified(|current| {
+        self.host.flows.send_if_modified(|current| {
             let has_changed = current.as_deref() != Some(flows);
             if has_changed {
                 *current = Some(Arc::new(flows.clone()));
@@ -235,7 +235,7 @@ impl Supervisor {
         if self.listed.len() < Scope::ALL.len() {
             return;
         }
-        self.shared.quota_usage.set_listed();
+        self.host.quota_usage.set_listed();
         let is_first = self
             .reports
             .send_if_modified(|report| !std::mem::replace(&mut report.is_listed, true));
@@ -262,7 +262,7 @@ impl Supervisor {
             running.leaving.cancel();
         }
         let resource = running.desired.borrow().clone();
-        self.shared.quota_usage.remove(key, &resource.metadata);
+        self.host.quota_usage.remove(key, &resource.metadata);
         running.reporter.retire();
         self.ending.retain(|_, handle| !handle.is_finished());
         self.ending.insert(key.clone(), running.handle);
@@ -270,10 +270,10 @@ impl Supervisor {
     }
 
     fn is_in_scope(&self, key: &ObjectRef, resource: &Configurator) -> bool {
-        let namespaces = self.shared.namespaces.known();
+        let namespaces = self.host.namespaces.known();
         let namespace = namespaces.as_ref().and_then(|all| all.get(&key.namespace));
         let namespace_labels = namespace.map(|namespace| &namespace.labels);
-        let scope = &self.shared.scope;
+        let scope = &self.host.scope;
         scope.contains(key, resource.labels(), namespace_labels)
     }
 
@@ -365,14 +365,14 @@ impl Supervisor {
             }
             _ => {
                 self.stop_reconciler(&key);
-                self.shared.quota_usage.add(&key, &resource.metadata);
+                self.host.quota_usage.add(&key, &resource.metadata);
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
                 let (hosts, host_statuses) = watch::channel(hosts);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
                 let handle = reconciler::start(
-                    &self.shared,
+                    &self.host,
                     &self.tasks,
                     receiver,
                     host_statuses,

@@ -34,33 +34,33 @@ struct Names {
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
-pub(super) async fn remove_records(shared: &HostContext, uid: &str) -> Result<(), Fault> {
-    let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
+pub(super) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), Fault> {
+    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let ledger = Ledger::new(shared.config_store.clone(), uid);
+    let ledger = Ledger::new(host.config_store.clone(), uid);
     ledger.close(fences).await?;
-    Effects::close(shared.config_store.as_ref(), uid, fences).await
+    Effects::close(host.config_store.as_ref(), uid, fences).await
 }
 
 /// Marks the state records of a deleted Configurator as retired. They are removed when the retention period ends.
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
-pub(super) async fn retire_records(shared: &HostContext, key: &ObjectRef) -> Result<(), Fault> {
-    retire(shared, &segment_of(key)).await
+pub(super) async fn retire_records(host: &HostContext, key: &ObjectRef) -> Result<(), Fault> {
+    retire(host, &segment_of(key)).await
 }
 
-async fn retire(shared: &HostContext, owner: &str) -> Result<(), Fault> {
-    let Ok(permit) = Shards::permit(shared.shards.as_ref(), owner) else {
+async fn retire(host: &HostContext, owner: &str) -> Result<(), Fault> {
+    let Ok(permit) = Shards::permit(host.shards.as_ref(), owner) else {
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let records = StateRecords::of_owner(shared.config_store.clone(), owner);
-    let now = shared.clock.now();
+    let records = StateRecords::of_owner(host.config_store.clone(), owner);
+    let now = host.clock.now();
     records.retire(now, fences).await?;
-    match shared.state_retention.is_zero() {
+    match host.state_retention.is_zero() {
         true => records.close(now, fences).await,
         false => Ok(()),
     }
@@ -68,9 +68,9 @@ async fn retire(shared: &HostContext, owner: &str) -> Result<(), Fault> {
 
 /// Removes the records of deleted Configurators. With `is_thorough`, reads every record to also find Configurators that were deleted while
 /// no host was running.
-pub(super) async fn sweep(shared: Arc<HostContext>, is_thorough: bool) {
+pub(super) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
     let sweeping = async {
-        let store = shared.config_store.as_ref();
+        let store = host.config_store.as_ref();
         let mut recorded = Names::default();
         if is_thorough {
             recorded.uids.extend(Ledger::owners(store).await?);
@@ -79,7 +79,7 @@ pub(super) async fn sweep(shared: Arc<HostContext>, is_thorough: bool) {
         }
         let retired = StateRecords::retired(store).await?;
         recorded.owners.extend(retired.keys().cloned());
-        let claims = shared.claims.as_ref().filter(|_| is_thorough);
+        let claims = host.claims.as_ref().filter(|_| is_thorough);
         let claimed = match claims {
             Some(claims) => {
                 let listed = claims.list().await;
@@ -91,26 +91,26 @@ pub(super) async fn sweep(shared: Arc<HostContext>, is_thorough: bool) {
             return Ok(());
         }
         // List the Configurators after the records and the claims, because another host may have started a new one meanwhile.
-        let existing = configurators(&shared).await?;
+        let existing = configurators(&host).await?;
         if let Some(claims) = claims {
             let swept = claims.delete_orphaned(claimed, &existing.uids).await;
             swept.map_err(|error| fault_of("the Leases", false, &error))?;
         }
         for uid in recorded.uids.difference(&existing.uids) {
-            remove_records(&shared, uid).await?;
+            remove_records(&host, uid).await?;
         }
         for owner in &recorded.owners {
-            let Ok(permit) = Shards::permit(shared.shards.as_ref(), owner) else {
+            let Ok(permit) = Shards::permit(host.shards.as_ref(), owner) else {
                 continue;
             };
             let fences = Permit::fences_of(permit.as_ref());
-            let records = StateRecords::of_owner(shared.config_store.clone(), owner);
+            let records = StateRecords::of_owner(host.config_store.clone(), owner);
             match (existing.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
                 (true, Some(_)) => records.resume(fences).await?,
-                (false, None) => retire(&shared, owner).await?,
+                (false, None) => retire(&host, owner).await?,
                 (false, Some(since)) => {
-                    if shared.clock.now() >= since.after(shared.state_retention) {
+                    if host.clock.now() >= since.after(host.state_retention) {
                         records.close(*since, fences).await?;
                     }
                 }
@@ -123,13 +123,13 @@ pub(super) async fn sweep(shared: Arc<HostContext>, is_thorough: bool) {
     }
 }
 
-async fn configurators(shared: &HostContext) -> Result<Names, Fault> {
+async fn configurators(host: &HostContext) -> Result<Names, Fault> {
     let mut existing = Names::default();
     for kind in [
         ApiResource::erase::<ClusterConfigurator>(&()),
         ApiResource::erase::<Configurator>(&()),
     ] {
-        let all = objects::api_for(shared.client.clone(), &kind, "");
+        let all = objects::api_for(host.client.clone(), &kind, "");
         let listed = all.list_metadata(&ListParams::default()).await;
         let listed = listed.map_err(|error| fault_of("the Configurators", false, &error))?;
         for configurator in listed {

@@ -485,7 +485,7 @@ impl HostBuilder {
         });
         let requesters = Arc::new(Requesters::new(retrying_client.clone(), clock.clone()));
         let run_rates = RunRates::new(shards.clone());
-        let shared = Arc::new(HostContext {
+        let context = Arc::new(HostContext {
             shards,
             claims,
             scope: self.scope,
@@ -534,7 +534,7 @@ impl HostBuilder {
         });
         let (reports, _) = watch::channel(HostReport::default());
         Ok(Host {
-            shared,
+            context,
             tasks,
             reports,
             prober,

@@ -92,7 +92,7 @@ pub(super) async fn preview(
 
 impl MachinePreview<'_> {
     async fn run(mut self) -> Result<(), Halt> {
-        let now = self.runner.shared.clock.now();
+        let now = self.runner.host.clock.now();
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
             is_canceled: is_marked_cancelled(self.owner.object.get("metadata")),
@@ -203,7 +203,7 @@ impl MachinePreview<'_> {
             &self.state.phase,
             entry,
             results,
-            self.runner.shared.clock.now(),
+            self.runner.host.clock.now(),
         );
         self.runner.drive(&mut run, step, self.owner).await?;
         run.take_entry_result()

@@ -39,14 +39,14 @@ const CONCURRENCY: usize = 4;
 /// A request may name any declaration and module, so its author can read everything that the host can. Accept requests only from operators.
 #[derive(Clone)]
 pub struct Previewer {
-    shared: Weak<HostContext>,
+    host: Weak<HostContext>,
     lock: Arc<Mutex<()>>,
 }
 
 impl Previewer {
-    pub(crate) fn new(shared: &Arc<HostContext>) -> Self {
+    pub(crate) fn new(host: &Arc<HostContext>) -> Self {
         Self {
-            shared: Arc::downgrade(shared),
+            host: Arc::downgrade(host),
             lock: Arc::default(),
         }
     }
@@ -73,11 +73,11 @@ impl Previewer {
         request: PreviewRequest,
         executes: bool,
     ) -> Result<Preview, PreviewError> {
-        let shared = self.shared.upgrade().ok_or(PreviewError::Stopped)?;
+        let host = self.host.upgrade().ok_or(PreviewError::Stopped)?;
         let seconds = request.timeout_seconds;
         let work = Box::pin(async {
             let _guard = self.lock.lock().await;
-            preview(&shared, request, executes).await
+            preview(&host, request, executes).await
         });
         tokio::time::timeout(Duration::from_secs(seconds), work)
             .await
@@ -86,22 +86,22 @@ impl Previewer {
 }
 
 async fn preview(
-    shared: &HostContext,
+    host: &HostContext,
     request: PreviewRequest,
     executes: bool,
 ) -> Result<Preview, PreviewError> {
-    let (declared, stored) = declaration(&shared.client, &request).await?;
-    let loaded = load(shared, &declared, &stored, request.module.map(Into::into))
+    let (declared, stored) = declaration(&host.client, &request).await?;
+    let loaded = load(host, &declared, &stored, request.module.map(Into::into))
         .await
         .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
     let client = match request.user {
-        Some(user) => acting_as_user(&shared.client, user, request.groups),
-        None => acting_as(&shared.client, loaded.configurator.service_account.as_ref()),
+        Some(user) => acting_as_user(&host.client, user, request.groups),
+        None => acting_as(&host.client, loaded.configurator.service_account.as_ref()),
     };
     let finder = OwnerFinder {
         loaded: &loaded,
         client: &client,
-        now: shared.clock.now(),
+        now: host.clock.now(),
         is_restarted: request.declaration.is_some(),
     };
     let mut owners = finder
@@ -113,7 +113,7 @@ async fn preview(
     }
     let previews = owners
         .into_iter()
-        .map(|owner| preview_owner(shared, &loaded, &client, owner, &request.subject, executes));
+        .map(|owner| preview_owner(host, &loaded, &client, owner, &request.subject, executes));
     Ok(Preview {
         module: loaded.module.digest().to_owned(),
         kind: loaded.resource.kind.clone(),
@@ -126,14 +126,14 @@ async fn preview(
 }
 
 async fn preview_owner(
-    shared: &HostContext,
+    host: &HostContext,
     loaded: &PreviewConfigurator,
     client: &Client,
     owner: Owner,
     subject: &Subject,
     executes: bool,
 ) -> Result<OwnerPreview, PreviewError> {
-    let runner = Runner::new(shared, loaded, client);
+    let runner = Runner::new(host, loaded, client);
     let annotation = match subject {
         Subject::Undone { to, .. } => Some(undo::request(&runner, &owner, *to).await?),
         Subject::Released(_) => None,

@@ -38,7 +38,7 @@ use crate::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
 pub(super) struct Runner<'a> {
-    pub(super) shared: &'a HostContext,
+    pub(super) host: &'a HostContext,
     pub(super) loaded: &'a PreviewConfigurator,
     pub(super) journal: Arc<Journal>,
     pub(super) client: Client,
@@ -67,7 +67,7 @@ impl Halt {
 
 impl<'a> Runner<'a> {
     pub(super) fn new(
-        shared: &'a HostContext,
+        host: &'a HostContext,
         loaded: &'a PreviewConfigurator,
         client: &Client,
     ) -> Self {
@@ -75,45 +75,45 @@ impl<'a> Runner<'a> {
         let journal = Arc::<Journal>::default();
         let kubernetes = Arc::new(DryRunKubernetes::new(client, journal.clone()));
         let config = Arc::new(ConfigOverlay::new(
-            shared.config_store.clone(),
+            host.config_store.clone(),
             journal.clone(),
         ));
         let secrets = Arc::new(SecretOverlay::new(
-            shared.secret_store.clone(),
+            host.secret_store.clone(),
             journal.clone(),
         ));
         let sinks = Sinks {
             kubernetes: kubernetes.clone(),
             configstore: Arc::new(
-                ConfigstoreSink::new(config.clone()).partitions(shared.partitions.clone()),
+                ConfigstoreSink::new(config.clone()).partitions(host.partitions.clone()),
             ),
             secretstore: Arc::new(
-                SecretstoreSink::new(secrets.clone(), shared.secret_generator.clone())
-                    .partitions(shared.partitions.clone()),
+                SecretstoreSink::new(secrets.clone(), host.secret_generator.clone())
+                    .partitions(host.partitions.clone()),
             ),
             http: Arc::new(UnsentSink(journal.clone())),
             extension: Arc::new(UnsentSink(journal.clone())),
         };
-        let sinks = shared.policies.enforce(sinks.wrap(|sink| AttributingSink {
+        let sinks = host.policies.enforce(sinks.wrap(|sink| AttributingSink {
             sink,
             journal: journal.clone(),
         }));
         let metrics = Arc::new(Metrics::new(
-            shared.guest.clone(),
-            shared.response_budget.clone(),
+            host.guest.clone(),
+            host.response_budget.clone(),
             Background::inline(),
         ));
         let (publisher, events) = Publisher::new(metrics.clone());
         let declarative = DeclarativeRequests::new(
             sinks.clone(),
-            shared.clock.clone(),
+            host.clock.clone(),
             Tasks::default(),
             publisher.clone(),
             metrics.clone(),
-            shared.response_budget.clone(),
+            host.response_budget.clone(),
         );
-        let key = Arc::new(shared.state_key.with_store(secrets.clone()));
-        let host_client = dry_run_client(&shared.client);
+        let key = Arc::new(host.state_key.with_store(secrets.clone()));
+        let host_client = dry_run_client(&host.client);
         let inventories = InventoryStore::new(
             host_client.clone(),
             config.clone(),
@@ -124,7 +124,7 @@ impl<'a> Runner<'a> {
             config: config.clone(),
             secrets,
             key: key.clone(),
-            ..shared.stores_of(configurator)
+            ..host.stores_of(configurator)
         };
         Self {
             sets: Sets::new(
@@ -134,9 +134,9 @@ impl<'a> Runner<'a> {
                 metrics.sets_of(&configurator.key),
                 false,
             ),
-            executor: Executor::new(sinks, shared.clock.clone(), declarative, metrics.clone()),
+            executor: Executor::new(sinks, host.clock.clone(), declarative, metrics.clone()),
             client: dry_run_client(client),
-            shared,
+            host,
             loaded,
             journal,
             config,
@@ -209,7 +209,7 @@ impl<'a> Runner<'a> {
         if start.chain == Chain::Phases && configurator.machine.is_some() {
             return machine::preview(self, owner, start).await;
         }
-        let (mut run, step) = Run::start(start, self.shared.clock.now());
+        let (mut run, step) = Run::start(start, self.host.clock.now());
         self.drive(&mut run, step, owner).await?;
         if run.requeue_at().is_some() {
             self.journal
@@ -264,9 +264,9 @@ impl<'a> Runner<'a> {
             clock,
             response_budget: answers,
             ..
-        } = self.shared;
+        } = self.host;
         let responses = answers.resume(PausedResponses::default());
-        let yields = matches!(self.shared.call_mode, CallMode::Parallel);
+        let yields = matches!(self.host.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {
             let redactor = Arc::new(self.journal.redactor());
@@ -352,13 +352,13 @@ impl<'a> Runner<'a> {
             .ok_or_else(|| Halt::of("the module is not loaded"))?;
         // Calls of real runs take priority.
         let (guest, limits) = (
-            &self.shared.guest,
+            &self.host.guest,
             CallLimits {
                 yields: true,
                 ..run.configurator().limits
             },
         );
-        let report = match self.shared.call_mode {
+        let report = match self.host.call_mode {
             CallMode::Parallel => {
                 guest
                     .call(&module, &call.handler, call.input.clone(), limits, no_log())

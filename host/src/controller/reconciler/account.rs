@@ -12,14 +12,14 @@ use crate::rights::{Rights, WatchedResource};
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
 pub(super) async fn check_account(
-    shared: &HostContext,
+    host: &HostContext,
     configurator: &Configurator,
     spec: &ConfiguratorSpec,
 ) -> Result<(), Refusal> {
     let Some(account) = &configurator.service_account else {
         return Ok(());
     };
-    let client = acting_as(&shared.client, Some(account));
+    let client = acting_as(&host.client, Some(account));
     impersonation::check(&client, account).await.map_err(
         |ImpersonationError {
              has_response: is_answer,
@@ -35,29 +35,29 @@ pub(super) async fn check_account(
     let mut rights = Rights::default();
     rights.grant_modules(spec);
     rights.grant_parameters(&spec.parameters_from);
-    check_rights(shared, configurator, &rights).await
+    check_rights(host, configurator, &rights).await
 }
 
 /// Checks that the ServiceAccount may list and watch the watched objects.
 pub(super) async fn check_watching(
-    shared: &HostContext,
+    host: &HostContext,
     configurator: &Configurator,
     watched: &WatchedResource,
 ) -> Result<(), Refusal> {
     let mut rights = Rights::default();
     rights.grant_reads(configurator, watched);
-    check_rights(shared, configurator, &rights).await
+    check_rights(host, configurator, &rights).await
 }
 
 async fn check_rights(
-    shared: &HostContext,
+    host: &HostContext,
     configurator: &Configurator,
     rights: &Rights,
 ) -> Result<(), Refusal> {
     let Some(account) = &configurator.service_account else {
         return Ok(());
     };
-    let client = acting_as(&shared.client, Some(account));
+    let client = acting_as(&host.client, Some(account));
     for right in rights.to_list() {
         match is_allowed(&client, &right).await {
             Ok(true) => {}

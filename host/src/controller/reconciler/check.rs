@@ -35,22 +35,22 @@ pub(super) struct Checked {
 /// Checks the declaration, the namespace's policies, the quota of Configurators, the ServiceAccount and any remaining sets. Then reads the
 /// parameters.
 pub(super) async fn check(
-    shared: &HostContext,
+    host: &HostContext,
     flows: &FlowSet,
     resource: &resource::Configurator,
 ) -> Result<Checked, Refusal> {
     let key = resource.key();
     let mut configurator = declaration::check(resource, flows)
         .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
-    configurator.retry.max_retry_after = shared.max_retry_after;
-    configurator.limits.status_size = shared.max_status_size;
-    let policy = shared.policies.wait_for(&key.namespace).await;
+    configurator.retry.max_retry_after = host.max_retry_after;
+    configurator.limits.status_size = host.max_status_size;
+    let policy = host.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;
-    check_configurators(shared, &policy, resource).await?;
-    check_account(shared, &configurator, &resource.spec).await?;
-    check_sets(shared, resource).await?;
+    check_configurators(host, &policy, resource).await?;
+    check_account(host, &configurator, &resource.spec).await?;
+    check_sets(host, resource).await?;
     if !key.namespace.is_empty() {
-        let uid = namespace_uid(&shared.client, &key.namespace).await;
+        let uid = namespace_uid(&host.client, &key.namespace).await;
         let uid = uid.map_err(|error| {
             Refusal::temporary(
                 "NamespaceUnknown",
@@ -71,14 +71,14 @@ pub(super) async fn check(
         configurator.partition = Partition::of_namespace(&key.namespace, &uid);
     }
     let sources = &resource.spec.parameters_from;
-    let client = acting_as(&shared.client, configurator.service_account.as_ref());
+    let client = acting_as(&host.client, configurator.service_account.as_ref());
     let sourced = SourcedParameters::read(&client, &policy.ceiling, sources).await?;
     if !sources.is_empty() {
         configurator.secrets = sourced.secrets();
         configurator.parameters = Document::of(&sourced.merged_under(&resource.spec.parameters))
             .map_err(|error| Refusal::new("Invalid", format!("spec.parametersFrom: {error}")))?;
     }
-    check_memory(&configurator, shared.guest.memory().limit())?;
+    check_memory(&configurator, host.guest.memory().limit())?;
     Ok(Checked {
         configurator,
         policy,

@@ -19,7 +19,7 @@ impl Reconciler {
     /// Starts a claim attempt, unless one is in progress.
     pub(super) fn try_claim(&mut self) {
         self.retry_claim_at = None;
-        let (Some(claim), Some(claims)) = (&self.claim, &self.shared.claims) else {
+        let (Some(claim), Some(claims)) = (&self.claim, &self.host.claims) else {
             return;
         };
         if self.claiming.is_some() {
@@ -41,8 +41,8 @@ impl Reconciler {
             // The host may have lost and gained shards meanwhile.
             return self.claim_if_due();
         };
-        if let Some(claims) = &self.shared.claims {
-            self.retry_claim_at = Some(self.shared.clock.now().after(claims.interval()));
+        if let Some(claims) = &self.host.claims {
+            self.retry_claim_at = Some(self.host.clock.now().after(claims.interval()));
         }
         let message = fault.to_string();
         if self.last_claim_error.as_ref() == Some(&message) {
@@ -60,7 +60,7 @@ impl Reconciler {
         let notice = Notice::Waiting {
             message: message.clone(),
         };
-        self.shared.observer.on_notice(&key, &notice);
+        self.host.observer.on_notice(&key, &notice);
         self.last_claim_error = Some(message);
     }
 
@@ -74,7 +74,7 @@ impl Reconciler {
         self.status_reporter.remove_host_entry().await;
         let uid = resource.uid().unwrap_or_default();
         self.release_claim(&uid).await;
-        self.shared.observer.on_notice(&key, &Notice::Stopped);
+        self.host.observer.on_notice(&key, &Notice::Stopped);
         tracing::info!(configurator = %key, "stopped: the Configurator is no longer in the scope of this host");
     }
 
@@ -85,7 +85,7 @@ impl Reconciler {
             // Wait for the attempt, so that it cannot add the host to the claim after the release.
             let _ = claiming.await;
         }
-        let (Some(claim), Some(claims)) = (&self.claim, &self.shared.claims) else {
+        let (Some(claim), Some(claims)) = (&self.claim, &self.host.claims) else {
             return;
         };
         let drain = self.tasks.drain_token();
@@ -94,7 +94,7 @@ impl Reconciler {
             tracing::warn!(configurator = %key, %fault, "the claim could not be released; the host retries");
             tokio::select! {
                 () = drain.cancelled() => return,
-                () = self.shared.clock.sleep(claims.interval()) => {}
+                () = self.host.clock.sleep(claims.interval()) => {}
             }
         }
     }

@@ -68,7 +68,7 @@ impl Reconciler {
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
     ) -> Result<Option<ReconcilerEvent>, StopReason> {
-        let due = pin!(sleep_until(self.shared.clock.clone(), self.next_deadline()));
+        let due = pin!(sleep_until(self.host.clock.clone(), self.next_deadline()));
         // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
         let leaving = pin!(self.leaving.cancelled());
@@ -125,7 +125,7 @@ impl Reconciler {
 
     /// Returns the first event whose deadline has passed.
     pub(super) fn due(&self) -> Option<ReconcilerEvent> {
-        let now = self.shared.clock.now();
+        let now = self.host.clock.now();
         let mut deadlines = self.deadlines().into_iter();
         let due = deadlines.find(|(at, _)| at.is_some_and(|at| at <= now));
         due.map(|(_, event)| event)
@@ -155,7 +155,7 @@ impl Reconciler {
             }
             ReconcilerEvent::Policies => {
                 let resource = self.desired.borrow().clone();
-                let policy = self.shared.policies.of(&resource.key().namespace);
+                let policy = self.host.policies.of(&resource.key().namespace);
                 if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
                     self.failures = 0;
                     self.load(&resource);
@@ -187,7 +187,7 @@ impl Reconciler {
             ReconcilerEvent::Rbac => {
                 self.rights.schedule_review();
                 // The missing right may have been granted.
-                let now = self.shared.clock.now();
+                let now = self.host.clock.now();
                 self.recheck_at = self.recheck_at.map(|due| due.min(now.after(RBAC_DEBOUNCE)));
             }
             ReconcilerEvent::Reviewed(reviewed) => {
@@ -207,7 +207,7 @@ impl Reconciler {
                 // Until the objects are listed, the count from load time applies.
                 if self.policy.quotas.objects.is_some() && self.observed.report.is_listed {
                     let resource = self.desired.borrow().clone();
-                    let usage = &self.shared.quota_usage;
+                    let usage = &self.host.quota_usage;
                     usage.set_objects(&resource.key(), &resource.metadata, self.objects());
                 }
             }

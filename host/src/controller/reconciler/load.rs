@@ -50,7 +50,7 @@ pub(super) struct Loaded {
 
 /// Fetches the module of a checked Configurator, and checks both against each other and against the cluster.
 pub(super) async fn load(
-    shared: &HostContext,
+    host: &HostContext,
     checked: Checked,
     resource: &resource::Configurator,
     stable_digest: Option<String>,
@@ -63,13 +63,13 @@ pub(super) async fn load(
     } = checked;
     let key = resource.key();
     let selector = declaration::namespace_selector(resource);
-    shared.observer.on_notice(
+    host.observer.on_notice(
         &key,
         &Notice::Loading {
             module: resource.spec.module.display_name(),
         },
     );
-    let recorder = recorder(shared, &configurator);
+    let recorder = recorder(host, &configurator);
     if recorder.is_none() && configurator.record == Some(true) {
         tracing::warn!(
             configurator = %key,
@@ -77,7 +77,7 @@ pub(super) async fn load(
         );
     }
     let loader = ModuleLoader {
-        shared,
+        host,
         policy: &policy,
         configurator: &configurator,
         recorder: recorder.as_ref(),
@@ -91,7 +91,7 @@ pub(super) async fn load(
     let stable_digest = stable_digest.filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), stable_digest) {
         (Some(_), Some(stable_digest)) => {
-            let loaded = PinnedModules::new(shared, resource, recorder)
+            let loaded = PinnedModules::new(host, resource, recorder)
                 .load(&stable_digest)
                 .await;
             let candidate = module.digest().to_string();
@@ -104,11 +104,10 @@ pub(super) async fn load(
         _ => None,
     };
     let declared = resource;
-    let (resource, watched, related) =
-        watched_kinds(shared, &configurator, &policy.ceiling).await?;
-    let namespaces = select_namespaces(shared, selector, &watched).await?;
-    check_objects(shared, &policy, declared, &configurator, &resource).await?;
-    check_state(&shared.client, &configurator, &resource).await?;
+    let (resource, watched, related) = watched_kinds(host, &configurator, &policy.ceiling).await?;
+    let namespaces = select_namespaces(host, selector, &watched).await?;
+    check_objects(host, &policy, declared, &configurator, &resource).await?;
+    check_state(&host.client, &configurator, &resource).await?;
     Ok(Loaded {
         fallback_reason: copied,
         stable,
@@ -117,39 +116,39 @@ pub(super) async fn load(
         watched,
         related,
         namespaces,
-        parameters: parameters.map(|parameters| parameters.watch(&client, shared.seed)),
+        parameters: parameters.map(|parameters| parameters.watch(&client, host.seed)),
         resource,
     })
 }
 
 /// Discovers the watched kind and the related ones, and checks that the Configurator may watch them.
 pub(super) async fn watched_kinds(
-    shared: &HostContext,
+    host: &HostContext,
     configurator: &Configurator,
     ceiling: &Ceiling,
 ) -> Result<(ApiResource, WatchedResource, Vec<RelatedWatch>), Refusal> {
     let watch = &configurator.watch;
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
-    let (resource, mut watched) = discover(shared, &kind).await?;
+    let (resource, mut watched) = discover(host, &kind).await?;
     check_watch(configurator, &watched, ceiling)?;
-    let related = discover_related(shared, configurator, ceiling, (&resource, &watched)).await?;
+    let related = discover_related(host, configurator, ceiling, (&resource, &watched)).await?;
     let same_scope = related
         .iter()
         .filter(|kind| kind.is_namespaced == watched.is_namespaced);
     watched.related = same_scope
         .map(|kind| (kind.resource.group.clone(), kind.resource.plural.clone()))
         .collect();
-    check_watching(shared, configurator, &watched).await?;
+    check_watching(host, configurator, &watched).await?;
     Ok((resource, watched, related))
 }
 
 /// Looks up a kind through API discovery.
 pub(super) async fn discover(
-    shared: &HostContext,
+    host: &HostContext,
     kind: &GroupVersionKind,
 ) -> Result<(ApiResource, WatchedResource), Refusal> {
     let (resource, capabilities) =
-        discovery::pinned_kind(&shared.client, kind)
+        discovery::pinned_kind(&host.client, kind)
             .await
             .map_err(|error| {
                 let api_version = api_version(&kind.group, &kind.version);
@@ -170,7 +169,7 @@ pub(super) async fn discover(
 
 /// Discovers the related kinds, and checks that the capabilities and the policies allow watching them.
 async fn discover_related(
-    shared: &HostContext,
+    host: &HostContext,
     configurator: &Configurator,
     ceiling: &Ceiling,
     (owner, watched): (&ApiResource, &WatchedResource),
@@ -178,7 +177,7 @@ async fn discover_related(
     let mut watches = Vec::new();
     for (index, kind) in configurator.watch.related.iter().enumerate() {
         let name = GroupVersionKind::gvk(&kind.group, &kind.version, &kind.kind);
-        let (resource, served) = discover(shared, &name).await?;
+        let (resource, served) = discover(host, &name).await?;
         let namespaces = match served.is_namespaced {
             true => &configurator.watch.namespaces[..],
             false => &[],
@@ -203,7 +202,7 @@ async fn discover_related(
 
 /// Evaluates `spec.watch.namespaceSelector`.
 pub(super) async fn select_namespaces(
-    shared: &HostContext,
+    host: &HostContext,
     selector: Option<Selector>,
     watched: &WatchedResource,
 ) -> Result<Option<SelectedNamespaces>, Refusal> {
@@ -217,7 +216,7 @@ pub(super) async fn select_namespaces(
         );
         return Err(Refusal::new("Invalid", message));
     }
-    let selected = shared.namespaces.selected(selector).await;
+    let selected = host.namespaces.selected(selector).await;
     let unknown = "the namespaces, which spec.watch.namespaceSelector selects from, are not listed yet; the host retries";
     let unknown = || Refusal::temporary("NamespaceUnknown", unknown.to_owned());
     selected.ok_or_else(unknown).map(Some)
@@ -290,8 +289,8 @@ pub(super) async fn check_state(
 }
 
 /// Returns the recorder for the runs of a Configurator, if they are recorded.
-pub(super) fn recorder(shared: &HostContext, configurator: &Configurator) -> Option<Arc<Recorder>> {
-    let recorder = shared.recorder.clone()?;
+pub(super) fn recorder(host: &HostContext, configurator: &Configurator) -> Option<Arc<Recorder>> {
+    let recorder = host.recorder.clone()?;
     let is_enabled = configurator.record.unwrap_or(recorder.records_all());
     is_enabled.then_some(recorder)
 }

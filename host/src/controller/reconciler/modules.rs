@@ -21,7 +21,7 @@ use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
 /// Loads modules on behalf of one Configurator.
 pub(super) struct ModuleLoader<'a> {
-    pub(super) shared: &'a HostContext,
+    pub(super) host: &'a HostContext,
     pub(super) policy: &'a NamespacePolicy,
     pub(super) configurator: &'a Configurator,
     pub(super) recorder: Option<&'a Arc<Recorder>>,
@@ -86,7 +86,7 @@ impl ModuleLoader<'_> {
 
     async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<Fetched, Refusal> {
         let fetched = self
-            .shared
+            .host
             .modules
             .fetch(declared.spec, &self.policy.modules)
             .await;
@@ -105,8 +105,8 @@ impl ModuleLoader<'_> {
         if let Some(recorder) = self.recorder {
             recorder.store_module(bytes.clone()).await;
         }
-        let guest = &self.shared.guest;
-        let loaded = match &self.shared.call_mode {
+        let guest = &self.host.guest;
+        let loaded = match &self.host.call_mode {
             CallMode::Parallel => {
                 guest
                     .load_for(owner_of(&self.configurator.limits), bytes, source)

@@ -38,20 +38,20 @@ pub(crate) struct PreviewConfigurator {
 
 /// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module.
 pub(crate) async fn load(
-    shared: &HostContext,
+    host: &HostContext,
     declared: &resource::Configurator,
     stored: &resource::ConfiguratorSpec,
     module: Option<ModuleBytes>,
 ) -> Result<PreviewConfigurator, Refusal> {
-    let flows = shared.flows.borrow().clone().unwrap_or_default();
+    let flows = host.flows.borrow().clone().unwrap_or_default();
     let Checked {
         mut configurator,
         policy,
         client,
         ..
-    } = check(shared, &flows, declared).await?;
+    } = check(host, &flows, declared).await?;
     let loader = ModuleLoader {
-        shared,
+        host,
         policy: &policy,
         configurator: &configurator,
         recorder: None,
@@ -66,7 +66,7 @@ pub(crate) async fn load(
         && (status.canary.is_some() || status.rolled_back.is_some())
         && let Some(stable) = &status.module_digest
     {
-        modules.main = shared.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
+        modules.main = host.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
     }
     // Tolerate a failed read, because the previewed change may repair an unreadable source.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
@@ -74,8 +74,8 @@ pub(crate) async fn load(
     // One request at a time gives a stable order. A fresh instance keeps assumed inputs away from real runs.
     configurator.concurrency = 1;
     configurator.limits.instance_calls = 1;
-    let (resource, watched, _) = watched_kinds(shared, &configurator, &policy.ceiling).await?;
-    check_state(&shared.client, &configurator, &resource).await?;
+    let (resource, watched, _) = watched_kinds(host, &configurator, &policy.ceiling).await?;
+    check_state(&host.client, &configurator, &resource).await?;
     let labels = Selector::try_from(declared.spec.watch.label_selector.clone());
     Ok(PreviewConfigurator {
         has_other_module: status.is_some_and(|status| status.canary.is_some())
@@ -87,7 +87,7 @@ pub(crate) async fn load(
             .map(|parameters| parameters.secrets())
             .unwrap_or_default(),
         labels: labels.map_err(|error| Refusal::new("Invalid", error.to_string()))?,
-        namespaces: select_namespaces(shared, declaration::namespace_selector(declared), &watched)
+        namespaces: select_namespaces(host, declaration::namespace_selector(declared), &watched)
             .await?,
         configurator: Arc::new(configurator),
         ceiling: policy.ceiling.clone(),

@@ -18,15 +18,15 @@ const PAGE_SIZE: u32 = 500;
 
 /// Checks the quota of Configurators.
 pub(super) async fn check_configurators(
-    shared: &HostContext,
+    host: &HostContext,
     policy: &NamespacePolicy,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
     let Some(quota) = policy.quotas.configurators else {
         return Ok(());
     };
-    shared.quota_usage.wait_until_listed().await;
-    match policy.exceeds_configurators(&shared.quota_usage, resource) {
+    host.quota_usage.wait_until_listed().await;
+    match policy.exceeds_configurators(&host.quota_usage, resource) {
         false => Ok(()),
         true => Err(Refusal::denied(
             QUOTA_EXCEEDED,
@@ -39,17 +39,17 @@ pub(super) async fn check_configurators(
 
 /// Checks the quota of objects. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining quota.
 pub(super) async fn check_objects(
-    shared: &HostContext,
+    host: &HostContext,
     policy: &NamespacePolicy,
     resource: &resource::Configurator,
     configurator: &Configurator,
     kind: &ApiResource,
 ) -> Result<(), Refusal> {
-    let Some(remaining) = policy.remaining_objects(&shared.quota_usage, resource) else {
+    let Some(remaining) = policy.remaining_objects(&host.quota_usage, resource) else {
         return Ok(());
     };
     let key = resource.key();
-    let client = acting_as(&shared.client, configurator.service_account.as_ref());
+    let client = acting_as(&host.client, configurator.service_account.as_ref());
     let api = objects::api_for(client, kind, &key.namespace);
     let watch = &configurator.watch;
     let mut params = ListParams::default()
@@ -57,7 +57,7 @@ pub(super) async fn check_objects(
         .labels(&watch.label_selector)
         .fields(&watch.field_selector);
     let mut objects = 0_u64;
-    let usage = &shared.quota_usage;
+    let usage = &host.quota_usage;
     loop {
         let page = api.list_metadata(&params).await.map_err(|error| {
             Refusal::temporary(
@@ -93,7 +93,7 @@ pub(super) async fn check_objects(
 impl Reconciler {
     /// Updates and returns whether older Configurators use up the quota of Configurators.
     pub(super) fn update_quota_state(&mut self, resource: &resource::Configurator) -> bool {
-        let usage = &self.shared.quota_usage;
+        let usage = &self.host.quota_usage;
         self.is_over_quota = self.policy.exceeds_configurators(usage, resource);
         self.is_over_quota
     }
@@ -103,7 +103,7 @@ impl Reconciler {
     pub(super) fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
         let remaining = self
             .policy
-            .remaining_objects(&self.shared.quota_usage, resource);
+            .remaining_objects(&self.host.quota_usage, resource);
         let has_more = remaining.is_some_and(|remaining| self.objects() > remaining);
         self.worker.is_some() && self.loading.is_none() && has_more
     }

@@ -58,31 +58,31 @@ impl Reconciler {
         kind: Option<ApiResource>,
     ) -> Result<(), String> {
         if let Some(kind) = kind {
-            let policy = self.shared.policies.of(&resource.key().namespace);
+            let policy = self.host.policies.of(&resource.key().namespace);
             let account = policy.account_of(resource).ok().flatten();
-            release_kind(&self.shared.client, account.as_ref(), &resource.key(), kind)
+            release_kind(&self.host.client, account.as_ref(), &resource.key(), kind)
                 .await
                 .map_err(|fault| fault.to_string())?;
         }
-        remove_own_finalizer(&self.shared.client, resource)
+        remove_own_finalizer(&self.host.client, resource)
             .await
             .map_err(|error| error.to_string())
     }
 
     /// Returns whether the deletion of a Configurator must wait because it still has sets. In that case, schedules another check.
     pub(super) async fn is_blocked(&mut self, resource: &resource::Configurator) -> bool {
-        let found = match remaining_set(&self.shared.client, resource).await {
+        let found = match remaining_set(&self.host.client, resource).await {
             Ok(found) => found,
             Err(error) => {
                 let error = objects::describe_error(&error);
                 tracing::warn!(configurator = %resource.key(), error, "the ObjectSets cannot be listed; the host retries");
-                self.recheck_at = Some(self.shared.clock.now().after(SETS_POLL_INTERVAL));
+                self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
                 return true;
             }
         };
         if let Some(found) = &found {
             self.report_remaining_sets(resource, found);
-            self.recheck_at = Some(self.shared.clock.now().after(SETS_POLL_INTERVAL));
+            self.recheck_at = Some(self.host.clock.now().after(SETS_POLL_INTERVAL));
         }
         found.is_some()
     }
@@ -131,13 +131,11 @@ impl Reconciler {
         }
         // Another host may still place finalizers.
         if !self.status_reporter.is_status_writer() || !self.status_reporter.others().is_empty() {
-            self.recheck_at = Some(self.shared.clock.now().after(HOSTS_POLL_INTERVAL));
+            self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }
         let kind = match resource.spec.watch.group_version_kind() {
-            Some(kind) => discovery::pinned_kind(&self.shared.client, &kind)
-                .await
-                .ok(),
+            Some(kind) => discovery::pinned_kind(&self.host.client, &kind).await.ok(),
             None => None,
         };
         // A namespaced Configurator has no cluster-scoped objects.
@@ -151,7 +149,7 @@ impl Reconciler {
                 error,
                 "the finalizers could not be removed; the host retries"
             );
-            self.recheck_at = Some(self.shared.clock.now().after(RELEASE_RETRY_DELAY));
+            self.recheck_at = Some(self.host.clock.now().after(RELEASE_RETRY_DELAY));
         }
     }
 }

@@ -31,9 +31,9 @@ impl Reconciler {
     /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
         self.source_poll = None;
-        self.policy = self.shared.policies.of(&resource.key().namespace);
+        self.policy = self.host.policies.of(&resource.key().namespace);
         self.update_quota_state(resource);
-        let (shared, flows) = (self.shared.clone(), self.shared_flows());
+        let (host, flows) = (self.host.clone(), self.shared_flows());
         let resource = resource.clone();
         // A running worker already has the stable module, so it need not be fetched.
         let stable_digest = self
@@ -43,7 +43,7 @@ impl Reconciler {
             .filter(|_| self.worker.is_none());
         let loading = async move {
             // The host sends no request on behalf of a Configurator that is not allowed to run.
-            let checked = match check(&shared, &flows, &resource).await {
+            let checked = match check(&host, &flows, &resource).await {
                 Ok(checked) => checked,
                 Err(refusal) => {
                     return LoadResult {
@@ -54,8 +54,8 @@ impl Reconciler {
                 }
             };
             let modules = &checked.policy.modules;
-            let version = source::version(&*shared.modules, &resource.spec, modules).await;
-            let loaded = load(&shared, checked, &resource, stable_digest).await;
+            let version = source::version(&*host.modules, &resource.spec, modules).await;
+            let loaded = load(&host, checked, &resource, stable_digest).await;
             LoadResult {
                 resource,
                 version,
@@ -107,15 +107,15 @@ impl Reconciler {
                     self.rights.stop();
                 }
                 if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
-                    let usage = &self.shared.quota_usage;
+                    let usage = &self.host.quota_usage;
                     usage.set_objects(&key, &resource.metadata, 0);
                 }
                 if refusal.may_change {
                     self.failures = self.failures.saturating_add(1);
                     let wait =
                         Duration::from_secs(1 << self.failures.min(4)).min(MAX_RECHECK_DELAY);
-                    let wait = jittered(wait, self.shared.seed ^ u64::from(self.failures));
-                    self.recheck_at = Some(self.shared.clock.now().after(wait));
+                    let wait = jittered(wait, self.host.seed ^ u64::from(self.failures));
+                    self.recheck_at = Some(self.host.clock.now().after(wait));
                 }
                 if self.observed.refusal.as_ref() != Some(&refusal) {
                     self.report_refusal(&resource, &refusal);
@@ -152,7 +152,7 @@ impl Reconciler {
                 message: message.clone(),
             }
         };
-        self.shared.observer.on_notice(&key, &notice);
+        self.host.observer.on_notice(&key, &notice);
         self.publish_warning(resource, reason, message.clone());
     }
 }

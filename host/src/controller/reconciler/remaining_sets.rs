@@ -43,13 +43,13 @@ pub(super) async fn remaining_set(
 /// Refuses a Configurator without `spec.sets` that still has sets. The earlier generation keeps running, so that the owners of these sets
 /// can be deleted.
 pub(super) async fn check_sets(
-    shared: &HostContext,
+    host: &HostContext,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
     if resource.spec.sets.is_some() {
         return Ok(());
     }
-    let found = remaining_set(&shared.client, resource).await;
+    let found = remaining_set(&host.client, resource).await;
     let found = found.map_err(|error| {
         let error = objects::describe_error(&error);
         Refusal::temporary(

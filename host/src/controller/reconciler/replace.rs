@@ -56,36 +56,36 @@ impl Reconciler {
         }
         let key = configurator.key.clone();
         let digest = module.digest().to_string();
-        let shared = &self.shared;
+        let host = &self.host;
         let by_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
-        if by_finalizer && let Err(error) = add_own_finalizer(&shared.client, &key).await {
+        if by_finalizer && let Err(error) = add_own_finalizer(&host.client, &key).await {
             tracing::warn!(configurator = %key, %error, "cannot add the finalizer to the Configurator");
         }
         self.kind_to_release = (!by_finalizer).then(|| Box::new(resource.clone()));
-        if shared.shards.is_none() {
+        if host.shards.is_none() {
             self.release_stale_finalizers().await;
         }
-        let shared = &self.shared;
+        let host = &self.host;
         let ledger = needs_ledger(&configurator)
-            .then(|| Ledger::new(shared.config_store.clone(), &configurator.uid));
-        let client = acting_as(&shared.client, configurator.service_account.as_ref());
-        let (client, object_watches) = match shared.identifies_requests {
+            .then(|| Ledger::new(host.config_store.clone(), &configurator.uid));
+        let client = acting_as(&host.client, configurator.service_account.as_ref());
+        let (client, object_watches) = match host.identifies_requests {
             true => (identified(client, key.clone()), ObjectWatches::default()),
-            false => (client, shared.object_watches.clone()),
+            false => (client, host.object_watches.clone()),
         };
         let finalizer =
             by_finalizer.then(|| Box::new(Finalizer::new(client.clone(), resource.clone(), &key)));
         let configurator = Arc::new(configurator);
         let sets = configurator.sets.is_some().then(|| {
             let inventories = InventoryStore::new(
-                shared.client.clone(),
-                shared.config_store.clone(),
-                shared.state_key.clone(),
+                host.client.clone(),
+                host.config_store.clone(),
+                host.state_key.clone(),
                 &configurator,
             );
-            let kinds = ServedKinds::new(shared.client.clone());
-            let metrics = shared.metrics.sets_of(&key);
-            let stores = shared.stores_of(&configurator);
+            let kinds = ServedKinds::new(host.client.clone());
+            let metrics = host.metrics.sets_of(&key);
+            let stores = host.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
             Arc::new(Sets::new(inventories, kinds, stores, metrics, reruns))
         });
@@ -93,38 +93,38 @@ impl Reconciler {
             client.clone(),
             resource.clone(),
             &configurator,
-            shared.config_store.clone(),
-            shared.state_key.clone(),
+            host.config_store.clone(),
+            host.state_key.clone(),
         );
-        let recorder = recorder(shared, &configurator);
-        let pinned_modules = PinnedModules::new(shared, &self.desired.borrow(), recorder.clone());
+        let recorder = recorder(host, &configurator);
+        let pinned_modules = PinnedModules::new(host, &self.desired.borrow(), recorder.clone());
         let rolled_back = self.observed.rolled_back.as_ref();
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {
             machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
-            guest: shared.guest.clone(),
-            call_mode: shared.call_mode.clone(),
+            guest: host.guest.clone(),
+            call_mode: host.call_mode.clone(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
-            executor: shared.executor.clone(),
-            responses: shared.response_budget.clone(),
+            executor: host.executor.clone(),
+            responses: host.response_budget.clone(),
             suspects: SuspectRequests::new(configurator.concurrency),
-            clock: shared.clock.clone(),
+            clock: host.clock.clone(),
             client,
-            host_client: shared.client.clone(),
+            host_client: host.client.clone(),
             resource,
             effects: Effects::new(
-                shared.config_store.clone(),
-                shared.state_key.clone(),
+                host.config_store.clone(),
+                host.state_key.clone(),
                 &configurator,
-                shared.clock.clone(),
+                host.clock.clone(),
             ),
             ledger,
             finalizer,
             sets,
-            publisher: shared.publisher.clone(),
+            publisher: host.publisher.clone(),
             recorder,
-            observer: shared.observer.clone(),
-            metrics: shared.metrics.clone(),
+            observer: host.observer.clone(),
+            metrics: host.metrics.clone(),
         });
         let before = self.observed.stable.replace(digest.clone());
         if before.as_ref().is_some_and(|before| *before != digest) {
@@ -133,7 +133,7 @@ impl Reconciler {
         self.observed.running = Some((configurator.generation, digest.clone()));
         self.observed.is_suspended = configurator.suspend;
         self.observed.report = WorkerReport::default();
-        if self.shared.unreviewed.as_ref() != Some(&configurator.key) {
+        if self.host.unreviewed.as_ref() != Some(&configurator.key) {
             self.rights.start(configurator.clone(), watched);
         }
         self.reporter.publish(ReconcilerReport::default());
@@ -145,23 +145,23 @@ impl Reconciler {
         );
         self.worker = Some(worker::start(WorkerParts {
             configurator,
-            policies: shared.policies.clone(),
-            run_rates: shared.run_rates.clone(),
+            policies: host.policies.clone(),
+            run_rates: host.run_rates.clone(),
             context,
             is_namespaced,
             related,
             namespaces: namespaces.map(Box::new),
             object_watches,
-            declarative: shared.declarative.clone(),
-            availability: shared.availability.clone(),
-            command_limits: shared.command_limits,
-            requesters: shared.requesters.clone(),
+            declarative: host.declarative.clone(),
+            availability: host.availability.clone(),
+            command_limits: host.command_limits,
+            requesters: host.requesters.clone(),
             tasks: self.tasks.clone(),
-            seed: shared.seed,
+            seed: host.seed,
             claim: self.claim.clone(),
             reporter: self.reporter.clone(),
         }));
-        self.shared
+        self.host
             .observer
             .on_notice(&key, &Notice::Started { digest, objects: 0 });
     }

@@ -106,7 +106,7 @@ impl Reconciler {
             return;
         };
         worker.start_canary(policy.fraction, candidate.clone());
-        let now = self.shared.clock.now();
+        let now = self.host.clock.now();
         let canary = Canary {
             candidate,
             policy,
@@ -120,9 +120,9 @@ impl Reconciler {
         let message = format!("new runs of {percent} % of the objects use {digest}");
         let action = format!("Start canary {digest}");
         let event = HostEvent::normal(subject, "CanaryStarted", action, message);
-        self.shared.publisher.publish(event);
+        self.host.publisher.publish(event);
         let notice = Notice::CanaryStarted { digest, percent };
-        self.shared.observer.on_notice(key, &notice);
+        self.host.observer.on_notice(key, &notice);
         let local = canary.host_status(RunCounts::default(), None);
         let progress = canary::progress(&local, &self.status_reporter.others());
         self.observed.rolled_back = None;
@@ -155,7 +155,7 @@ impl Reconciler {
         let (Some(canary), Some(worker)) = (&self.canary, &self.worker) else {
             return;
         };
-        let now = self.shared.clock.now();
+        let now = self.host.clock.now();
         let digest = canary.candidate.digest().to_string();
         let local = canary.host_status(
             worker.rollout.canary_runs(&digest),
@@ -228,7 +228,7 @@ impl Reconciler {
         tracing::warn!(configurator = %key, "{message}");
         self.publish_warning(&resource, "ModuleRolledBack", message.clone());
         let notice = Notice::RolledBack { digest, message };
-        self.shared.observer.on_notice(&key, &notice);
+        self.host.observer.on_notice(&key, &notice);
         self.end_canary(Some(rolled_back));
     }
 
@@ -260,12 +260,12 @@ impl Reconciler {
             before: before.clone(),
             digest: digest.clone(),
         };
-        self.shared.observer.on_notice(key, &notice);
+        self.host.observer.on_notice(key, &notice);
         let subject = Subject::configurator(key, uid);
         let message = format!("new runs use {digest} instead of {before}");
         // Each swap gets its own Event.
         let action = format!("Swap to {digest}");
         let event = HostEvent::normal(subject, "ModuleSwapped", action, message);
-        self.shared.publisher.publish(event);
+        self.host.publisher.publish(event);
     }
 }

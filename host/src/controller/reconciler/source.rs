@@ -27,7 +27,7 @@ impl Reconciler {
         if resource.metadata.deletion_timestamp.is_some() || self.loading.is_some() {
             return;
         }
-        let modules = self.shared.modules.clone();
+        let modules = self.host.modules.clone();
         let policy = self.policy.clone();
         let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
         self.source_poll = Some(polling.boxed());
@@ -54,9 +54,9 @@ impl Reconciler {
         let intervals = resource
             .spec
             .all_modules()
-            .map(|module| self.shared.modules.interval(module.spec));
+            .map(|module| self.host.modules.interval(module.spec));
         let interval = intervals.max().unwrap_or_default();
-        self.poll_source_at = Some(self.shared.clock.now().after(interval));
+        self.poll_source_at = Some(self.host.clock.now().after(interval));
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.
