@@ -185,7 +185,7 @@ impl Executor {
         let SendContext {
             run,
             keys,
-            responses: answers,
+            responses,
             redactor,
             permit,
             suspects,
@@ -261,12 +261,12 @@ impl Executor {
                 );
                 let mut scope = scope(step, run, keys);
                 let suspect_permit = match suspects {
-                    Some(suspects) => suspects.acquire(index, sink, answers).await,
+                    Some(suspects) => suspects.acquire(index, sink, responses).await,
                     None => None,
                 };
                 let started_at = self.clock.now();
                 let request_future = async {
-                    scope.reservation = answers.start_response().await?;
+                    scope.reservation = responses.start_response().await?;
                     if let Some(permit) = permit
                         && request.operation.is_mutating()
                     {

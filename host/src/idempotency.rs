@@ -224,7 +224,7 @@ impl Effects {
         }
         self.completed().extend(completed);
         if let Err(fault) = self.write(Vec::new(), fences).await {
-            tracing::warn!(%fault, "HTTP requests that were answered could not be removed from the config store; the host retries with the next ones");
+            tracing::warn!(%fault, "completed HTTP requests could not be removed from the config store; the host retries with the next ones");
         }
     }
 

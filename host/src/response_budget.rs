@@ -337,7 +337,7 @@ impl Drop for ReservationState {
 impl fmt::Debug for ResponseReservation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.0.as_ref().map(|reservation| reservation.bytes());
-        f.debug_tuple("AnswerReservation").field(&bytes).finish()
+        f.debug_tuple("ResponseReservation").field(&bytes).finish()
     }
 }
 
@@ -345,7 +345,7 @@ fn refused(needed: u64) -> Fault {
     Fault::new(
         FaultKind::ResourceGeneric,
         format!(
-            "the answers to this run need {needed} bytes in addition to those of other runs, and at most {RESERVE} are free for it; ask for less at a time, or raise the setting answer_memory of the host"
+            "the responses to this run need {needed} bytes in addition to those of other runs, and at most {RESERVE} are free for it; ask for less at a time, or raise the setting response_memory of the host"
         ),
     )
 }
@@ -534,7 +534,7 @@ mod tests {
         let fault = read(&first, 5 * MIB).await.unwrap_err();
         assert_eq!(
             fault.message,
-            "the answers to this run need 68157440 bytes in addition to those of other runs, and at most 67108864 are free for it; ask for less at a time, or raise the setting answer_memory of the host"
+            "the responses to this run need 68157440 bytes in addition to those of other runs, and at most 67108864 are free for it; ask for less at a time, or raise the setting response_memory of the host"
         );
     }
 }

@@ -26,7 +26,7 @@ etcd:
 settings:
   # These must add up to less than resources.limits.memory. See docs/program.md for the formula.
   guest_memory: 256Mi
-  answer_memory: 128Mi
+  response_memory: 128Mi
   parallel_compilations: 2
   compile_memory: 640Mi
 

@@ -131,7 +131,7 @@ pub struct Settings {
     /// available to the process.
     pub guest_memory: Option<ByteSize>,
     /// The memory limit for server responses held by runs in progress. Defaults to an eighth of the memory available to the process.
-    pub answer_memory: Option<ByteSize>,
+    pub response_memory: Option<ByteSize>,
     /// The maximum number of modules that are compiled concurrently, each in its own process.
     pub parallel_compilations: u32,
     /// The memory limit of a compiler process.
@@ -241,7 +241,7 @@ impl Default for Settings {
             parallel_long_calls: None,
             background_work: None,
             guest_memory: None,
-            answer_memory: None,
+            response_memory: None,
             parallel_compilations: 2,
             compile_memory: ByteSize(640 << 20),
             compile_seconds: 120,
@@ -479,10 +479,10 @@ mod tests {
         let settings = Settings::read(Some(&file), &Flags { listen: None }).unwrap();
         assert_eq!(settings.listen, Some("127.0.0.1:1".parse().unwrap()));
 
-        std::fs::write(&file, "guest_memory = \"512Mi\"\nanswer_memory = 100\n").unwrap();
+        std::fs::write(&file, "guest_memory = \"512Mi\"\nresponse_memory = 100\n").unwrap();
         let settings = Settings::read(Some(&file), &flags).unwrap();
         assert_eq!(settings.guest_memory, Some(ByteSize(512 << 20)));
-        assert_eq!(settings.answer_memory, Some(ByteSize(100)));
+        assert_eq!(settings.response_memory, Some(ByteSize(100)));
         std::fs::write(&file, "guest_memory = \"much\"\n").unwrap();
         let error = Settings::read(Some(&file), &flags).unwrap_err();
         let error = format!("{error:#}");

@@ -135,26 +135,26 @@ impl Commit {
     }
 
     /// Returns the outcome of each commit from the response to their request.
-    pub fn outcomes(commits: usize, answer: &TxnResponse) -> Vec<CommitOutcome> {
+    pub fn outcomes(commits: usize, transaction: &TxnResponse) -> Vec<CommitOutcome> {
         // Nested responses do not include the revision.
-        let revision = revision_of(answer);
-        let outcome = |answer: &TxnResponse| CommitOutcome {
-            succeeded: answer.succeeded(),
-            responses: if answer.succeeded() {
+        let revision = revision_of(transaction);
+        let outcome = |transaction: &TxnResponse| CommitOutcome {
+            succeeded: transaction.succeeded(),
+            responses: if transaction.succeeded() {
                 Vec::new()
             } else {
-                answer.op_responses()
+                transaction.op_responses()
             },
             revision,
         };
         if commits == 1 {
-            return vec![outcome(answer)];
+            return vec![outcome(transaction)];
         }
         let nested_outcome = |response| match response {
-            TxnOpResponse::Txn(answer) => Some(outcome(&answer)),
+            TxnOpResponse::Txn(transaction) => Some(outcome(&transaction)),
             _ => None,
         };
-        answer
+        transaction
             .op_responses()
             .into_iter()
             .filter_map(nested_outcome)

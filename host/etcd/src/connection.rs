@@ -56,7 +56,7 @@ impl Connection {
         let connecting = Client::connect(&options.endpoints, Some(connect));
         let client = tokio::time::timeout(options.timeout, connecting)
             .await
-            .map_err(|_| unreachable(&format!("no answer within {:?}", options.timeout)))?
+            .map_err(|_| unreachable(&format!("no response within {:?}", options.timeout)))?
             .map_err(|error| unreachable(&explain(&error)))?;
         Ok(client
             .kv_client()

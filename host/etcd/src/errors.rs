@@ -20,7 +20,7 @@ impl RequestError {
             Self::Etcd(error) => classify(error),
             Self::Timeout(limit) => Fault::new(
                 FaultKind::ConfigstoreUnavailable,
-                format!("the config store: no answer within {limit:?}"),
+                format!("the config store: no response within {limit:?}"),
             ),
         }
     }

@@ -161,7 +161,7 @@ impl Driver {
                         configurator = %self.run.configurator().key,
                         run = self.run.id(),
                         size,
-                        "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting answer_memory"
+                        "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
                     );
                     Step::Finish(self.run.finish_instead_of(pause))
                 }

@@ -103,7 +103,7 @@ pub struct HostBuilder {
     unselected: Option<Unselected>,
     guest: Option<GuestRuntime>,
     guest_options: Option<GuestOptions>,
-    answer_memory: Option<u64>,
+    response_memory: Option<u64>,
     background: Background,
     call_mode: CallMode,
     observer: Option<SharedObserver>,
@@ -257,8 +257,8 @@ impl HostBuilder {
     /// [`MIN_RESPONSE_MEMORY`](crate::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its response. Default: an
     /// eighth of the process's memory limit.
     #[must_use]
-    pub fn answer_memory(mut self, bytes: u64) -> Self {
-        self.answer_memory = Some(bytes);
+    pub fn response_memory(mut self, bytes: u64) -> Self {
+        self.response_memory = Some(bytes);
         self
     }
 
@@ -430,9 +430,10 @@ impl HostBuilder {
             Some(decorate) => decorate(sinks),
             None => sinks,
         };
-        let answer_memory = self.answer_memory;
-        let answer_memory = answer_memory.unwrap_or_else(|| RESPONSE_MEMORY.of(available_memory()));
-        let response_budget = ResponseBudget::new(answer_memory);
+        let response_memory = self.response_memory;
+        let response_memory =
+            response_memory.unwrap_or_else(|| RESPONSE_MEMORY.of(available_memory()));
+        let response_budget = ResponseBudget::new(response_memory);
         let metrics = Arc::new(Metrics::new(
             guest.clone(),
             response_budget.clone(),

@@ -38,13 +38,13 @@ impl Collector for Budgets {
                 waiting(memory.waiting()),
             ),
             (
-                "answer_memory_bytes",
-                "Memory of answers to runs, without the reserve.",
+                "response_memory_bytes",
+                "Memory in use for responses, excluding the reserve.",
                 self.response_budget.held(),
             ),
             (
-                "answer_memory_limit_bytes",
-                "Memory that answers may take, with the reserve.",
+                "response_memory_limit_bytes",
+                "Memory limit for responses, including the reserve.",
                 self.response_budget.limit(),
             ),
             (

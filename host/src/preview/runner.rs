@@ -262,10 +262,10 @@ impl<'a> Runner<'a> {
     ) -> Result<(), Halt> {
         let HostContext {
             clock,
-            response_budget: answers,
+            response_budget,
             ..
         } = self.host;
-        let responses = answers.resume(PausedResponses::default());
+        let responses = response_budget.resume(PausedResponses::default());
         let yields = matches!(self.host.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {

@@ -60,7 +60,7 @@ impl Sink for Extensions {
             Ok(Err(fault)) => Err(attribute_to_extension(fault)),
             Err(_) => Err(Fault::new(
                 FaultKind::ExtensionUnavailable,
-                format!("the extension {extension:?}: no answer within {timeout:?}"),
+                format!("the extension {extension:?}: no response within {timeout:?}"),
             )),
         }
     }

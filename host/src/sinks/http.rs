@@ -147,7 +147,7 @@ impl HttpSink {
             let size = body.len() + chunk.len();
             if size > MAX_BODY {
                 return Err(generic(format!(
-                    "the answer of {target_host} has more than {MAX_BODY} bytes"
+                    "the response of {target_host} has more than {MAX_BODY} bytes"
                 )));
             }
             scope.reservation.grow_to(size as u64).await?;
@@ -230,7 +230,7 @@ impl Sink for HttpSink {
             .unwrap_or_else(|_| {
                 Err(Fault::new(
                     FaultKind::HttpUnavailable,
-                    format!("{operation}: no answer within {timeout:?}"),
+                    format!("{operation}: no response within {timeout:?}"),
                 ))
             })
     }

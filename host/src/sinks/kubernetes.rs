@@ -118,7 +118,7 @@ impl KubernetesSink {
         loop {
             if size > MAX_RESPONSE_SIZE {
                 return Err(generic(format!(
-                    "{description}: the answer has more than {MAX_RESPONSE_SIZE} bytes"
+                    "{description}: the response has more than {MAX_RESPONSE_SIZE} bytes"
                 )));
             }
             reservation
@@ -220,7 +220,7 @@ impl Sink for KubernetesSink {
             .unwrap_or_else(|_| {
                 Err(Fault::new(
                     FaultKind::ApiServerUnavailable,
-                    format!("{call}: no answer within {timeout:?}"),
+                    format!("{call}: no response within {timeout:?}"),
                 ))
             })
     }
@@ -231,7 +231,7 @@ impl Sink for KubernetesSink {
             .unwrap_or_else(|_| {
                 Err(Fault::new(
                     FaultKind::ApiServerUnavailable,
-                    "get /version: no answer",
+                    "get /version: no response",
                 ))
             })
     }
@@ -243,7 +243,7 @@ fn generic(message: String) -> Fault {
 
 fn text(body: Pieces) -> Result<String, Fault> {
     let text = body.into_text();
-    text.map_err(|error| generic(format!("the server's answer cannot be read: {error}")))
+    text.map_err(|error| generic(format!("the server's response cannot be read: {error}")))
 }
 
 fn document(body: Pieces) -> Result<Document, Fault> {
@@ -251,5 +251,5 @@ fn document(body: Pieces) -> Result<Document, Fault> {
 }
 
 fn parsed(text: impl Into<Arc<str>>) -> Result<Document, Fault> {
-    Document::parse(text).map_err(|error| generic(format!("the server's answer is {error}")))
+    Document::parse(text).map_err(|error| generic(format!("the server's response is {error}")))
 }

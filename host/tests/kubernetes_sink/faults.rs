@@ -187,21 +187,21 @@ async fn a_truncated_or_non_object_response_is_reported() {
         (
             &b"hello"[..],
             expect![[r#"
-                ResourceGeneric: the server's answer is not well-formed JSON: expected value at line 1 column 1
+                ResourceGeneric: the server's response is not well-formed JSON: expected value at line 1 column 1
                 ResourceGeneric: the list of configmaps cannot be read: expected value at line 1 column 1
             "#]],
         ),
         (
             b"",
             expect![[r#"
-                ResourceGeneric: the server's answer is not well-formed JSON: EOF while parsing a value at line 1 column 0
+                ResourceGeneric: the server's response is not well-formed JSON: EOF while parsing a value at line 1 column 0
                 ResourceGeneric: the list of configmaps cannot be read: EOF while parsing a value at line 1 column 0
             "#]],
         ),
         (
             b"\"\xff\"",
             expect![[r#"
-                ResourceGeneric: the server's answer cannot be read: it is not UTF-8
+                ResourceGeneric: the server's response cannot be read: it is not UTF-8
                 ResourceGeneric: the list of configmaps cannot be read: it is not UTF-8
             "#]],
         ),
@@ -265,9 +265,9 @@ async fn a_server_that_does_not_respond_in_time_is_an_outage() {
     }
     actual += &render_fault(&sink.probe().await.unwrap_err());
     expect![[r#"
-        ApiServerUnavailable: list configmaps: no answer within 30s
-        ApiServerUnavailable: list configmaps: no answer within 1.5s
-        ApiServerUnavailable: get /version: no answer
+        ApiServerUnavailable: list configmaps: no response within 30s
+        ApiServerUnavailable: list configmaps: no response within 1.5s
+        ApiServerUnavailable: get /version: no response
     "#]]
     .assert_eq(&actual);
 }

@@ -291,7 +291,7 @@ impl Client {
                 return Err(VaultFailure {
                     cause: Cause::TooLong,
                     text: format!(
-                        "Vault at {address} answers with more than {MAX_RESPONSE_SIZE} bytes"
+                        "Vault at {address} responds with more than {MAX_RESPONSE_SIZE} bytes"
                     ),
                     retry_after: None,
                 });
@@ -343,7 +343,7 @@ impl Client {
             let timeout = self.timeout;
             (
                 Cause::Timeout,
-                format!("Vault at {address} did not answer within {timeout:?}"),
+                format!("Vault at {address} did not respond within {timeout:?}"),
             )
         } else {
             let reason = causes(error);

@@ -66,7 +66,7 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     let world = World::start_at(&StoreLocation::default(), |builder| {
         builder
             .observer(observer)
-            .answer_memory(MIN_RESPONSE_MEMORY)
+            .response_memory(MIN_RESPONSE_MEMORY)
             .max_retry_after(Duration::from_millis(100))
             .decorate_sinks(move |sinks| Sinks {
                 configstore: Arc::new(RefusingSink {
@@ -115,8 +115,8 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     assert_eq!(world.keys().await?.len(), 5);
     let peak = paused.0.lock().unwrap().peak;
     assert!((6_000_000..=8 << 20).contains(&peak), "{peak}");
-    let held = world.metric("configurator_answer_memory_bytes");
-    expect!["configurator_answer_memory_bytes 0"].assert_eq(&held);
+    let held = world.metric("configurator_response_memory_bytes");
+    expect!["configurator_response_memory_bytes 0"].assert_eq(&held);
     world.stop().await
 }
 

@@ -39,7 +39,6 @@ podAnnotations: {team: shop}
     }
     expect![[r#"
         admin_socket = "/cache/admin.sock"
-        answer_memory = "128Mi"
         compile_memory = "640Mi"
         grace_seconds = 20
         guest_memory = "256Mi"
@@ -51,6 +50,7 @@ podAnnotations: {team: shop}
         module_copies = "/cache/copies"
         modules = ["/modules"]
         parallel_compilations = 2
+        response_memory = "128Mi"
 
         [etcd]
           ca = "/etcd/ca.crt"

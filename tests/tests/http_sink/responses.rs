@@ -277,7 +277,7 @@ async fn a_server_that_is_too_slow_is_an_outage() {
         let actual = fault.to_string().replace(&server.host, "HOST");
         assert_eq!(
             actual,
-            "HttpUnavailable: POST http://HOST: no answer within 200ms"
+            "HttpUnavailable: POST http://HOST: no response within 200ms"
         );
     }
 }
@@ -305,8 +305,8 @@ async fn a_body_has_a_limit() {
     }
     expect![[r#"
         4194304 bytes
-        ResourceGeneric: the answer of HOST has more than 4194304 bytes
-        ResourceGeneric: the answer of HOST has more than 4194304 bytes
+        ResourceGeneric: the response of HOST has more than 4194304 bytes
+        ResourceGeneric: the response of HOST has more than 4194304 bytes
     "#]]
     .assert_eq(&table);
 }

@@ -108,12 +108,6 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
     });
     expect![[r##"
         # EOF
-        # HELP configurator_answer_memory_bytes Memory of answers to runs, without the reserve.
-        # TYPE configurator_answer_memory_bytes gauge
-        configurator_answer_memory_bytes
-        # HELP configurator_answer_memory_limit_bytes Memory that answers may take, with the reserve.
-        # TYPE configurator_answer_memory_limit_bytes gauge
-        configurator_answer_memory_limit_bytes
         # HELP configurator_background_waiting Background jobs that wait to be scheduled.
         # TYPE configurator_background_waiting gauge
         configurator_background_waiting 0
@@ -170,6 +164,12 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_requests_total{sink="configstore",outcome="ok"} 2
         configurator_requests_total{sink="kubernetes",outcome="ok"} 4
         configurator_requests_total{sink="secretstore",outcome="ok"} 2
+        # HELP configurator_response_memory_bytes Memory in use for responses, excluding the reserve.
+        # TYPE configurator_response_memory_bytes gauge
+        configurator_response_memory_bytes
+        # HELP configurator_response_memory_limit_bytes Memory limit for responses, including the reserve.
+        # TYPE configurator_response_memory_limit_bytes gauge
+        configurator_response_memory_limit_bytes
         # HELP configurator_runs Runs that ended or paused, by outcome.
         # TYPE configurator_runs counter
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2

@@ -192,7 +192,11 @@ async fn a_garbage_manifest_is_refused() -> Result<()> {
         "the registry is unavailable",
     )
     .await?;
-    check(|_| status("503 Service Unavailable"), "it answers 503").await?;
+    check(
+        |_| status("503 Service Unavailable"),
+        "it responds with 503",
+    )
+    .await?;
     check(|_| status("404 Not Found"), "no artifact with this name").await
 }
 
@@ -321,8 +325,8 @@ async fn a_tag_keeps_its_last_module_during_any_registry_failure() -> Result<()>
     first.stop().await?;
     for (injected, reason) in [
         (Failure::Garbage, "an invalid manifest"),
-        (Failure::TokenServerDown, "it answers 503"),
-        (Failure::BlobUnavailable, "it answers 503"),
+        (Failure::TokenServerDown, "it responds with 503"),
+        (Failure::BlobUnavailable, "it responds with 503"),
     ] {
         *failure.lock().unwrap() = injected;
         let world = world(options.clone(), settings.clone()).await?;
@@ -363,7 +367,12 @@ async fn a_tag_that_moved_while_its_module_was_unavailable_is_pulled_later() -> 
     world.apply(&configurator(&module(&address))).await?;
     until_running(&world, &variant(1)).await?;
     *served.lock().unwrap() = (2, false);
-    until_module_condition(&world, ("True", "SourceUnavailable"), "it answers 503").await?;
+    until_module_condition(
+        &world,
+        ("True", "SourceUnavailable"),
+        "it responds with 503",
+    )
+    .await?;
     *served.lock().unwrap() = (2, true);
     until_running(&world, &variant(2)).await?;
     world.stop().await

@@ -285,7 +285,7 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
         (
             "500 Internal Server Error",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry is unavailable: it answers 500; if this persists, the registry may have no space left
+                error: REGISTRY/team/login-ui:1: the registry is unavailable: it responds with 500; if this persists, the registry may have no space left
             "]],
         ),
         (

@@ -268,19 +268,23 @@ fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
         .arg(host);
     expect![[r#"
         ! hang TIME
-          Error: expectations: Ask: POST http://HOST: no answer within TIME
+          Error: expectations: Ask: POST http://HOST: no response within TIME
           replay it with: configurator replay runs/shop_hang
         ! html TIME
           Error: expectations: Ask: the webhook's answer is not {passed, message} in JSON: expected value at line 1 column 1
           replay it with: configurator replay runs/shop_html
         ! large TIME
-          Error: expectations: the answer of HOST has more than 4194304 bytes
+          Error: expectations: the response of HOST has more than 4194304 bytes
           replay it with: configurator replay runs/shop_large
         0 passed, 3 error
         exit status: 3
     "#]]
     .assert_eq(&crate::program::masked_output(program).replace(host, "HOST"));
-    assert!(folder.read("report.json").contains("no answer within 10s"));
+    assert!(
+        folder
+            .read("report.json")
+            .contains("no response within 10s")
+    );
 }
 
 #[test]

@@ -89,8 +89,8 @@ pub(super) fn builder(
         .state_retention(settings.state_retention())
         .partition_grace(settings.partition_grace())
         .grace(settings.grace());
-    let builder = match settings.answer_memory {
-        Some(memory) => builder.answer_memory(memory.0),
+    let builder = match settings.response_memory {
+        Some(memory) => builder.response_memory(memory.0),
         None => builder,
     };
     Ok(if is_interactive {

@@ -236,7 +236,7 @@ mod tests {
             parallel_long_calls
             background_work
             guest_memory
-            answer_memory
+            response_memory
             parallel_compilations
             compile_memory
             compile_seconds

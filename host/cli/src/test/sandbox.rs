@@ -54,7 +54,7 @@ pub struct Sandbox {
     /// The number of simulated Nodes, or `None` if workloads are not simulated.
     nodes: Option<u16>,
     guest: GuestRuntime,
-    answer_memory: u64,
+    response_memory: u64,
     modules: SharedModules,
     http: InstantHttp,
     secrets: Arc<[(String, Document)]>,
@@ -183,7 +183,7 @@ impl Sandbox {
             secrets: secrets.collect::<anyhow::Result<_>>()?,
             modules: SharedModules::load(ModuleDirectory::of(folders), files, &guest).await,
             guest,
-            answer_memory: RESPONSE_MEMORY.of(available_memory()),
+            response_memory: RESPONSE_MEMORY.of(available_memory()),
             http: InstantHttp {
                 sink: Arc::new(HttpSink::new(http)),
                 runtime: Handle::current(),

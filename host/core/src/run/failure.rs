@@ -71,7 +71,7 @@ impl Run {
                 attempts: tries,
             } => (after, failure, tries),
             Pause::Members { .. } | Pause::Unready { .. } => {
-                let message = "the run cannot wait for objects to become ready, because the host has no memory for its results; raise the setting answer_memory";
+                let message = "the run cannot wait for objects to become ready, because the host has no memory for its results; raise the setting response_memory";
                 let fault = Fault::new(FaultKind::ResourceGeneric, message);
                 return self.restart(host_failure(fault, Reaction::Restart));
             }

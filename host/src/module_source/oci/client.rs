@@ -63,7 +63,7 @@ pub enum RegistryError {
     #[error("the registry is unavailable: {0}")]
     Unavailable(String),
     /// The registry responded with a server error.
-    #[error("the registry is unavailable: it answers {code}")]
+    #[error("the registry is unavailable: it responds with {code}")]
     ServerError {
         /// The HTTP status, 500 or above.
         code: u16,
@@ -533,7 +533,7 @@ async fn with_timeout<T>(
     let result = tokio::time::timeout(timeout, request).await;
     result.unwrap_or_else(|_| {
         let seconds = timeout.as_secs();
-        let message = format!("it has not answered within {seconds} s");
+        let message = format!("it has not responded within {seconds} s");
         Err(RegistryError::Unavailable(message))
     })
 }

@@ -53,7 +53,7 @@ pub(super) async fn refusal(response: Response) -> RegistryError {
     tracing::debug!(
         host,
         status = code.as_u16(),
-        answer = ?shortened(&String::from_utf8_lossy(&text)),
+        response = ?shortened(&String::from_utf8_lossy(&text)),
         "a registry or its token server refused a request"
     );
     classify(code, &text)
@@ -87,7 +87,7 @@ fn classify(code: StatusCode, text: &[u8]) -> RegistryError {
         }
         _ if has_code("UNAUTHORIZED") => RegistryError::Unauthorized,
         _ if has_code("DENIED") => RegistryError::Forbidden,
-        _ => RegistryError::Refused(format!("the registry answers {summary}")),
+        _ => RegistryError::Refused(format!("the registry responds with {summary}")),
     }
 }
 
@@ -128,7 +128,7 @@ mod tests {
         check_refused(
             400,
             invalid,
-            expect!["the registry answers 400 SIZE_INVALID"],
+            expect!["the registry responds with 400 SIZE_INVALID"],
         );
         check_refused(
             413,
@@ -140,7 +140,7 @@ mod tests {
         check_refused(
             503,
             " busy ",
-            expect!["the registry is unavailable: it answers 503"],
+            expect!["the registry is unavailable: it responds with 503"],
         );
         let denied = r#"{"errors": [{"code": "DENIED"}]}"#;
         check_refused(
@@ -149,7 +149,7 @@ mod tests {
             expect!["the registry denied this operation: use a login that has permission"],
         );
         let inner = r#"{"errors": [{"code": "s3cret", "message": "s3cret"}]}"#;
-        check_refused(400, inner, expect!["the registry answers 400"]);
-        check_refused(418, "s3cret", expect!["the registry answers 418"]);
+        check_refused(400, inner, expect!["the registry responds with 400"]);
+        check_refused(418, "s3cret", expect!["the registry responds with 418"]);
     }
 }

@@ -236,7 +236,7 @@ impl Sink for ConfigstoreSink {
             .unwrap_or_else(|_| {
                 Err(Fault::new(
                     FaultKind::ConfigstoreUnavailable,
-                    format!("the config store: no answer within {timeout:?}"),
+                    format!("the config store: no response within {timeout:?}"),
                 ))
             })?;
         Ok(SinkResponse {

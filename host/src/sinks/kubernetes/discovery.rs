@@ -122,7 +122,7 @@ async fn discover(
     let read = sink.read(&description, body, owner, move |body| {
         let list: ResourceList = serde_json::from_str(&text(body)?).map_err(|error| {
             generic(format!(
-                "{error_context}: the answer cannot be read: {error}"
+                "{error_context}: the response cannot be read: {error}"
             ))
         })?;
         Ok(list.resources)

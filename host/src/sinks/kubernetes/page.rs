@@ -166,7 +166,7 @@ mod tests {
         check(
             r#"{"items":[{]}"#,
             expect![
-                "the server's answer is not well-formed JSON: key must be a string at line 1 column 33"
+                "the server's response is not well-formed JSON: key must be a string at line 1 column 33"
             ],
         );
         check(
@@ -180,7 +180,7 @@ mod tests {
         check(
             r#"{"items":[{} {}]}"#,
             expect![
-                "the server's answer is not well-formed JSON: trailing characters at line 1 column 34"
+                "the server's response is not well-formed JSON: trailing characters at line 1 column 34"
             ],
         );
         check(

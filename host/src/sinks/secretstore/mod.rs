@@ -255,7 +255,7 @@ impl Sink for SecretstoreSink {
             .unwrap_or_else(|_| {
                 Err(Fault::new(
                     FaultKind::SecretstoreUnavailable,
-                    format!("the secret store: no answer within {timeout:?}"),
+                    format!("the secret store: no response within {timeout:?}"),
                 ))
             })
     }

@@ -94,7 +94,7 @@ impl FaultyApi {
             }
             (Some(Effect::LostAnswer), _) => {
                 self.forward(request).await?;
-                Err("a test has dropped the answer".into())
+                Err("a test has dropped the response".into())
             }
             (Some(Effect::RestartHost), _) => {
                 self.forward(request).await?;

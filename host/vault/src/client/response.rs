@@ -50,7 +50,7 @@ impl VaultResponse {
         VaultFailure {
             cause: Cause::Unreadable,
             text: format!(
-                "Vault at {} answers {} with a body that is not a Vault response",
+                "Vault at {} responds with {} and a body that is not a Vault response",
                 self.address, self.status
             ),
             retry_after: self.retry_after,
@@ -99,11 +99,13 @@ impl VaultResponse {
             _ if hint == ErrorHint::NoActiveNode => {
                 "is a standby, and there is no active node".into()
             }
-            status if body.is_none() => format!("answers {status}, which is not a Vault response"),
-            status if errors.is_empty() => format!("answers {status}"),
+            status if body.is_none() => {
+                format!("responds with {status}, which is not a Vault response")
+            }
+            status if errors.is_empty() => format!("responds with {status}"),
             status => {
                 let errors: String = errors.chars().take(MAX_MESSAGE).collect();
-                format!("answers {status}: {errors}")
+                format!("responds with {status}: {errors}")
             }
         };
         VaultFailure {

@@ -80,9 +80,9 @@ async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
         SecretstoreUnavailable: get secret "a": Vault at URL is sealed: unseal it with `vault operator unseal`
         SecretstoreUnavailable: create secret "b": Vault at URL is sealed: unseal it with `vault operator unseal`
         SecretstoreUnavailable: the secret store: Vault at URL is sealed: unseal it with `vault operator unseal`
-        SecretstoreUnavailable: get secret "a": Vault at URL did not answer within 1s
-        SecretstoreUnavailable: create secret "b": Vault at URL did not answer within 1s
-        SecretstoreUnavailable: the secret store: Vault at URL did not answer within 1s
+        SecretstoreUnavailable: get secret "a": Vault at URL did not respond within 1s
+        SecretstoreUnavailable: create secret "b": Vault at URL did not respond within 1s
+        SecretstoreUnavailable: the secret store: Vault at URL did not respond within 1s
         SecretstoreUnavailable: get secret "a": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: create secret "b": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: the secret store: Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
@@ -242,14 +242,14 @@ async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Resul
         SecretstoreUnavailable: the token for Vault: Vault at URL is not initialized: initialize it with `vault operator init`
         SecretstoreUnavailable: the secret store: Vault at URL is a disaster-recovery replica, which serves no requests
         SecretstoreUnavailable: the token for Vault: Vault at URL is a disaster-recovery replica, which serves no requests
-        SecretstoreUnavailable: the secret store: Vault at URL answers 502, which is not a Vault response
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 502, which is not a Vault response
-        SecretstoreUnavailable: the secret store: Vault at URL answers 503, which is not a Vault response
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 503, which is not a Vault response; it has asked the host to back off
+        SecretstoreUnavailable: the secret store: Vault at URL responds with 502, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 502, which is not a Vault response
+        SecretstoreUnavailable: the secret store: Vault at URL responds with 503, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 503, which is not a Vault response; it has asked the host to back off
         SecretstoreUnavailable: the secret store: Vault at URL is a standby, and there is no active node
         SecretstoreUnavailable: the token for Vault: Vault at URL is a standby, and there is no active node
-        SecretstoreUnavailable: the secret store: Vault at URL answers 404, which is not a Vault response
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 404, which is not a Vault response
+        SecretstoreUnavailable: the secret store: Vault at URL responds with 404, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL responds with 404, which is not a Vault response
     "#]].assert_eq(&actual);
 
     // After the login, a 404 that does not come from Vault does not mean that the secret is absent.

@@ -86,23 +86,23 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         secret, wide: available
         secret, wide: get read: Some(Secret { version: 1, value: … })
         secret, wide: create read: (Secret { version: 1, value: … }, false)
-        secret, wide: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
+        secret, wide: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
         nothing, wide: SecretstoreUnavailable: the secret store: Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: get secret "other": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, documented: available
-        nothing, documented: ResourcePermission: get secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
-        nothing, documented: ResourcePermission: create secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
-        nothing, documented: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
+        nothing, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        nothing, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        nothing, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
         old, wide: SecretstoreUnavailable: the secret store: the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, wide: SecretstoreUnavailable: get secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, wide: SecretstoreUnavailable: create secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, wide: SecretstoreUnavailable: get secret "other": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, documented: available
-        old, documented: ResourcePermission: get secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
-        old, documented: ResourcePermission: create secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
-        old, documented: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
+        old, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        old, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        old, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
         nothing, root: SecretstoreUnavailable: the secret store: Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, root: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, root: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
@@ -278,7 +278,7 @@ async fn a_quota_is_respected() -> Result<()> {
     let wait = fault.retry_after.unwrap();
     assert!(wait > Duration::from_secs(1) && wait <= Duration::from_secs(60));
     expect![[r#"
-        SecretstoreUnavailable: get secret "a": Vault at URL answers 429: request path "limited/data/quota/a": rate limit quota exceeded
+        SecretstoreUnavailable: get secret "a": Vault at URL responds with 429: request path "limited/data/quota/a": rate limit quota exceeded
     "#]].assert_eq(&render(&fault, &[(&vault.info.vault.url, "URL")]));
     Ok(())
 }

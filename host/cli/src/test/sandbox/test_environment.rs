@@ -186,7 +186,7 @@ impl<'a> TestEnvironment<'a> {
             .http_sink(sandbox.http.clone())
             .unselected(Unselected::Allowed)
             .skip_rights_review(self.controller.clone())
-            .answer_memory(sandbox.answer_memory)
+            .response_memory(sandbox.response_memory)
             .modules(sandbox.modules.clone())
             .guest(sandbox.guest.clone())
             .observer(self.observer.clone());
