@@ -1,12 +1,13 @@
 //! Sets of objects, compared with clients that send the same objects directly.
 
+pub mod real;
+
 use std::collections::HashMap;
 use std::fmt::Display;
 use std::fs::File;
 use std::future::Future;
 use std::io::Write as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -14,43 +15,29 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_core::run::{Finish, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_tests::configurator::scripted;
-use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
-use configurator_tests::guests;
-use configurator_tests::program::Running;
 use configurator_tests::world::{StoreLocation, World};
-use futures::stream::FuturesUnordered;
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams};
-use kube::config::Kubeconfig;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
-use crate::measure::{allocated, count_allocations, cpu_time, cpu_time_of, median, stop_counting};
+use crate::measure::{cpu_time, median};
 use crate::replay::Replay;
 use crate::row;
 
 const MEMBERS: usize = 100;
-const FEW_MEMBERS: usize = 20;
-/// The number of sets that a busy host creates concurrently.
-const BUSY_OWNERS: usize = 16;
-const ROUNDS: usize = 15;
 /// Rounds on the embedded API, where each takes milliseconds and depends on the disk.
 const EMBEDDED_ROUNDS: usize = 51;
 /// The number of owner changes that do not affect the owner's set.
 const TOUCHES: usize = 200;
 pub const CONCURRENCY: usize = 32;
-/// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
-const OWNERS: usize = 1_000;
 pub const NAMESPACE: &str = "sets";
 const WATCHED: &str = "bench";
 const TIMEOUT: Duration = Duration::from_secs(600);
 /// The time for watches to catch up with the writes and for the host to become idle.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
-
-/// The time within which a host writes the status of a Configurator after a run.
-const STATUS_DELAY: Duration = Duration::from_secs(1);
 
 /// The successful runs of each owner.
 #[derive(Clone, Default)]
@@ -268,17 +255,6 @@ fn owner_of(name: &str, app: &str, members: usize) -> Value {
     })
 }
 
-/// Returns an owner for the controller-runtime program, which reads the members from it.
-fn listing_owner(name: &str, members: usize) -> Value {
-    let entries = (0..members)
-        .map(|number| json!({"name": format!("m{number}"), "object": member(name, number)}));
-    let set = json!({"entries": entries.collect::<Vec<_>>()});
-    json!({
-        "metadata": {"name": name, "namespace": NAMESPACE, "labels": {"app": "set-owner"}},
-        "data": {"set": set.to_string()},
-    })
-}
-
 async fn create(api: &Api<ConfigMap>, object: &Value) -> Result<()> {
     let object: ConfigMap = serde_json::from_value(object.clone())?;
     api.create(&PostParams::default(), &object).await?;
@@ -388,229 +364,4 @@ fn fsync_ms(folder: &Path) -> Result<f64> {
         durations.push(started_at.elapsed().as_secs_f64() * 1e3);
     }
     Ok(median(durations))
-}
-
-/// Measures on a real control plane, compared with a bare loop.
-pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
-    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
-    let servers = plane.info().servers().await?;
-    let runs = Runs::default();
-    let observer = runs.clone();
-    let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
-    let host = Host::start(world, runs).await?;
-    let config = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
-    let config = kube::Config::from_custom_kubeconfig(config, &Default::default()).await?;
-    let comparison = CpuComparison::new(&host, config.try_into()?).await;
-    let host_us = comparison.measure(1, MEMBERS, figures).await?;
-    comparison.measure(1, FEW_MEMBERS, figures).await?;
-    comparison
-        .measure(BUSY_OWNERS, FEW_MEMBERS, figures)
-        .await?;
-    let operator = operator_us(&host, &plane.info().kubernetes.kubeconfig).await?;
-    row(
-        "a controller-runtime program that maintains the same set",
-        &format!("{operator:.0} CPU-µs per member"),
-    );
-    figures.push((
-        "graph cpu ratio to controller-runtime".into(),
-        host_us / operator,
-    ));
-    let bytes = idle_bytes(&host).await?;
-    row(
-        &format!("each of {} idle members", OWNERS * FEW_MEMBERS),
-        &format!("{bytes:.0} bytes of heap"),
-    );
-    figures.push(("graph bytes of our own per idle member".into(), bytes));
-    host.world.kill().await
-}
-
-/// Compares the CPU time of the sides on a real API.
-struct CpuComparison<'a> {
-    host: &'a Host,
-    default_client: Api<ConfigMap>,
-    /// The CPU seconds that the idle host uses per second.
-    idle: f64,
-}
-
-impl<'a> CpuComparison<'a> {
-    async fn new(host: &'a Host, default_client: Client) -> Self {
-        tokio::time::sleep(SETTLE_TIME + STATUS_DELAY).await;
-        let before = cpu_time();
-        tokio::time::sleep(SETTLE_TIME * 10).await;
-        Self {
-            idle: (cpu_time() - before).as_secs_f64() / (SETTLE_TIME * 10).as_secs_f64(),
-            host,
-            default_client: Api::namespaced(default_client, NAMESPACE),
-        }
-    }
-
-    /// Measures rounds in which `owners` sets are created concurrently. Returns the host's CPU time per member, in µs.
-    async fn measure(
-        &self,
-        owners: usize,
-        members: usize,
-        figures: &mut Vec<(String, f64)>,
-    ) -> Result<f64> {
-        let model = format!("model-{members}-{owners}");
-        self.host.set(&model, members).await?;
-        let replay = Replay::of(&self.host.world, &model, members).await?;
-        let mut costs = Costs::default();
-        let requests = self.host.requests();
-        for (side, name) in schedule(ROUNDS, members) {
-            let names = (0..owners).map(|number| format!("{name}-{number}-of-{owners}"));
-            let seconds = self.run_side(side, names, members, &replay).await?;
-            costs[side as usize].push(seconds * 1e6 / (owners * members) as f64);
-        }
-        let sent = (self.host.requests() - requests) as f64 / (ROUNDS * owners * members) as f64;
-        let [by_host, bare, replayed, owner, default_client] = without_owner(costs);
-        let cost = |costs: &[f64]| format!("{:.0} CPU-µs per member", median(costs.to_vec()));
-        row(
-            &format!("sets of {members} objects on a real API, {owners} at a time"),
-            &format!("{}, {sent:.2} requests per member", cost(&by_host)),
-        );
-        row(
-            "the creation of an owner, which is subtracted",
-            &cost(&owner),
-        );
-        row("a bare loop that applies the same objects", &cost(&bare));
-        row(
-            "the same with the default client of kube-rs",
-            &cost(&default_client),
-        );
-        let case = match (owners, members) {
-            (1, MEMBERS) => String::new(),
-            (1, _) => format!(" at {members} members"),
-            _ => format!(" at {members} members and {owners} owners"),
-        };
-        for (name, dividends, divisors) in [
-            (
-                "replayed set traffic cpu ratio to bare loop",
-                &replayed,
-                &bare,
-            ),
-            ("graph cpu ratio to bare loop", &by_host, &bare),
-            (
-                "graph cpu ratio to default client",
-                &by_host,
-                &default_client,
-            ),
-        ] {
-            figures.push((format!("{name}{case}"), median_ratio(dividends, divisors)));
-        }
-        Ok(median(by_host))
-    }
-
-    /// Lets one side create the sets of these owners, and returns its CPU time in seconds.
-    async fn run_side(
-        &self,
-        side: Side,
-        names: impl Iterator<Item = String>,
-        members: usize,
-        replay: &Replay,
-    ) -> Result<f64> {
-        let owners = Vec::from_iter(names.map(|name| (side.owner(&name, members), name)));
-        let maps = self.host.maps();
-        let (wall, cpu) = (Instant::now(), cpu_time());
-        let sets = owners.iter().map(async |(owner, name)| match side {
-            Side::Host => self.host.create_owner(name, owner).await,
-            Side::Bare => apply_bare(&maps, name, members).await,
-            Side::Replay => replay.play(name, owner).await,
-            Side::Owner => create(&maps, owner).await,
-            Side::DefaultClient => apply_bare(&self.default_client, name, members).await,
-        });
-        FuturesUnordered::from_iter(sets)
-            .try_collect::<()>()
-            .await?;
-        tokio::time::sleep(SETTLE_TIME).await;
-        let cpu = (cpu_time() - cpu).as_secs_f64();
-        if let Side::Host = side {
-            // The status write would otherwise count toward the next side.
-            tokio::time::sleep(STATUS_DELAY).await;
-            return Ok(cpu);
-        }
-        Ok(cpu - self.idle * wall.elapsed().as_secs_f64())
-    }
-}
-
-/// Applies an owner's objects directly, like a program that already has them in memory.
-async fn apply_bare(maps: &Api<ConfigMap>, owner: &str, members: usize) -> Result<()> {
-    send(owner, members, |object| {
-        let maps = maps.clone();
-        async move {
-            let name = object["metadata"]["name"].as_str().unwrap_or_default();
-            maps.patch(name, &PatchParams::apply("bare"), &Patch::Apply(&object))
-                .await?;
-            Ok(())
-        }
-    })
-    .await
-}
-
-/// Returns the CPU time per member, in µs, of an operator that maintains the same sets.
-async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
-    let path = guests::cache()?.join("controlplane/clients");
-    let mut command = Command::new(path);
-    command
-        .arg("sets")
-        .arg("-kubeconfig")
-        .arg(kubeconfig)
-        .args(["-namespace", NAMESPACE])
-        .stdin(Stdio::piped());
-    let mut operator = Running::start(command)?;
-    // The operator exits when its stdin closes.
-    let _stdin = operator.stdin();
-    let mut cpu = Duration::ZERO;
-    // The first round fills the operator's caches.
-    for round in 0..=ROUNDS {
-        let name = format!("operated-{round}");
-        if round == 1 {
-            cpu = cpu_time_of(operator.id())?;
-        }
-        create(&host.maps(), &listing_owner(&name, MEMBERS)).await?;
-        let applied = format!("\"owner\":\"{name}\"");
-        tokio::task::block_in_place(|| operator.until_printed(&applied))?;
-        tokio::time::sleep(SETTLE_TIME).await;
-    }
-    let cpu = cpu_time_of(operator.id())? - cpu;
-    Ok(cpu.as_secs_f64() * 1e6 / (ROUNDS * MEMBERS) as f64)
-}
-
-/// Returns the heap bytes per idle member, excluding the owner.
-async fn idle_bytes(host: &Host) -> Result<f64> {
-    const NOTHING: &str = "nothing";
-    const IDLE: &str = "idle";
-    host.configure(NOTHING, NOTHING, json!({})).await?;
-    host.configure(IDLE, IDLE, copies()).await?;
-    let mut heap_bytes = Vec::new();
-    for app in [NOTHING, IDLE] {
-        count_allocations();
-        let maps = host.maps();
-        futures::stream::iter(0..OWNERS)
-            .map(|number| {
-                let owner = owner_of(&format!("{app}-{number}"), app, FEW_MEMBERS);
-                let maps = maps.clone();
-                async move { create(&maps, &owner).await }
-            })
-            .buffer_unordered(CONCURRENCY)
-            .try_collect::<()>()
-            .await?;
-        let belongs_to_app = |name: &&String| name.starts_with(&format!("{app}-"));
-        host.runs
-            .until("all owners", |ended| {
-                ended.keys().filter(belongs_to_app).count() == OWNERS
-            })
-            .await?;
-        if app == IDLE {
-            let waiting = async {
-                while host.world.metric_sum("configurator_idle_sets", "") < OWNERS as u64 {
-                    tokio::time::sleep(SETTLE_TIME).await;
-                }
-            };
-            tokio::time::timeout(TIMEOUT, waiting).await?;
-        }
-        tokio::time::sleep(SETTLE_TIME * 10).await;
-        heap_bytes.push(allocated() as f64);
-        stop_counting();
-    }
-    Ok((heap_bytes[1] - heap_bytes[0]) / (OWNERS * FEW_MEMBERS) as f64)
 }

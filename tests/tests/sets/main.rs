@@ -26,6 +26,7 @@ mod pipelines;
 mod plan_property;
 mod plans;
 mod pre_terminate;
+mod previewing;
 mod progress;
 mod prune;
 mod readiness;

@@ -9,7 +9,7 @@ use configurator_host::preview::{PreviewRequest, Subject};
 use expect_test::expect;
 use serde_json::{Value, json};
 
-use crate::plans::{login, merged};
+use crate::previewing::{login, merged};
 use crate::scene::{CONFIG_MAP, Scene, entry, on_both};
 
 fn keep_history(object: &mut Value) {

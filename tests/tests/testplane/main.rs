@@ -8,9 +8,11 @@
     reason = "tests"
 )]
 
+mod cleanup;
 mod cluster;
 mod command;
 mod convert;
+mod errors;
 mod faults;
 mod functions;
 mod load;

@@ -1,6 +1,8 @@
 //! The invariants of `ARCHITECTURE.md` that show in the source text.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::path::PathBuf;
 
 use configurator_tests::guests::workspace;
 use expect_test::{Expect, expect};
@@ -192,13 +194,24 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
     .assert_eq(&graph);
 }
 
+/// The exceptions are two tables, and the frozen copy of a released SDK.
 #[test]
-fn only_tables_exceed_the_limit_of_lines() {
-    let is_long = |(_, text): &(String, String)| text.lines().count() > MAX_LINES;
-    let long = sources("host").into_iter().filter(is_long);
-    let long = Vec::from_iter(long.map(|(path, _)| path));
+fn only_the_listed_files_exceed_the_limit_of_lines() {
+    let is_long = |file: &PathBuf| {
+        file.extension().is_some_and(|extension| extension == "rs")
+            && fs::read_to_string(file).unwrap().lines().count() > MAX_LINES
+    };
+    let long = files(&workspace()).into_iter().filter(is_long);
+    let relative = |file: PathBuf| {
+        file.strip_prefix(workspace())
+            .unwrap()
+            .display()
+            .to_string()
+    };
+    let long = BTreeSet::from_iter(long.map(relative));
     expect![[r#"
         host/schema/src/builtin/defaults.rs
-        host/schema/src/builtin/rules.rs"#]]
-    .assert_eq(&long.join("\n"));
+        host/schema/src/builtin/rules.rs
+        tests/compat/v0_1/src/lib.rs"#]]
+    .assert_eq(&Vec::from_iter(long).join("\n"));
 }

@@ -6,9 +6,10 @@
 //! `{seed}` are replaced with the call's input. `{calls}` is replaced with the number of earlier calls that the instance has served.
 
 mod desired;
+mod misbehavior;
+mod placeholders;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use configurator_sdk::configstore::{AppConf, Basic};
@@ -17,14 +18,16 @@ use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{Kubernetes, Resource};
 use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{
-    Accepts, Cause, ErrorKind, EventType, Handler, HandlerError, Input, ObjectKey, ObjectRef,
-    OnError, Operation, Output, Request, RequestResult, ResultEntry, Wake, WatchedObject, log,
+    Accepts, EventType, Handler, HandlerError, Input, ObjectKey, ObjectRef, OnError, Operation,
+    Output, Request, ResultEntry, Wake, WatchedObject, log,
 };
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::desired::{Copies, ScriptedSet};
+use crate::misbehavior::{Misbehavior, misbehave};
+use crate::placeholders::{cause_of, placeholders, substitute};
 
 /// The script of a phase.
 #[derive(Deserialize, Default)]
@@ -192,22 +195,6 @@ struct Failure {
     /// The causes for which the call fails. For other causes it continues.
     #[serde(default)]
     causes: Vec<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-enum Misbehavior {
-    Panic,
-    Loop,
-    Recurse,
-    Allocate,
-    ReturnMuch,
-    FloodLog,
-    SameNames,
-    NoJson,
-    DeepJson,
-    /// A status of a megabyte.
-    LargeStatus,
 }
 
 fn root(input: &Input) -> Result<Output, HandlerError> {
@@ -548,181 +535,6 @@ fn name_and_namespace(input: &Input) -> Result<[String; 2], HandlerError> {
         (Some(key), true) => [key.name, key.namespace],
         _ => [String::new(), String::new()],
     })
-}
-
-/// How many calls this instance has served.
-static CALLS: AtomicU32 = AtomicU32::new(0);
-
-fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>, HandlerError> {
-    let [name, namespace] = name_and_namespace(input)?;
-    let first = input.objects().first();
-    let object: Value = first
-        .map(|object| object.parse())
-        .transpose()?
-        .unwrap_or_default();
-    let uid = object.pointer("/metadata/uid").and_then(Value::as_str);
-    let results = results_as_json(&input.request_results);
-    let parameters: Value = input.parameters()?;
-    let parameter = parameters.get("parameter").and_then(Value::as_str);
-    Ok(vec![
-        ("{parameter}", parameter.unwrap_or_default().to_owned()),
-        ("{name}", name),
-        ("{namespace}", namespace),
-        ("{uid}", uid.unwrap_or_default().to_owned()),
-        (
-            "{event}",
-            first
-                .map(|object| format!("{:?}", object.event))
-                .unwrap_or_default(),
-        ),
-        ("{run}", input.context.run_id.clone()),
-        ("{attempt}", input.context.attempt.to_string()),
-        ("{entry}", input.context.entry.to_string()),
-        ("{cause}", cause_of(input)),
-        ("{last}", last_of(input)),
-        ("{outputs}", format_documents(&input.outputs)),
-        ("{args}", format_documents(&input.pass_through_args)),
-        ("{results}", results.to_string()),
-        ("{now}", input.context.now.to_string()),
-        ("{seed}", input.context.seed.to_string()),
-        ("{calls}", CALLS.fetch_add(1, Ordering::Relaxed).to_string()),
-    ])
-}
-
-fn cause_of(input: &Input) -> String {
-    match &input.context.cause {
-        Cause::Entered => "entered".to_owned(),
-        Cause::Retry => "retry".to_owned(),
-        Cause::Again => "again".to_owned(),
-        Cause::Timer => "timer".to_owned(),
-        Cause::Signal(signal) => {
-            let data = signal.data.as_ref().map_or("", |data| data.as_str());
-            format!("signal {} {data}", signal.name)
-        }
-        Cause::Changed(key) => format!("changed {}/{}", key.namespace, key.name),
-        Cause::Recovered => "recovered".to_owned(),
-    }
-}
-
-/// Returns the outcome of the previous entry as JSON text.
-fn last_of(input: &Input) -> String {
-    let last = input.last.as_ref().map(|last| {
-        json!({
-            "failed": last.failed,
-            "data": last.data.as_deref(),
-            "results": results_as_json(&last.request_results),
-        })
-    });
-    Value::from(last).to_string()
-}
-
-fn format_documents(documents: &[(String, String)]) -> String {
-    let texts: Vec<String> = documents
-        .iter()
-        .map(|(name, document)| format!("{name}={document}"))
-        .collect();
-    texts.join(" ")
-}
-
-fn results_as_json(results: &[(String, ResultEntry)]) -> Value {
-    let results = results.iter().flat_map(|(_, entry)| match entry {
-        ResultEntry::One(result) => std::slice::from_ref(result),
-        ResultEntry::Group(results) => results.as_slice(),
-    });
-    results.map(result_as_json).collect()
-}
-
-/// Returns the JSON form of a result that scripts see.
-fn result_as_json(result: &RequestResult) -> Value {
-    let response = result.http_response.as_ref();
-    json!({
-        "name": result.request_name,
-        "error": result.error.as_ref().map(|error| kind_name(&error.kind)),
-        "objects": result.query_objects,
-        "status": response.map(|response| response.status),
-        "body": response.map(|response| String::from_utf8_lossy(&response.body).into_owned()),
-    })
-}
-
-fn kind_name(kind: &ErrorKind) -> String {
-    format!("{kind:?}")
-        .rsplit("::")
-        .next()
-        .unwrap_or_default()
-        .to_owned()
-}
-
-fn substitute(value: Value, placeholders: &[(&str, String)]) -> Value {
-    let fill = |text: String| {
-        placeholders
-            .iter()
-            .fold(text, |text, (placeholder, replacement)| {
-                text.replace(placeholder, replacement)
-            })
-    };
-    match value {
-        Value::String(text) => fill(text).into(),
-        Value::Array(items) => items
-            .into_iter()
-            .map(|item| substitute(item, placeholders))
-            .collect(),
-        Value::Object(fields) => fields
-            .into_iter()
-            .map(|(name, field)| (name, substitute(field, placeholders)))
-            .collect(),
-        other => other,
-    }
-}
-
-fn misbehave(misbehavior: &Misbehavior) -> Output {
-    let put = |name: &str, value: String| Request::new(name, Basic::new("never").put(value));
-    match misbehavior {
-        Misbehavior::Panic => {
-            #[allow(clippy::panic, reason = "the panic is what is tested")]
-            {
-                panic!("it was told to panic")
-            }
-        }
-        Misbehavior::Loop => loop {
-            std::hint::black_box(());
-        },
-        Misbehavior::Recurse => {
-            recurse(std::hint::black_box(u64::MAX));
-            Output::new()
-        }
-        Misbehavior::Allocate => {
-            let mut blocks: Vec<Vec<u8>> = Vec::new();
-            loop {
-                blocks.push(vec![1; 1 << 20]);
-                std::hint::black_box(&blocks);
-            }
-        }
-        Misbehavior::ReturnMuch => Output::new().request(put("much", "x".repeat(40 << 20))),
-        Misbehavior::FloodLog => {
-            for _ in 0..100_000 {
-                log::warn(&"flood ".repeat(100));
-            }
-            Output::new()
-        }
-        Misbehavior::SameNames => Output::new()
-            .request(put("twice", "1".into()))
-            .request(put("twice", "2".into())),
-        Misbehavior::NoJson => Output::new().status("{\"phase\": "),
-        Misbehavior::LargeStatus => {
-            let status = serde_json::json!({"message": "x".repeat(1_000_000)});
-            Output::new().status(status)
-        }
-        Misbehavior::DeepJson => {
-            Output::new().status(format!("{}{}", "[".repeat(20_000), "]".repeat(20_000)))
-        }
-    }
-}
-
-fn recurse(remaining: u64) -> u64 {
-    if remaining == 0 {
-        return 0;
-    }
-    std::hint::black_box(recurse(remaining - 1)).wrapping_add(remaining)
 }
 
 configurator_sdk::module! {
