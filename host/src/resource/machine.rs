@@ -128,7 +128,7 @@ pub struct PhaseSpec {
     /// If true, the object waits in this phase until one of the `events` occurs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub stable: bool,
-    /// If true, the object never leaves this phase.
+    /// If true, the object leaves this phase only by a Restart Command.
     #[serde(default, skip_serializing_if = "is_default")]
     pub terminal: bool,
     /// For a stable phase: the events that end the phase. The first event that occurs determines the next phase.

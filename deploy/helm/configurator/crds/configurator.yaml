@@ -1104,7 +1104,7 @@ spec:
                           description: If true, the object waits in this phase until one of the `events` occurs.
                           type: boolean
                         terminal:
-                          description: If true, the object never leaves this phase.
+                          description: If true, the object leaves this phase only by a Restart Command.
                           type: boolean
                         timeout:
                           description: The maximum duration of the phase, including waits and retries.
@@ -3425,7 +3425,7 @@ spec:
                           description: If true, the object waits in this phase until one of the `events` occurs.
                           type: boolean
                         terminal:
-                          description: If true, the object never leaves this phase.
+                          description: If true, the object leaves this phase only by a Restart Command.
                           type: boolean
                         timeout:
                           description: The maximum duration of the phase, including waits and retries.
