@@ -426,7 +426,7 @@ impl Demo {
         })
         .await?;
 
-        title("A release changes one object and leaves one out: the host deletes it");
+        title("A release changes one object and omits another, which the host deletes");
         self.release(&folder, 2).await?;
         let applications = self
             .api("manifests.configurator.dev/v1alpha1", "Application")
@@ -436,7 +436,7 @@ impl Demo {
             .patch("books", &PatchParams::default(), &Patch::Merge(&revision))
             .await?;
         self.until(
-            "the page has a new title, and the news are gone",
+            "the page has a new title, and books-news is gone",
             || async {
                 let is_new =
                     self.title_of("books-page").await?.as_deref() == Some("Books and news");

@@ -14,7 +14,10 @@ const PRELUDE: &str = include_str!("prelude.bash");
 /// Runs a bash script in a folder, and returns its output. Fails at the first command that fails.
 pub fn run(folder: &Path, script: &str) -> Result<String> {
     let program = beside_tests("configurator");
-    let programs = program.parent().context("a folder")?.display();
+    let programs = program
+        .parent()
+        .context("the program has no folder")?
+        .display();
     let path = std::env::var("PATH")?;
     let inherited = std::env::vars_os()
         .filter(|(name, _)| !name.to_string_lossy().starts_with("CONFIGURATOR_"));

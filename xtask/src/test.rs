@@ -64,7 +64,7 @@ fn build_servers() -> Result<()> {
 
 /// Builds the test programs and all modules, and tests the SDKs.
 fn build_workspace(tools: &Tools) -> Result<()> {
-    // The program builds modules in languages other than Rust.
+    // This also builds `configurator`, which builds the modules in languages other than Rust.
     cargo::run(&["test", "--workspace", "--no-run"])?;
     guests::build(&[])?;
     guests::build_non_rust(tools)?;
@@ -100,7 +100,7 @@ fn join<T>(thread: ScopedJoinHandle<'_, T>) -> T {
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Runs every check that a change must pass: format, lints, documentation, tests.
+/// Runs every check that a change must pass: format, lints, documentation, tests, and a release rehearsal.
 #[derive(clap::Args)]
 pub struct Ci {}
 

@@ -62,7 +62,8 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
     );
     assert!(!controlplane.has_exited()?, "{}", controlplane.stderr());
 
-    let group = Pid::from_raw(controlplane.id().try_into()?).context("a process has an id")?;
+    let group =
+        Pid::from_raw(controlplane.id().try_into()?).context("the process id is invalid")?;
     kill_process_group(group, Signal::INT)?;
     let status = controlplane.wait_for_exit_within(TIMEOUT)?;
     assert!(status.success(), "{status}: {}", controlplane.stderr());

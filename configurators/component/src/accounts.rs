@@ -18,7 +18,7 @@ struct Password {
     value: String,
 }
 
-/// The first run has the host generate the password. The Secret stays unready until the next run has copied the password into it.
+/// The host generates the password in the first run. The Secret stays unready until the next run copies the password into it.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let component: Component = input.object()?;
     let mut accounts = input.arg::<Definition>(DEFINITION)?.system_accounts;

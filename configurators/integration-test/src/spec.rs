@@ -89,7 +89,10 @@ impl Spec {
         }
         let mut cleanup_steps = self.catch.iter().chain(&self.teardown.finally);
         if let Some(step) = cleanup_steps.find(|step| step.fault.is_some()) {
-            return Err(Conclusion::invalid("faults end before catch and finally").at(&step.name));
+            return Err(Conclusion::invalid(
+                "a catch or finally step cannot inject a fault; move it to `steps`",
+            )
+            .at(&step.name));
         }
         let checked = self.expectations.check();
         checked.map_err(|error| Conclusion::invalid(error).at("expectations"))

@@ -33,7 +33,7 @@ pub struct Spec {
     pub config_maps: usize,
     /// The options of the objects.
     #[serde(flatten)]
-    pub treatment: ObjectOptions,
+    pub options: ObjectOptions,
 }
 
 /// The options of objects, and their dependencies.
@@ -114,7 +114,7 @@ impl Selector {
 
 /// See [`configurator_sdk::OnExisting`].
 #[derive(Debug, Clone, Copy, Deserialize)]
-#[expect(missing_docs, reason = "the contract has them")]
+#[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnExisting {
     Refuse,
     Adopt,
@@ -123,7 +123,7 @@ pub enum OnExisting {
 
 /// See [`configurator_sdk::OnConflict`].
 #[derive(Debug, Clone, Copy, Deserialize)]
-#[expect(missing_docs, reason = "the contract has them")]
+#[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnConflict {
     Fail,
     Force,
@@ -131,7 +131,7 @@ pub enum OnConflict {
 
 /// See [`configurator_sdk::OnImmutable`].
 #[derive(Debug, Clone, Copy, Deserialize)]
-#[expect(missing_docs, reason = "the contract has them")]
+#[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnImmutable {
     Fail,
     Recreate,
@@ -139,7 +139,7 @@ pub enum OnImmutable {
 
 /// See [`configurator_sdk::OnDelete`].
 #[derive(Debug, Clone, Copy, Deserialize)]
-#[expect(missing_docs, reason = "the contract has them")]
+#[expect(missing_docs, reason = "the contract documents the variants")]
 pub enum OnDelete {
     WithOwner,
     Retain,

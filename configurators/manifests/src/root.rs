@@ -63,7 +63,7 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     for config_map in found {
         objects.extend(config_map.objects()?);
     }
-    let set = set::of(objects, &application.spec.treatment)?;
+    let set = set::of(objects, &application.spec.options)?;
     Ok(Output::new().desired(set.termination_policy_at(".spec.terminationPolicy")))
 }
 
@@ -72,7 +72,7 @@ pub fn apply(input: &Input) -> Result<Output, HandlerError> {
 struct Parameters {
     manifests: Manifests,
     #[serde(flatten)]
-    treatment: ObjectOptions,
+    options: ObjectOptions,
 }
 
 #[derive(Debug, Deserialize)]
@@ -95,10 +95,7 @@ struct Owner {
 /// Fatal, if the parameters cannot be read.
 pub fn parameters(input: &Input) -> Result<Output, HandlerError> {
     let owner: Owner = input.object()?;
-    let Parameters {
-        manifests,
-        treatment,
-    } = input.parameters()?;
+    let Parameters { manifests, options } = input.parameters()?;
     let location = "the parameter `manifests`";
     let documents = match manifests {
         Manifests::Text(text) => documents::parse(&text, location)?,
@@ -113,5 +110,5 @@ pub fn parameters(input: &Input) -> Result<Output, HandlerError> {
             &location,
         )?);
     }
-    Ok(Output::new().desired(set::of(objects, &treatment)?))
+    Ok(Output::new().desired(set::of(objects, &options)?))
 }

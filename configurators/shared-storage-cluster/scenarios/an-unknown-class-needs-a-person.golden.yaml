@@ -3,13 +3,13 @@ end:
   events:
   - |
     ActionNeeded: Creating/InitMeta failed with UNKNOWN_CLASS, and a person must act. Correct `spec.classInfo.className`, or have the class added to the parameters of the Configurator, then resume.
-  - "FlowFailed: the flow CreateSharedStorageCluster was aborted: there is no class \"tiny\"; there are large, medium, small"
+  - "FlowFailed: the flow CreateSharedStorageCluster was aborted: unknown class \"tiny\"; use one of large, medium, small"
   - "FlowResumed: the flow CreateSharedStorageCluster resumes at the step that failed"
   - "FlowStarted: the flow CreateSharedStorageCluster has begun"
   - "PhaseEntered: Creating → Interrupt"
   - "PhaseEntered: Init → Creating"
   - "PhaseEntered: the object begins in Init"
-  - "StepEnded: Creating/InitMeta failed permanently: there is no class \"tiny\"; there are large, medium, small"
+  - "StepEnded: Creating/InitMeta failed permanently: unknown class \"tiny\"; use one of large, medium, small"
   objects:
   - apiVersion: v1
     data:
@@ -111,11 +111,11 @@ runs:
   - attempt: 1
     cause: entered
     entry: 1
-    fault: "the handler returned an error: there is no class \"tiny\"; there are large, medium, small"
+    fault: "the handler returned an error: unknown class \"tiny\"; use one of large, medium, small"
     node: Creating/InitMeta
     phase: Creating
   ends:
-  - "failed permanently after 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: there is no class \"tiny\"; there are large, medium, small"
+  - "failed permanently after 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: unknown class \"tiny\"; use one of large, medium, small"
   objects:
   - Added default/db
 - calls:

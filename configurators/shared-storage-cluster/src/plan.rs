@@ -59,7 +59,7 @@ impl Plan {
         parameters.classes.get(&self.class_name).ok_or_else(|| {
             let known: Vec<&str> = parameters.classes.keys().map(String::as_str).collect();
             let message = format!(
-                "there is no class {:?}; there are {}",
+                "unknown class {:?}; use one of {}",
                 self.class_name,
                 known.join(", ")
             );

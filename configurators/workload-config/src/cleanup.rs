@@ -2,7 +2,7 @@
 
 use configurator_sdk::{HandlerError, Input, Output, Request};
 
-use crate::deployment::Identified;
+use crate::deployment::PartialObject;
 
 /// Deletes the entry of each Deployment in the batch. The entry of a newer Deployment with the same name has another uid, and is kept.
 ///
@@ -11,7 +11,7 @@ use crate::deployment::Identified;
 pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     let mut output = Output::new();
     for object in input.objects() {
-        let Identified { metadata } = object.parse()?;
+        let PartialObject { metadata } = object.parse()?;
         let name = metadata.request_name("config");
         output.push(Request::new(name, metadata.entry().delete()).of(metadata.object_ref()));
     }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 /// The metadata of an object, which is available even if only its identity is known.
 #[derive(Debug, Deserialize)]
-pub struct Identified<'a> {
+pub struct PartialObject<'a> {
     /// Its identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use configurator_sdk::kubernetes::NAMESPACE;
 use configurator_sdk::{HandlerError, Input, Output, Request};
 
-use crate::deployment::Identified;
+use crate::deployment::PartialObject;
 
 /// The keys under which results arrive together.
 pub mod groups {
@@ -30,7 +30,7 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let mut namespaces = BTreeSet::new();
     let mut entries = Vec::with_capacity(input.objects().len());
     for object in input.objects() {
-        let Identified { metadata } = object.parse()?;
+        let PartialObject { metadata } = object.parse()?;
         let name = metadata.request_name("entry");
         let request = Request::new(name, metadata.entry().get())
             .group_by(groups::ENTRIES)

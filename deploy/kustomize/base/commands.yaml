@@ -17,7 +17,7 @@ spec:
       messageExpression: "'spec.requestedBy must be the user who creates the Command: ' + request.userInfo.username"
       reason: Forbidden
     - expression: authorizer.group('configurator.dev').resource('commands').subresource(object.spec.verb.lowerAscii()).namespace(request.namespace).check('create').allowed()
-      messageExpression: "'the verb ' + object.spec.verb + ' needs the right to create commands.configurator.dev/' + object.spec.verb.lowerAscii()"
+      messageExpression: "'the verb ' + object.spec.verb + ' needs permission to create commands.configurator.dev/' + object.spec.verb.lowerAscii()"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -84,8 +84,8 @@ impl Resource {
     }
 
     /// Names an object for [`Wake`](crate::Wake), to wait until it changes.
-    pub fn key(&self, at: impl Into<At>) -> ObjectKey {
-        let At { namespace, name } = at.into();
+    pub fn key(&self, location: impl Into<Location>) -> ObjectKey {
+        let Location { namespace, name } = location.into();
         ObjectKey {
             group: self.group.to_owned(),
             version: self.version.to_owned(),
@@ -96,15 +96,15 @@ impl Resource {
     }
 
     /// Reads one object.
-    pub fn get(&self, at: impl Into<At>) -> Kubernetes<Get> {
-        self.request(KubernetesVerb::Get, at, None)
+    pub fn get(&self, location: impl Into<Location>) -> Kubernetes<Get> {
+        self.request(KubernetesVerb::Get, location, None)
     }
 
     /// Lists the objects of a namespace, or of the whole cluster if the namespace is empty.
     pub fn list(&self, namespace: impl Into<String>) -> Kubernetes<List> {
         self.request(
             KubernetesVerb::List,
-            At {
+            Location {
                 namespace: namespace.into(),
                 name: String::new(),
             },
@@ -113,39 +113,55 @@ impl Resource {
     }
 
     /// Patches an object. Uses a merge patch unless you set [`Kubernetes::patch_type`].
-    pub fn patch(&self, at: impl Into<At>, patch: impl Into<Json>) -> Kubernetes<Patch> {
-        self.request(KubernetesVerb::Patch, at, Some(patch.into()))
+    pub fn patch(
+        &self,
+        location: impl Into<Location>,
+        patch: impl Into<Json>,
+    ) -> Kubernetes<Patch> {
+        self.request(KubernetesVerb::Patch, location, Some(patch.into()))
     }
 
     /// Deletes an object. The request also succeeds if the object is absent.
-    pub fn delete(&self, at: impl Into<At>) -> Kubernetes<Delete> {
-        self.request(KubernetesVerb::Delete, at, None)
+    pub fn delete(&self, location: impl Into<Location>) -> Kubernetes<Delete> {
+        self.request(KubernetesVerb::Delete, location, None)
     }
 
     /// Creates an object. The request also succeeds if the object exists, unless [`Kubernetes::must_not_exist`] is set.
-    pub fn create(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Create> {
-        self.request(KubernetesVerb::Create, at, Some(object.into()))
+    pub fn create(
+        &self,
+        location: impl Into<Location>,
+        object: impl Into<Json>,
+    ) -> Kubernetes<Create> {
+        self.request(KubernetesVerb::Create, location, Some(object.into()))
     }
 
     /// Replaces a whole object. A custom resource requires its resource version, either in the object or through
     /// [`Kubernetes::resource_version`].
-    pub fn replace(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Replace> {
-        self.request(KubernetesVerb::Replace, at, Some(object.into()))
+    pub fn replace(
+        &self,
+        location: impl Into<Location>,
+        object: impl Into<Json>,
+    ) -> Kubernetes<Replace> {
+        self.request(KubernetesVerb::Replace, location, Some(object.into()))
     }
 
     /// Applies an object with server-side apply. The request takes ownership of the fields in `object`, and removes previously applied
     /// fields that `object` omits.
-    pub fn apply(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Apply> {
-        self.request(KubernetesVerb::Apply, at, Some(object.into()))
+    pub fn apply(
+        &self,
+        location: impl Into<Location>,
+        object: impl Into<Json>,
+    ) -> Kubernetes<Apply> {
+        self.request(KubernetesVerb::Apply, location, Some(object.into()))
     }
 
     fn request<V>(
         &self,
         verb: KubernetesVerb,
-        at: impl Into<At>,
+        location: impl Into<Location>,
         body: Option<Json>,
     ) -> Kubernetes<V> {
-        let At { namespace, name } = at.into();
+        let Location { namespace, name } = location.into();
         Kubernetes {
             request: KubernetesResourceRequest {
                 group: self.group.to_owned(),
@@ -173,34 +189,34 @@ impl Resource {
 
 /// The location of an object: `"name"` if it is cluster-scoped, otherwise `("namespace", "name")`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct At {
+pub struct Location {
     /// Empty for a cluster-scoped object.
     pub namespace: String,
     /// The object's name.
     pub name: String,
 }
 
-impl From<&str> for At {
-    fn from(name: &str) -> At {
-        At {
+impl From<&str> for Location {
+    fn from(name: &str) -> Location {
+        Location {
             namespace: String::new(),
             name: name.to_owned(),
         }
     }
 }
 
-impl From<String> for At {
-    fn from(name: String) -> At {
-        At {
+impl From<String> for Location {
+    fn from(name: String) -> Location {
+        Location {
             namespace: String::new(),
             name,
         }
     }
 }
 
-impl<N: Into<String>, M: Into<String>> From<(N, M)> for At {
-    fn from((namespace, name): (N, M)) -> At {
-        At {
+impl<N: Into<String>, M: Into<String>> From<(N, M)> for Location {
+    fn from((namespace, name): (N, M)) -> Location {
+        Location {
             namespace: namespace.into(),
             name: name.into(),
         }

@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn long_names_above_many_fields_take_little_memory() {
+    fn duplicate_paths_under_a_long_field_name_are_limited_in_size() {
         let name = "x".repeat(1 << 20);
         let fields = vec![r#""a":1"#; 200_000].join(",");
         let body = format!("{{{name:?}:{{{fields}}}}}");

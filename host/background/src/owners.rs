@@ -171,7 +171,7 @@ mod tests {
             scheduler.end(short, Duration::from_millis(1));
         }
         scheduler.end(long, Duration::from_millis(5));
-        // 5 ms of 10.
+        // `long` is charged only its own 5 ms, which is less than the 10 ms of `short`.
         assert!(scheduler.rank(long) < scheduler.rank(short));
     }
 

@@ -90,10 +90,10 @@ pub enum BuildError {
         message: String,
     },
     /// A file or folder cannot be read or written.
-    #[error("cannot {subject} {path}: {source}")]
+    #[error("cannot {operation} {path}: {source}")]
     File {
         /// The operation that failed.
-        subject: &'static str,
+        operation: &'static str,
         /// The file.
         path: PathBuf,
         /// The I/O error.
@@ -119,7 +119,7 @@ impl BuildError {
         move |source| match source.kind() {
             StorageFull | QuotaExceeded | FileTooLarge => Self::NoSpace { path, source },
             _ => Self::File {
-                subject: operation,
+                operation,
                 path,
                 source,
             },

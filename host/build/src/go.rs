@@ -44,8 +44,8 @@ const FILES: [(&str, &str); 11] = [
         include_str!("go/pkg/instance.go.in"),
     ),
     (
-        "pkg/wit/runtime/chance.go",
-        include_str!("go/pkg/chance.go.in"),
+        "pkg/wit/runtime/random.go",
+        include_str!("go/pkg/random.go.in"),
     ),
     (
         "pkg/wit/runtime/ready.go",

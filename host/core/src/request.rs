@@ -63,7 +63,7 @@ impl fmt::Display for SinkName {
     }
 }
 
-/// The namespace and name of one object of a batch.
+/// The namespace and name of an object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectRef {

@@ -233,8 +233,8 @@ mod tests {
             queries: [u32; N],
         ) -> [BoxFuture<'_, Vec<u32>>; N] {
             let mut pending_queries = queries.map(|query| self.submit(query).boxed());
-            for pending_queries in &mut pending_queries {
-                assert!(futures::poll!(pending_queries).is_pending());
+            for query in &mut pending_queries {
+                assert!(futures::poll!(query).is_pending());
             }
             pending_queries
         }
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_abandoned_request_is_not_sent() {
+    async fn an_abandoned_query_is_not_sent() {
         let server = Server::new(0);
         let [first, second, third] = server.submit_all([0, 2, 4]).await;
         drop(third);

@@ -264,7 +264,7 @@ impl ConfigStore for EtcdConfigStore {
                         return Err(Fault::new(
                             FaultKind::ResourceConflict,
                             format!(
-                                "the config store: others changed the same keys {conflicts} times while they were written"
+                                "the config store: the transaction conflicted with other writers {conflicts} times"
                             ),
                         ));
                     }
@@ -357,7 +357,7 @@ impl ConfigStore for EtcdConfigStore {
             Some(found) if found != owner => Err(Fault::new(
                 FaultKind::ConfigstoreUnavailable,
                 format!(
-                    "the config store: the keys under {:?} belong to the cluster {found}, and this is {owner}: give this host another prefix",
+                    "the config store: the keys under {:?} belong to the cluster {found}, not to {owner}: give this host another prefix",
                     self.prefix
                 ),
             )),

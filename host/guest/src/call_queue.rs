@@ -94,8 +94,8 @@ impl QueuedCall<'_> {
                 // Short turns have the same length, so the expected time only sets the order.
                 let order = Duration::from_nanos(u64::from(yields));
                 let mut turn = self.queue.short.take(owner, order).await;
-                // A short call occupies its thread of the runtime. Tasks of other owners that could call now join the queue first. Otherwise the
-                // order of tasks would decide, and not that of the queue.
+                // A short call occupies its thread of the runtime. Yield first, so that ready tasks of other owners can join
+                // the queue. Otherwise the runtime's task order would override the queue's order.
                 if self.queue.short.is_contended(owner) {
                     tokio::task::yield_now().await;
                     turn.restart();

@@ -113,7 +113,7 @@ impl CompilerProcess {
     fn run(&self, options: &EngineOptions, bytes: &[u8]) -> Result<Vec<u8>, CompileError> {
         let failed = |error: std::io::Error| {
             let program = self.program.display();
-            CompileError::Host(format!("the compiler {program} does not run: {error}"))
+            CompileError::Host(format!("cannot run the compiler {program}: {error}"))
         };
         let mut child = Command::new(&self.program)
             .args(&self.arguments)
@@ -157,10 +157,10 @@ impl CompilerProcess {
         let CompilerLimits { memory, time } = self.limits;
         match (status.signal(), status.code()) {
             (Some(SIGXCPU), _) => CompileError::TooExpensive(format!(
-                "compiling it takes more than {time:?} of CPU time; raise compile_seconds of the host if it is trusted"
+                "compiling it takes more than {time:?} of CPU time; if you trust the module, raise the host's compile_seconds"
             )),
             (Some(SIGABRT), _) => CompileError::TooExpensive(format!(
-                "compiling it takes more than {memory} bytes of memory; raise compile_memory of the host if it is trusted"
+                "compiling it takes more than {memory} bytes of memory; if you trust the module, raise the host's compile_memory"
             )),
             (_, Some(EXIT_REFUSED)) => CompileError::Refused(message.to_owned()),
             _ => CompileError::Host(format!("the compiler ended with {status}: {message}")),

@@ -75,7 +75,7 @@ pub enum LoadError {
     },
     /// The export has the right name but different types.
     #[error(
-        "{name} does not implement {WORLD} as this host knows it: {message}. Build it against the wit folder of this version"
+        "{name} does not implement {WORLD}: {message}. Build it against the wit folder of this version"
     )]
     OtherTypes {
         /// The name of the file.
@@ -94,7 +94,7 @@ pub enum LoadError {
         imports: String,
     },
     /// The file is too large.
-    #[error("{name} has {size} bytes; at most {limit} are loaded")]
+    #[error("{name} has {size} bytes; the limit is {limit}")]
     TooLarge {
         /// The name of the file.
         name: String,
@@ -128,7 +128,7 @@ pub enum LoadError {
         message: String,
     },
     /// `describe` failed.
-    #[error("{name} does not describe itself: {fault}")]
+    #[error("{name} failed to list its handlers: {fault}")]
     Describe {
         /// The name of the file.
         name: String,

@@ -4,7 +4,7 @@ use crate::limiter::MemoryLimiter;
 use crate::log::CallLog;
 use crate::wasi::Wasi;
 
-/// The data of a store.
+/// The data of a wasmtime `Store`.
 pub(crate) struct CallState {
     pub(crate) limiter: MemoryLimiter,
     pub(crate) log: CallLog,

@@ -156,7 +156,9 @@ where
         function
             .typecheck::<Params, Return>(&instance.instance_type())
             .map_err(|error| {
-                wasmtime::Error::msg(format!("the function {name:?} has another type: {error:#}"))
+                wasmtime::Error::msg(format!(
+                    "the function {name:?} has the wrong type: {error:#}"
+                ))
             })?;
         Ok(Self {
             index,
@@ -177,7 +179,7 @@ where
         let function = instance
             .get_func(store, self.index)
             .ok_or_else(|| wasmtime::Error::msg("the export is missing"))?;
-        // SAFETY: `checked` has checked that this export of the component has these types.
+        // SAFETY: `type_checked` has verified that this export of the component has these types.
         Ok(unsafe { TypedFunc::new_unchecked(function) })
     }
 }

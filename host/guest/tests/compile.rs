@@ -157,13 +157,13 @@ fn a_compiler_failure_is_reported_with_the_exceeded_limit() {
     check(
         "kill -XCPU $$",
         expect![
-            "a.wasm is not compiled: compiling it takes more than 7s of CPU time; raise compile_seconds of the host if it is trusted"
+            "a.wasm is not compiled: compiling it takes more than 7s of CPU time; if you trust the module, raise the host's compile_seconds"
         ],
     );
     check(
         "kill -ABRT $$",
         expect![
-            "a.wasm is not compiled: compiling it takes more than 104857600 bytes of memory; raise compile_memory of the host if it is trusted"
+            "a.wasm is not compiled: compiling it takes more than 104857600 bytes of memory; if you trust the module, raise the host's compile_memory"
         ],
     );
     check(

@@ -119,7 +119,7 @@ fn a_component_with_other_types_is_refused() {
     check_text(
         r#"(component (instance $i) (export "configurator:handler/handler@0.1.0" (instance $i)))"#,
         expect![[
-            r#"a.wasm does not implement configurator:handler/configurator@0.1.0 as this host knows it: it has no function "describe". Build it against the wit folder of this version"#
+            r#"a.wasm does not implement configurator:handler/configurator@0.1.0: it has no function "describe". Build it against the wit folder of this version"#
         ]],
     );
     check_text(
@@ -130,7 +130,7 @@ fn a_component_with_other_types_is_refused() {
             (instance $i (export "describe" (func $f)) (export "handle" (func $f)))
             (export "configurator:handler/handler@0.1.0" (instance $i)))"#,
         expect![[
-            r#"a.wasm does not implement configurator:handler/configurator@0.1.0 as this host knows it: the function "describe" has another type: expected `record` found `u32`. Build it against the wit folder of this version"#
+            r#"a.wasm does not implement configurator:handler/configurator@0.1.0: the function "describe" has the wrong type: expected `record` found `u32`. Build it against the wit folder of this version"#
         ]],
     );
 }
@@ -211,7 +211,7 @@ fn a_module_that_is_too_large_is_refused() {
     })
     .unwrap();
     let error = runtime.load_blocking(&[0; 11], "big.wasm").unwrap_err();
-    expect!["big.wasm has 11 bytes; at most 10 are loaded"].assert_eq(&error.to_string());
+    expect!["big.wasm has 11 bytes; the limit is 10"].assert_eq(&error.to_string());
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn a_module_whose_describe_fails_is_refused() {
     check(
         &Guest::new().describe_body("(unreachable)").build(),
         expect![[r#"
-            a.wasm does not describe itself: the handler trapped: wasm trap: wasm `unreachable` instruction executed
+            a.wasm failed to list its handlers: the handler trapped: wasm trap: wasm `unreachable` instruction executed
               in guest!describe"#]],
     );
     let error = GuestRuntime::new(GuestOptions {
@@ -240,7 +240,7 @@ fn a_module_whose_describe_fails_is_refused() {
     .to_string();
     assert!(
         error.starts_with(
-            "a.wasm does not describe itself: the handler exceeded its deadline of 50ms"
+            "a.wasm failed to list its handlers: the handler exceeded its deadline of 50ms"
         ),
         "{error}"
     );
@@ -269,7 +269,7 @@ fn an_invalid_description_is_refused() {
             .describe(json!({"handlers": [{"name": "a", "parameters-schema": "{"}]}))
             .build(),
         expect![[
-            r#"a.wasm does not describe itself: the output is invalid: handler "a": parameters-schema is not well-formed JSON: EOF while parsing an object at line 1 column 1"#
+            r#"a.wasm failed to list its handlers: the output is invalid: handler "a": parameters-schema is not well-formed JSON: EOF while parsing an object at line 1 column 1"#
         ]],
     );
     check(
@@ -277,7 +277,7 @@ fn an_invalid_description_is_refused() {
             .describe(json!({"handlers": [{"name": "a", "capabilities": "{"}]}))
             .build(),
         expect![[
-            r#"a.wasm does not describe itself: the output is invalid: handler "a": capabilities is not well-formed JSON: EOF while parsing an object at line 1 column 1"#
+            r#"a.wasm failed to list its handlers: the output is invalid: handler "a": capabilities is not well-formed JSON: EOF while parsing an object at line 1 column 1"#
         ]],
     );
 }

@@ -117,7 +117,7 @@ fn polling_nothing_is_a_trap() {
         panic!("expected a trap");
     };
     assert!(
-        message.starts_with("the guest waits for 0 things at once; it must be 1 to 1000"),
+        message.starts_with("the guest polled 0 pollables at once; the number must be 1 to 1000"),
         "{message}"
     );
 }

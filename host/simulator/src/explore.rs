@@ -25,7 +25,7 @@ use self::comparison::{difference, state};
 pub use self::report::{Coverage, Entropy, ExplorationReport, Finding, FindingKind};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
-use crate::play::{FinalState, Played, Unsettled, play_with_faults};
+use crate::play::{FinalState, ScenarioResult, Unsettled, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
 
@@ -310,7 +310,7 @@ impl Explorer<'_> {
         &mut self,
         faults: &[InjectedFault],
         max_calls: usize,
-    ) -> Result<Option<(Played, usize)>, SimulatorError> {
+    ) -> Result<Option<(ScenarioResult, usize)>, SimulatorError> {
         let remaining = self.calls_left();
         if remaining == 0 {
             return Ok(None);

@@ -56,7 +56,7 @@ pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome,
 }
 
 /// The result of running a scenario.
-pub(super) struct Played {
+pub(super) struct ScenarioResult {
     /// True if the Configurator has a machine.
     pub(super) is_machine: bool,
     /// The requests that reached the sinks.
@@ -91,7 +91,7 @@ pub(super) fn play_with_faults(
     injected: &[InjectedFault],
     recorder: &Arc<Recorder>,
     with_repeat_pass: bool,
-) -> Result<Played, SimulatorError> {
+) -> Result<ScenarioResult, SimulatorError> {
     let setup = |message: String| SimulatorError::Setup {
         scenario: scenario.file.display().to_string(),
         message,
@@ -111,7 +111,7 @@ pub(super) fn play_with_faults(
             max = recorder.too_many_calls() => Err(Unsettled::CallLimit(max)),
             found = world.observer.loops.found_loop() => Err(Unsettled::NoProgress(found)),
         };
-        Ok::<_, BoxError>(Played {
+        Ok::<_, BoxError>(ScenarioResult {
             is_machine: world.is_machine(),
             requests: world.faults.requests(),
             end: match end {
@@ -291,8 +291,8 @@ impl<'a> World<'a> {
         Ok(Running { stop, task, report })
     }
 
-    /// Waits until the latest change has propagated and no work is left. Objects that runs wait for have been read at least once since the
-    /// change.
+    /// Waits until the latest change has propagated and no work is left. If a run waits for an object, also waits until the
+    /// host has read that object again.
     async fn settle(&self, running: &mut Running) -> Result<(), BoxError> {
         self.settle_once(running).await?;
         if self.scenario.workloads {

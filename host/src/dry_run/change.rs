@@ -102,7 +102,7 @@ impl fmt::Display for Approximation {
             Self::Prerequisite => "it needs an earlier change of the plan",
             Self::EarlierWrite => "it follows another write to the object",
             Self::NoDryRun => "a dry run is unsupported",
-            Self::Unreadable => "the current object may not be read",
+            Self::Unreadable => "permission to read the current object is missing",
             Self::Generated => "it has generated values",
             Self::Store => "the store has not checked it",
             Self::LaterPhase => "it depends on simulated results",

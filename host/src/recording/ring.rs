@@ -25,7 +25,7 @@ pub(super) struct Ring {
     /// The number of lines in the index. Zero until this ring has written the index.
     lines: usize,
     pub(super) dropped: u64,
-    /// The modules that only earlier hosts ran, with the number of their recordings. Each can be deleted once its last recording is.
+    /// The modules that only earlier hosts ran, with the number of their recordings. A module without recordings can be deleted.
     old_modules: HashMap<PathBuf, usize>,
 }
 

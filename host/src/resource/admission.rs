@@ -22,7 +22,7 @@ pub fn commands_policy() -> Value {
             },
             {
                 "expression": "authorizer.group('configurator.dev').resource('commands').subresource(object.spec.verb.lowerAscii()).namespace(request.namespace).check('create').allowed()",
-                "messageExpression": "'the verb ' + object.spec.verb + ' needs the right to create commands.configurator.dev/' + object.spec.verb.lowerAscii()",
+                "messageExpression": "'the verb ' + object.spec.verb + ' needs permission to create commands.configurator.dev/' + object.spec.verb.lowerAscii()",
                 "reason": "Forbidden",
             },
         ],

@@ -31,8 +31,8 @@
 //! # Failed syncs
 //!
 //! After a failed sync, the store reopens its file and checks whether the transaction is there. Until it can do so, the outcome is unknown.
-//! Before it reads, it rewrites everything since the last successful sync, because most file systems mark such pages as clean. A process
-//! that opens the file first drops its cached pages, so that it builds on what the disk really holds.
+//! Before it reads, it rewrites everything since the last successful sync, because most file systems mark such pages as clean. Before a
+//! process opens the file, it drops the file's cached pages, so that it builds on what the disk really holds.
 
 mod error;
 mod file;

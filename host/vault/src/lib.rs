@@ -50,7 +50,7 @@ pub struct VaultSecretStore {
 enum Lookup {
     /// A secret.
     Secret(Secret),
-    /// No secret exists. `last` is the version of the deleted secret, or 0 if the name was never used.
+    /// No secret exists. `last_version` is the version of the deleted secret, or 0 if the name was never used.
     None { last_version: u64 },
 }
 
@@ -149,10 +149,10 @@ impl VaultSecretStore {
                 secret_id_file,
                 ..
             } => {
-                check_path("mount of the login", mount)?;
+                check_path("auth.mount", mount)?;
                 check_credential("secret_id", secret_id.is_some(), secret_id_file.is_some())?;
             }
-            VaultAuth::Kubernetes { mount, .. } => check_path("mount of the login", mount)?,
+            VaultAuth::Kubernetes { mount, .. } => check_path("auth.mount", mount)?,
         }
         let seed = u64::from_le_bytes(random::<8>().map_err(VaultError::Random)?);
         Ok(Self {

@@ -229,15 +229,15 @@ impl Sessions {
             lease: self.lease(&grant, initial_duration, requested_at, number),
         });
         state.session = Some(session.clone());
-        let is_renewed = session.lease.is_some_and(|lease| lease.renew_at.is_some());
-        if is_renewed && !state.is_renewing {
+        let is_renewable = session.lease.is_some_and(|lease| lease.renew_at.is_some());
+        if is_renewable && !state.is_renewing {
             state.is_renewing = true;
             self.tasks
                 .spawn(TaskKind::Session, self.clone().keep_renewing());
         }
         drop(state);
         self.changed.notify_one();
-        tracing::info!(lease = ?session.lease.map(|lease| lease.initial_duration), renewed = is_renewed, "logged in to Vault");
+        tracing::info!(lease = ?session.lease.map(|lease| lease.initial_duration), renewed = is_renewable, "logged in to Vault");
         Ok(session)
     }
 

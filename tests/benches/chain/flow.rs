@@ -56,7 +56,7 @@ pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) 
     let mut ratios = Vec::new();
     let mut server = String::new();
     for round in 0..ROUNDS {
-        let host = run_flows(&world, &api, &format!("turn{round}"), FLOWS).await?;
+        let host = run_flows(&world, &api, &format!("round{round}"), FLOWS).await?;
         let host_per_cpu = host.steps / host.cpu.as_secs_f64();
         rates.push(host.steps / host.wall.as_secs_f64());
         per_cpu.push(host_per_cpu);
@@ -103,7 +103,7 @@ async fn run_flows(
         .map(|number| async move {
             let object: DynamicObject = serde_json::from_value(json!({
                 "apiVersion": "example.org/v1", "kind": "Walk",
-                "metadata": {"name": format!("{name}-{number}"), "labels": {"turn": name}},
+                "metadata": {"name": format!("{name}-{number}"), "labels": {"round": name}},
                 "spec": {},
             }))?;
             api.create(&PostParams::default(), &object).await?;
@@ -125,7 +125,7 @@ async fn run_flows(
         wall: wall.elapsed(),
         cpu: cpu_time() - cpu,
     };
-    let selector = ListParams::default().labels(&format!("turn={name}"));
+    let selector = ListParams::default().labels(&format!("round={name}"));
     for object in api.list(&selector).await? {
         ensure!(object.data["status"]["phase"] == "Done", "{object:?}");
     }

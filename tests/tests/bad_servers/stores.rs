@@ -53,7 +53,7 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
         .await?;
     let uid = actual.split("this is ").nth(1).unwrap_or_default();
     let uid = uid.split(':').next().unwrap_or_default();
-    expect![[r#"True SinkUnavailable: runs are parked until the configstore sink is available again: the config store: the keys under "tests/claimed/" belong to the cluster another, and this is UID: give this host another prefix"#]].assert_eq(&actual.replace(uid, "UID"));
+    expect![[r#"True SinkUnavailable: runs are parked until the configstore sink is available again: the config store: the keys under "tests/claimed/" belong to the cluster another, not to UID: give this host another prefix"#]].assert_eq(&actual.replace(uid, "UID"));
     assert!(world.keys().await?.is_empty());
     store
         .write(vec![Write::Delete("owner".into())], &[])

@@ -12,7 +12,7 @@ use crate::scene::{Options, Scene};
 const MAX_IN_FLIGHT: usize = 4;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_to_every_server_are_cut_again_and_again() -> Result<()> {
+async fn the_host_converges_although_connections_are_cut_repeatedly() -> Result<()> {
     const CUTS: usize = 6;
     let scene = Scene::on_shared("cuts", Options::default()).await?;
     scene.create().await?;
@@ -29,7 +29,7 @@ async fn connections_to_every_server_are_cut_again_and_again() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_to_every_server_trickle() -> Result<()> {
+async fn the_host_converges_over_slow_connections() -> Result<()> {
     let scene = Scene::on_shared("trickle", Options::default()).await?;
     for proxy in [&scene.kubernetes, &scene.vault, &scene.store[0]] {
         proxy.set_mode(ConnectionMode::Slow {
@@ -54,16 +54,16 @@ async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_to_the_api_are_half_open() -> Result<()> {
+async fn the_host_recovers_from_half_open_connections_to_the_api() -> Result<()> {
     half_open("held-api", "kubernetes", |scene| &scene.kubernetes).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_to_etcd_are_half_open() -> Result<()> {
+async fn the_host_recovers_from_half_open_connections_to_etcd() -> Result<()> {
     half_open("held-etcd", "configstore", |scene| &scene.store[0]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_to_vault_are_half_open() -> Result<()> {
+async fn the_host_recovers_from_half_open_connections_to_vault() -> Result<()> {
     half_open("held-vault", "secretstore", |scene| &scene.vault).await
 }

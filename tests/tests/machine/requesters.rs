@@ -144,7 +144,7 @@ async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     check_denied(
         &bob,
         command("Approve", "bob")?,
-        expect!["'configurator-commands' with binding 'configurator-commands' denied request: the verb Approve needs the right to create commands.configurator.dev/approve"],
+        expect!["'configurator-commands' with binding 'configurator-commands' denied request: the verb Approve needs permission to create commands.configurator.dev/approve"],
     )
     .await;
     let approval = ann

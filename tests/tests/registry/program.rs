@@ -354,7 +354,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         &server,
         large,
         expect![[r"
-            error: large.wasm has 134217729 bytes; at most 134217728 are loaded
+            error: large.wasm has 134217729 bytes; the limit is 134217728
         "]],
     )?;
     // A key is not a certificate.

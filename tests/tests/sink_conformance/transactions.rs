@@ -193,7 +193,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
         let is_absent = || Condition::is_absent("members/a");
         let actual = [
             send(basic(Create, Some("x")), create(is_absent())).await,
-            // First the mark exists. Later only the key exists.
+            // The first request fails its condition. The second meets its condition, but its key already exists.
             send(basic(Create, Some("y")), create(is_absent())).await,
             send(
                 basic(Create, Some("y")),
@@ -230,11 +230,11 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
         println!("{name}");
         expect![[r#"
             changed: true
-            ResourceConflict: the config store: nothing was written, because members/a was changed by others meanwhile
-            ResourceConflict: the config store: nothing was written, because it is there already
+            ResourceConflict: the config store: nothing was written, because members/a was changed by another writer
+            ResourceConflict: the config store: nothing was written, because the value already exists
             changed: false
             changed: true
-            ResourceConflict: the config store: nothing was written, because members/a was changed by others meanwhile"#]]
+            ResourceConflict: the config store: nothing was written, because members/a was changed by another writer"#]]
         .assert_eq(&actual.join("\n"));
         let stored = store.scan("").await?;
         let expected = [("basic/a%2Fb", "x"), ("members/a", "2")];
@@ -305,7 +305,7 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
     Ok(())
 }
 
-/// Uses an entry and its keys. Every key that is written is also read.
+/// Fills one transaction with an entry and its app-conf keys. The store also reads every key that it writes.
 #[tokio::test]
 async fn a_pod_with_the_maximum_number_of_keys_is_replaced() -> Result<()> {
     let folder = tempfile::tempdir()?;

@@ -38,7 +38,7 @@ fn storing_configurator(namespace: Option<&str>) -> Value {
         "configstore": [{"prefixes": [""], "verbs": ["get", "create", "update", "delete"]}],
         "secretstore": [{"names": ["*"], "verbs": ["get", "create", "delete"]}],
     });
-    let mut resource = configurator::scripted("keeper", watch, script, rules);
+    let mut resource = configurator::scripted("writer", watch, script, rules);
     set_scope(&mut resource, namespace);
     resource
 }
@@ -147,7 +147,7 @@ async fn check_separate_partitions(servers: Servers) -> Result<()> {
             Ok(namespaces.get_opt("team-a").await?.is_none())
         })
         .await?;
-    // A request that was sent before can take effect later.
+    // A write that was sent before the deletion of the namespace can take effect after it.
     let late = Write::Put(format!("namespaces/team-a/{a}/basic/late"), "1".to_owned());
     servers.config.write(vec![late], &[]).await?;
     world
@@ -295,7 +295,7 @@ async fn check_partition_access(servers: Servers) -> Result<()> {
 
 /// Waits until the ClusterConfigurator's object fails permanently, and returns the reason.
 async fn failure(world: &World) -> Result<String> {
-    let key = ObjectRef::cluster_scoped("keeper");
+    let key = ObjectRef::cluster_scoped("writer");
     let failure = || async {
         let found = get(&world.client, &key)
             .await?

@@ -167,7 +167,7 @@ fn a_creation_is_matched_by_the_name_in_its_body_and_by_its_namespace() {
         folder.test("subject.yaml suite.yaml --no-workloads --allow-faults --record runs"),
         expect![[r#"
             ? other TIME
-              Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+              Inconclusive: inject: the fault has hit no request; check its `configurators`, `match` and `after`
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_other
             ✓ shop TIME
@@ -261,7 +261,7 @@ fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
         "--allow-faults",
         expect![[r#"
         ? after-the-last TIME
-          Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+          Inconclusive: inject: the fault has hit no request; check its `configurators`, `match` and `after`
           repeat it with --seed 1
           replay it with: configurator replay runs/shop_after-the-last
         ✓ for-a-while TIME
@@ -270,7 +270,7 @@ fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
           repeat it with --seed 1
           replay it with: configurator replay runs/shop_for-good
         ? other-configurator TIME
-          Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+          Inconclusive: inject: the fault has hit no request; check its `configurators`, `match` and `after`
           repeat it with --seed 1
           replay it with: configurator replay runs/shop_other-configurator
         ! own-requests TIME
@@ -408,7 +408,7 @@ async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
     }
     expect![[r#"
         default/own: Error inject: spec.capabilities has no rule that allows extension: {extensions: ["faults"], targets: ["default/own"], verbs: ["inject"]}
-        default/own: Inconclusive inject: the fault has hit no request; check its configurators, match and after
+        default/own: Inconclusive inject: the fault has hit no request; check its `configurators`, `match` and `after`
         other/far: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
         subject: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
     "#]].assert_eq(&lines);
@@ -441,7 +441,7 @@ async fn a_fault_needs_a_capability_in_the_policy_of_its_namespace() {
     }
     expect![[r#"
         Error inject: the ConfiguratorPolicy all has no rule that allows extension: {extensions: ["faults"], targets: ["default/own"], verbs: ["inject"]}
-        Inconclusive inject: the fault has hit no request; check its configurators, match and after
+        Inconclusive inject: the fault has hit no request; check its `configurators`, `match` and `after`
     "#]].assert_eq(&lines);
 }
 

@@ -223,7 +223,7 @@ async fn probes_and_queries_evaluate_http_responses() {
         manifest,
         functions,
         expect![[r#"
-            true HttpProbe: the answer took 0 ms
+            true HttpProbe: the response took 0 ms
             false HttpProbe: the status is 503, expected 200
             false HttpProbe: the body lacks "ready"
             false HttpProbe: no answer in time
@@ -326,8 +326,8 @@ async fn a_probe_fails_above_its_latency_limit() {
         "{$Map, metadata: {name: a}}",
         functions,
         expect![[r#"
-        true HttpProbe: the answer took 0 ms
-        false HttpProbe: the answer took 0 ms
+        true HttpProbe: the response took 0 ms
+        false HttpProbe: the response took 0 ms
     "#]],
     )
     .await;

@@ -353,7 +353,7 @@ async fn an_http_step_sends_its_body_and_fails_without_a_status_of_success() {
         .start(spec)
         .await
         .check(expect![[r#"
-        Failed Failed HttpFailed after 0 s: a: the endpoint answered with the status 500
+        Failed Failed HttpFailed after 0 s: a: the endpoint responded with the status 500
         steps: a=Failed
         POST https://example.org/ text
     "#]])

@@ -119,7 +119,7 @@ steps: [{name: a, resource: {selector: {$Map, labelSelector: {app: none}}}, expe
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_with_only_a_selector_reads_and_owns_nothing() {
+async fn a_step_with_only_a_selector_reads_objects_and_writes_nothing() {
     let spec = r#"
 steps: [{name: a, resource: {selector: {$Map, annotationSelector: {team: shop}}}, expectations: {allOf: [{function: Count, params: {value: 1}}]}}]
 "#;
@@ -217,7 +217,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a, labels: {app: 
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_webhook_that_misbehaves_is_retried_and_never_passes() {
+async fn a_step_passes_only_on_a_valid_webhook_response() {
     let spec = r#"
 steps: [{name: a, expectations: {timeoutSeconds: 5, allOf: [{function: F, webhook: "https://checks.example.org/"}]}}]
 "#;
@@ -234,7 +234,7 @@ steps: [{name: a, expectations: {timeoutSeconds: 5, allOf: [{function: F, webhoo
         (
             &[(200, "<html>")],
             expect![[r#"
-                Failed Error EvaluationFailed after 5 s: a: F: the webhook's answer is not {passed, message} in JSON: expected value at line 1 column 1
+                Failed Error EvaluationFailed after 5 s: a: F: the webhook's response is not {passed, message} in JSON: expected value at line 1 column 1
                 steps: a=Failed
                 POST https://checks.example.org/ {"function":"F","params":null,"state":{}} (17 times)
             "#]],
@@ -250,7 +250,7 @@ steps: [{name: a, expectations: {timeoutSeconds: 5, allOf: [{function: F, webhoo
         (
             &[(200, &*large)],
             expect![[r#"
-                Failed Error HttpFailed after 0 s: a: the answer has 1048576 bytes; the limit is 65536
+                Failed Error HttpFailed after 0 s: a: the response has 1048576 bytes; the limit is 65536
                 steps: a=Failed
                 POST https://checks.example.org/ {"function":"F","params":null,"state":{}}
             "#]],

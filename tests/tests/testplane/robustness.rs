@@ -271,7 +271,7 @@ fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
           Error: expectations: Ask: POST http://HOST: no response within TIME
           replay it with: configurator replay runs/shop_hang
         ! html TIME
-          Error: expectations: Ask: the webhook's answer is not {passed, message} in JSON: expected value at line 1 column 1
+          Error: expectations: Ask: the webhook's response is not {passed, message} in JSON: expected value at line 1 column 1
           replay it with: configurator replay runs/shop_html
         ! large TIME
           Error: expectations: the response of HOST has more than 4194304 bytes

@@ -8,7 +8,7 @@ use crate::api::cluster::{Cluster, ClusterStatus, GroupStatus};
 use crate::context::{EXISTING, Existing, GROUPS, Group, STATUSES};
 use crate::phase::{Phase, of_cluster};
 
-/// Returns the whole status. `observedGeneration` is the minimum over the components, so it reaches a generation only when all have.
+/// Returns the whole status. `observedGeneration` is the lowest generation that any component has observed.
 ///
 /// # Errors
 /// When the input cannot be parsed.

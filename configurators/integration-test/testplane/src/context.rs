@@ -108,7 +108,8 @@ impl Context<'_> {
         }
     }
 
-    /// Applies or deletes an object of a load. The test owns the object, but does not list it. All writes of one call are sent in parallel.
+    /// Applies or deletes an object of a load. The test owns the object, but omits it from `status.createdObjects`.
+    /// The host sends all writes of one call in parallel.
     ///
     /// # Errors
     /// Stalls until the response arrives. Fails if the write was refused.

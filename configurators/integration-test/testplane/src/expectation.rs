@@ -222,11 +222,11 @@ impl Expectation {
                 (200, Ok(WebhookResponse { passed, message })) => Finding::of(passed, message),
                 (200, Err(error)) => Finding::new(
                     State::Unknown,
-                    format!("the webhook's answer is not {{passed, message}} in JSON: {error}"),
+                    format!("the webhook's response is not {{passed, message}} in JSON: {error}"),
                 ),
                 (status, _) => Finding::new(
                     State::Unknown,
-                    format!("the webhook answered with the status {status}"),
+                    format!("the webhook responded with the status {status}"),
                 ),
             },
         )

@@ -69,7 +69,7 @@ impl InjectedFault {
 }
 
 impl Context<'_> {
-    /// Injects the fault of a step. `scope` is for the requests.
+    /// Injects the fault of a step. `scope` is the prefix of the request names.
     pub(crate) fn inject(
         &mut self,
         scope: &str,
@@ -123,7 +123,8 @@ impl Context<'_> {
         let has_hit = |step: &str| injected.iter().any(|one| one.step == step && one.hits > 0);
         let idle = injected.iter().find(|fault| !has_hit(&fault.step));
         Poll::Ready(idle.map(|fault| {
-            let message = "the fault has hit no request; check its configurators, match and after";
+            let message =
+                "the fault has hit no request; check its `configurators`, `match` and `after`";
             Failure::new(
                 &fault.step,
                 Conclusion::new(Verdict::Inconclusive, "FaultNotHit", message),

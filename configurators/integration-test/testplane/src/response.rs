@@ -54,7 +54,7 @@ impl Response {
             }
             (None, Some(response)) if response.body.len() > MAX_BODY => {
                 let size = response.body.len();
-                let message = format!("the answer has {size} bytes; the limit is {MAX_BODY}");
+                let message = format!("the response has {size} bytes; the limit is {MAX_BODY}");
                 (Some(Problem::Other), 0, message)
             }
             (None, Some(response)) => {

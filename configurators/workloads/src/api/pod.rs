@@ -88,7 +88,7 @@ impl Pod {
             .unwrap_or(self.metadata.creation_timestamp)
     }
 
-    /// Returns whether the Pod has neither finished nor is being deleted.
+    /// Returns whether the Pod has not finished and is not being deleted.
     pub fn is_active(&self) -> bool {
         !self.has_finished() && !self.metadata.is_deleting()
     }

@@ -38,7 +38,7 @@ pub fn handle(input: &Input) -> std::result::Result<Output, HandlerError> {
     };
     let fatal = |error: &dyn std::fmt::Display| HandlerError::fatal(error.to_string());
     let now: Timestamp = input.context.now.parse().map_err(|error| fatal(&error))?;
-    // The seed alone stays the same as long as only the player changes the object.
+    // Hash the time too, because the seed stays the same while only the player changes the object.
     let mut hasher = DefaultHasher::new();
     (input.context.seed, now).hash(&mut hasher);
     let player = Player {

@@ -85,7 +85,7 @@ impl FetchArgs {
         let progress = progress::transfer(format!("fetching from {pod}"));
         let mut archive = progress.wrap_read(archive).take(self.max_size);
         let unpacked = archive::unpack(&mut archive, folder);
-        // The archive itself shows whether it is complete, so a Pod cannot keep the command waiting after its end.
+        // Kill kubectl, so that a Pod cannot keep the command waiting. The archive itself shows whether it is complete.
         kubectl.kill()?;
         kubectl.wait()?;
         ensure!(

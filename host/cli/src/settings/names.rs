@@ -80,8 +80,8 @@ fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<S
     true
 }
 
-/// Returns the setting in `known` that is most similar to `name`, and its similarity. A value of 1 or more means that `name` equals or
-/// contains the setting.
+/// Returns the setting in `known` that is most similar to `name`, and its similarity. The similarity includes the [`SHARED_WORDS`]
+/// bonus, so it can exceed 1.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<(&'a str, f64)> {
     let flat = |name: &str| name.replace("__", "_").replace('.', "_");
     let name = flat(name);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
-use indexmap::map::Entry as At;
+use indexmap::map::Entry as MapEntry;
 use indexmap::map::raw_entry_v1::{RawEntryApiV1 as _, RawEntryMut};
 
 use super::Graph;
@@ -158,8 +158,8 @@ impl Members {
                 continue;
             }
             let position = match self.known.entry(entry.key.clone()) {
-                At::Occupied(found) => found.index(),
-                At::Vacant(vacant) => {
+                MapEntry::Occupied(found) => found.index(),
+                MapEntry::Vacant(vacant) => {
                     let position = vacant.index();
                     vacant.insert(KnownMember::default());
                     position

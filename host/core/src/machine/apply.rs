@@ -102,7 +102,7 @@ impl<'m> Engine<'m> {
             Event::Recovered => self.on_recovered(),
             Event::Sending { token } => self.on_sending(token),
             Event::Ended { token, end } => self.on_ended(token, end),
-            Event::Renewed { token } => self.on_renewed(token),
+            Event::Superseded { token } => self.on_superseded(token),
             Event::Checked { token, passed } => self.on_checked(token, passed),
             Event::Tick => self.tick(),
             Event::Changed(seen) => self.on_changed(&seen),

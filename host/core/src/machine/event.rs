@@ -35,7 +35,7 @@ pub enum Event {
     },
     /// An entry that was waiting for objects was dropped, because the object or the module changed after the entry started. The machine
     /// enters the handler again. An entry that has already sent at-most-once requests continues.
-    Renewed {
+    Superseded {
         /// The token of the [`Entry`](super::action::Entry).
         token: u64,
     },

@@ -59,7 +59,7 @@ pub enum SetOutcome {
     Failed(Failure),
 }
 
-/// The final result of a run, for the members that are still in it.
+/// The final result of a run, for the objects that are still in it.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Finish {
     /// Every phase succeeded.
@@ -78,7 +78,7 @@ pub enum Finish {
         /// The unsuccessful attempts, including this one.
         attempts: Attempts,
     },
-    /// The run failed permanently. The host stops retrying until the object changes.
+    /// The run failed permanently. The host stops retrying until the next change or resync of the object.
     Failed {
         /// The failure.
         failure: Failure,
@@ -130,15 +130,15 @@ pub struct Departed {
 /// The outcome of a run, or of one turn of a machine. `R` is the state needed to resume it.
 #[derive(Debug)]
 pub struct RunOutcome<R> {
-    /// The final result or the reason for the pause, for the members that stayed in the run.
+    /// The final result or the reason for the pause, for the objects that stayed in the run.
     pub end: RunEnd,
     /// The state needed to resume the run after a pause.
     pub run: R,
-    /// The members that stayed.
+    /// The objects that stayed in the run.
     pub members: Vec<Member>,
-    /// The members that left, each with its failure.
+    /// The objects that left the run, each with its failure.
     pub departed: Vec<Departed>,
-    /// Versions of the host's own writes to members.
+    /// Versions of the host's own writes to the objects of the run.
     pub own_writes: Vec<(ObjectRef, u64)>,
     /// True if the run changed anything on any server.
     pub has_written: bool,
@@ -149,7 +149,7 @@ pub struct RunOutcome<R> {
 }
 
 impl<R> RunOutcome<R> {
-    /// Creates the outcome of a run of these members that has written nothing.
+    /// Creates the outcome of a run of these objects that has written nothing.
     #[must_use]
     pub const fn new(end: RunEnd, run: R, members: Vec<Member>) -> Self {
         Self {

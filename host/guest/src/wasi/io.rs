@@ -46,7 +46,7 @@ impl poll::Host for CallState {
     fn poll(&mut self, pollables: Vec<Resource<Pollable>>) -> wasmtime::Result<Vec<u32>> {
         if pollables.is_empty() || pollables.len() > MAX_POLLABLES {
             return Err(wasmtime::Error::msg(format!(
-                "the guest waits for {} things at once; it must be 1 to {MAX_POLLABLES}",
+                "the guest polled {} pollables at once; the number must be 1 to {MAX_POLLABLES}",
                 pollables.len()
             )));
         }

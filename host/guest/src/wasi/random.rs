@@ -6,7 +6,7 @@ use crate::state::CallState;
 /// The maximum number of bytes that one call may request.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A SplitMix64 generator. It is unsuitable for keys. The host generates those, because a pure function must not.
+/// A SplitMix64 generator. It is unsuitable for keys. A handler is deterministic, so the host generates keys.
 pub(super) struct Random(u64);
 
 impl Random {
@@ -25,7 +25,7 @@ impl Random {
     fn bytes(&mut self, len: u64) -> wasmtime::Result<Vec<u8>> {
         if len > MAX_BYTES {
             return Err(wasmtime::Error::msg(format!(
-                "the guest asked for {len} random bytes at once; at most {MAX_BYTES} are given"
+                "the guest asked for {len} random bytes at once; the limit is {MAX_BYTES}"
             )));
         }
         let len = usize::try_from(len).unwrap_or(0);

@@ -235,7 +235,7 @@ impl MachineRun {
             match parked.run.token() {
                 // The upkeep runs again at the end of the turn.
                 Some(UPKEEP) | None => {}
-                Some(token) => self.events.push_back(Event::Renewed { token }),
+                Some(token) => self.events.push_back(Event::Superseded { token }),
             }
         }
     }

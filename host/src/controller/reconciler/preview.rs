@@ -71,7 +71,7 @@ pub(crate) async fn load(
     // Tolerate a failed read, because the previewed change may repair an unreadable source.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
     configurator.modules = modules.additional;
-    // One request at a time gives a stable order. A fresh instance keeps assumed inputs away from real runs.
+    // One request at a time gives a stable order. A fresh instance isolates simulated inputs from real runs.
     configurator.concurrency = 1;
     configurator.limits.instance_calls = 1;
     let (resource, watched, _) = watched_kinds(host, &configurator, &policy.ceiling).await?;

@@ -361,7 +361,7 @@ fn without_partition(prepared: &PreparedAction) -> Result<ActionOutcome, Fault> 
 fn conflict(subject: &(impl Display + ?Sized)) -> Fault {
     Fault::new(
         FaultKind::ResourceConflict,
-        format!("{subject} was changed by others meanwhile"),
+        format!("{subject} was changed by another writer"),
     )
 }
 

@@ -38,8 +38,8 @@ impl Companion {
             .iter()
             .find(|condition| !condition.holds(stored));
         let reason = match violated {
-            Some(condition) => format!("{} was changed by others meanwhile", condition.key()),
-            None if self.needs_change && !is_changed => "it is there already".to_owned(),
+            Some(condition) => format!("{} was changed by another writer", condition.key()),
+            None if self.needs_change && !is_changed => "the value already exists".to_owned(),
             None => return Ok(()),
         };
         Err(Fault::new(

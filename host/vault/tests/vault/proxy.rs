@@ -117,7 +117,7 @@ async fn serve(
         }
     };
     let mut response = format!(
-        "HTTP/1.1 {status} Said\r\nconnection: close\r\ncontent-length: {}\r\n",
+        "HTTP/1.1 {status} Proxied\r\nconnection: close\r\ncontent-length: {}\r\n",
         body.len()
     );
     for (name, value) in headers {

@@ -55,7 +55,8 @@ impl HostLifetime {
         }
     }
 
-    /// Waits until the host is killed and its last write to the API is in the log. A write to a store can kill it during that write.
+    /// Waits until the host is killed and its last API write is in the log.
+    /// A store write can kill the host while an API write is in flight.
     pub async fn ended(&self) {
         self.killed.cancelled().await;
         drop(self.write_lock.lock().await);
@@ -134,7 +135,7 @@ impl Interceptor for HostLifetime {
     async fn before(&self, writes: &[Write], _: &[Fence]) {
         self.hang_if_killed().await;
         *self.current_write.lock().unwrap() = match writes {
-            // Each attempt announces another generated password.
+            // The value differs in each attempt, because the password is generated again. Only the key identifies the write.
             [Write::Put(key, _)] if key.starts_with("members/") => key.clone(),
             _ => format!("{writes:?}"),
         };

@@ -42,7 +42,7 @@ impl EndpointFunction {
                 max_latency_millis,
             } => {
                 let response = match client.http(name, Http::get(url)) {
-                    // The endpoint is under test, so its absence is a finding about it.
+                    // The endpoint is under test, so an unavailable endpoint fails the expectation.
                     Err(Stall::Unmet(unavailable)) => {
                         return Ok(Finding::of(false, unavailable.message));
                     }
@@ -87,7 +87,7 @@ fn probe(
         Finding::of(false, format!("the body lacks {substring:?}"))
     } else {
         let is_in_time = max_millis.is_none_or(|max| millis <= max);
-        Finding::of(is_in_time, format!("the answer took {millis} ms"))
+        Finding::of(is_in_time, format!("the response took {millis} ms"))
     }
 }
 

@@ -181,7 +181,7 @@ fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Re
     context.client.forget(id);
     let status = response.status;
     if !(200..300).contains(&status) {
-        let message = format!("the endpoint answered with the status {status}");
+        let message = format!("the endpoint responded with the status {status}");
         return Err(Stall::Final(Conclusion::new(
             Verdict::Failed,
             "HttpFailed",

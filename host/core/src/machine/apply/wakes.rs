@@ -79,7 +79,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    pub(super) fn on_renewed(&mut self, token: u64) {
+    pub(super) fn on_superseded(&mut self, token: u64) {
         let Some(running) = self.running(token) else {
             return;
         };

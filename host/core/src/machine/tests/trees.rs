@@ -520,11 +520,11 @@ fn leaves_in_different_parallel_branches_are_concurrent() {
 }
 
 #[test]
-fn a_renewed_entry_restarts_with_the_same_number() {
+fn a_superseded_entry_restarts_with_the_same_number() {
     let mut harness = Harness::started(single_phase(leaf("a")));
     harness.take_log();
     let token = harness.running.remove("Work").unwrap().token;
-    harness.dispatch(Event::Renewed { token });
+    harness.dispatch(Event::Superseded { token });
     check(
         &mut harness,
         expect![[r#"
@@ -532,6 +532,6 @@ fn a_renewed_entry_restarts_with_the_same_number() {
     "#]],
     );
     // The new entry has its own token, so events of the dropped entry are ignored.
-    harness.dispatch(Event::Renewed { token });
+    harness.dispatch(Event::Superseded { token });
     check(&mut harness, expect![[""]]);
 }

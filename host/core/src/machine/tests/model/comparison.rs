@@ -70,10 +70,10 @@ impl Comparison {
             7 if variant % 3 == 0 && some_running.is_some() => {
                 let path = some_running.unwrap();
                 let token = self.harness.running[&path].token;
-                if self.spec.renewed(&machine, &path, now) {
+                if self.spec.superseded(&machine, &path, now) {
                     self.harness.running.remove(&path);
                 }
-                self.harness.dispatch(Event::Renewed { token });
+                self.harness.dispatch(Event::Superseded { token });
             }
             7 if some_running.is_some() => {
                 let path = some_running.unwrap();

@@ -67,7 +67,7 @@ impl Spec {
     }
 
     /// Returns whether the leaf is entered again.
-    pub fn renewed(&mut self, machine: &Machine, path: &str, now: Timestamp) -> bool {
+    pub fn superseded(&mut self, machine: &Machine, path: &str, now: Timestamp) -> bool {
         let leaf = self.leaves.get_mut(path).unwrap();
         let is_dropped = !leaf.is_sent;
         if is_dropped {
