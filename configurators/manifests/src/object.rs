@@ -78,11 +78,10 @@ fn read_into(
     }
     let api_version = text(&document, "/apiVersion").ok_or_else(|| missing("apiVersion"))?;
     let kind = text(&document, "/kind").ok_or_else(|| missing("kind"))?;
-    if let (Some(kind_of_items), Some(Value::Array(items))) = (
-        kind.strip_suffix("List"),
-        document.get_mut("items").map(Value::take),
-    ) {
-        for (index, mut item) in items.into_iter().enumerate() {
+    if let Some(kind_of_items) = kind.strip_suffix("List")
+        && let Some(Value::Array(items)) = document.get_mut("items")
+    {
+        for (index, mut item) in std::mem::take(items).into_iter().enumerate() {
             if let Value::Object(item) = &mut item
                 && !kind_of_items.is_empty()
             {

@@ -110,6 +110,20 @@ fn objects_of_all_files_are_one_set() {
 }
 
 #[test]
+fn an_object_that_is_not_a_list_keeps_its_items() {
+    let yaml = r"
+{apiVersion: shop.example/v1, kind: Cart, items: [apple], metadata: {name: a}}
+---
+{apiVersion: shop.example/v1, kind: WishList, items: {pear: 1}, metadata: {name: b}}
+";
+    let output = apply(json!({}), &[config_map_with(yaml)])
+        .unwrap()
+        .to_string();
+    assert!(output.contains(r#""items":["apple"]"#), "{output}");
+    assert!(output.contains(r#""items":{"pear":1}"#), "{output}");
+}
+
+#[test]
 fn a_workload_depends_on_the_objects_that_its_pods_use() {
     check_order(
         r"
