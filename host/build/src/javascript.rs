@@ -119,14 +119,16 @@ fn sdk_version(
 /// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the fallback.
 fn node_modules(folder: &Path, fallback: Option<&Path>) -> Result<PathBuf, BuildError> {
     let local = folder.ancestors().map(|folder| folder.join("node_modules"));
-    let mut missing = PACKAGES[0];
+    let mut missing = PACKAGES.to_vec();
     for modules in local.chain(fallback.map(Path::to_owned)) {
-        let is_missing = |package: &&&str| !modules.join(package).is_dir();
-        match PACKAGES.iter().find(is_missing) {
-            None => return Ok(modules),
-            Some(package) => missing = package,
+        let is_missing = |package: &&str| !modules.join(package).is_dir();
+        let missing_here = Vec::from_iter(PACKAGES.into_iter().filter(is_missing));
+        if missing_here.is_empty() {
+            return Ok(modules);
         }
+        missing = std::cmp::min_by_key(missing, missing_here, Vec::len);
     }
+    let missing = missing.first().unwrap_or(&PACKAGES[0]);
     Err(BuildError::MissingTool {
         language: Language::JavaScript,
         subject: format!("the package {missing}"),
@@ -212,7 +214,7 @@ mod tests {
         let error = node_modules(root.path(), None).unwrap_err().to_string();
         let error = error.replace(&root.path().display().to_string(), "FOLDER");
         expect![[r#"
-            cannot build a module in JavaScript without the package componentize-qjs: it was not found in the node_modules of FOLDER or a parent folder
+            cannot build a module in JavaScript without the package esbuild: it was not found in the node_modules of FOLDER or a parent folder
             npm install --save-dev componentize-qjs@0.4 esbuild"#]].assert_eq(&error);
     }
 
