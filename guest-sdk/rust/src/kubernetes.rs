@@ -406,7 +406,7 @@ mod tests {
             POD.delete(location)
                 .propagation(PropagationPolicy::Orphan)
                 .uid("u"),
-            expect!["r: kubernetes delete pods shop/web, uid u"],
+            expect!["r: kubernetes delete pods shop/web, propagation orphan, uid u"],
         );
     }
 

@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter};
 use crate::bindings::configurator::handler::requests::{
     ConfigAppConfRequest, ConfigAppConfVerb, ConfigBasicRequest, ConfigBasicVerb, ConfigOperation,
     ConfigResourceRequest, ConfigTwoLayersRequest, ConfigTwoLayersVerb, ConfigType, ConfigVerb,
-    KubernetesResourceRequest, KubernetesVerb, PatchType, SecretVerb,
+    KubernetesResourceRequest, KubernetesVerb, PatchType, PropagationPolicy, SecretVerb,
 };
 use crate::{OnError, Operation, Readiness, Request};
 
@@ -124,6 +124,11 @@ fn kubernetes(f: &mut Formatter<'_>, request: &KubernetesResourceRequest) -> fmt
     flag(f, "cached", request.cached == Some(true))?;
     flag(f, "forced", request.force == Some(true))?;
     flag(f, "no precheck", request.precheck_exist == Some(false))?;
+    match request.propagation_policy {
+        Some(PropagationPolicy::Foreground) => f.write_str(", propagation foreground")?,
+        Some(PropagationPolicy::Orphan) => f.write_str(", propagation orphan")?,
+        Some(PropagationPolicy::Background) | None => {}
+    }
     if let Some(precondition) = &request.precondition {
         option(f, "uid", &precondition.uid)?;
         option(f, "resource-version", &precondition.resource_version)?;
