@@ -164,6 +164,7 @@ pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
         report_step(&format!("built {}", name.display()), start);
         paths.push(output);
     }
+    paths.sort();
     paths.dedup();
     Ok(paths)
 }
