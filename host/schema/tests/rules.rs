@@ -297,6 +297,19 @@ fn other_kinds_are_validated() {
 }
 
 #[test]
+fn binary_data_counts_with_its_decoded_size() {
+    for (kind, field) in [("ConfigMap", "binaryData"), ("Secret", "data")] {
+        let errors = |last_group: &str| {
+            let value = "AAAA".repeat((1 << 20) / 3) + last_group;
+            let object = json!({"metadata": {"name": "a"}, field: {"a": value}});
+            builtin_validate("", "v1", kind, &object, None).len()
+        };
+        // The first value has exactly 1 MiB, and the second has one more byte.
+        assert_eq!((errors("AA=="), errors("AAA=")), (0, 1), "{kind}");
+    }
+}
+
+#[test]
 fn definitions_are_validated() {
     check(
         "apiextensions.k8s.io",

@@ -14,6 +14,11 @@ use crate::{
 /// The maximum total size in bytes of the values of a ConfigMap or Secret.
 const DATA_SIZE_MAX: usize = 1 << 20;
 
+/// Returns the number of bytes that a base64 text encodes.
+fn decoded_size(base64: &str) -> usize {
+    base64.trim_end_matches('=').len() * 3 / 4
+}
+
 /// Validates an object of a built-in kind with the rules of an API server. For an update, `old` is the previous version.
 ///
 /// The object must already have its defaults, and its types should match the schema. Values of the wrong type are skipped. A kind that is
@@ -219,7 +224,8 @@ impl Report {
         }
     }
 
-    fn data_keys(&mut self, object: &Value, field: &str) -> usize {
+    /// Validates the keys of a map, and returns the total size of its values.
+    fn data_keys(&mut self, object: &Value, field: &str, size_of: fn(&str) -> usize) -> usize {
         let mut size = 0;
         for (key, value) in object
             .get(field)
@@ -227,7 +233,7 @@ impl Report {
             .into_iter()
             .flatten()
         {
-            size += value.as_str().map_or(0, str::len);
+            size += value.as_str().map_or(0, size_of);
             if let Some(detail) = metadata::config_key_error(key) {
                 self.invalid(format!("{field}[{key}]"), &key.as_str().into(), detail);
             }
@@ -277,7 +283,8 @@ impl Report {
     }
 
     fn config_map(&mut self, object: &Value, old: Option<&Value>) {
-        let size = self.data_keys(object, "data") + self.data_keys(object, "binaryData");
+        let size = self.data_keys(object, "data", str::len)
+            + self.data_keys(object, "binaryData", decoded_size);
         let binary = object.get("binaryData").and_then(Value::as_object);
         for key in object
             .get("data")
@@ -303,7 +310,7 @@ impl Report {
     }
 
     fn secret(&mut self, object: &Value, old: Option<&Value>) {
-        if self.data_keys(object, "data") / 4 * 3 > DATA_SIZE_MAX {
+        if self.data_keys(object, "data", decoded_size) > DATA_SIZE_MAX {
             self.errors
                 .push(FieldError::too_long("data", DATA_SIZE_MAX as u64));
         }
