@@ -51,7 +51,7 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
     let actual = cluster
         .until_condition("storing", "Degraded", "True SinkUnavailable")
         .await?;
-    let uid = actual.split("this is ").nth(1).unwrap_or_default();
+    let uid = actual.split("not to ").nth(1).unwrap_or_default();
     let uid = uid.split(':').next().unwrap_or_default();
     expect![[r#"True SinkUnavailable: runs are parked until the configstore sink is available again: the config store: the keys under "tests/claimed/" belong to the cluster another, not to UID: give this host another prefix"#]].assert_eq(&actual.replace(uid, "UID"));
     assert!(world.keys().await?.is_empty());

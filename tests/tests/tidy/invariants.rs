@@ -194,9 +194,8 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
     .assert_eq(&graph);
 }
 
-/// The exceptions are two tables, and the frozen copy of a released SDK.
 #[test]
-fn only_the_listed_files_exceed_the_limit_of_lines() {
+fn only_tables_exceed_the_limit_of_lines() {
     let is_long = |file: &PathBuf| {
         file.extension().is_some_and(|extension| extension == "rs")
             && fs::read_to_string(file).unwrap().lines().count() > MAX_LINES
@@ -211,7 +210,6 @@ fn only_the_listed_files_exceed_the_limit_of_lines() {
     let long = BTreeSet::from_iter(long.map(relative));
     expect![[r#"
         host/schema/src/builtin/defaults.rs
-        host/schema/src/builtin/rules.rs
-        tests/compat/v0_1/src/lib.rs"#]]
+        host/schema/src/builtin/rules.rs"#]]
     .assert_eq(&Vec::from_iter(long).join("\n"));
 }
