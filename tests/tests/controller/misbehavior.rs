@@ -48,8 +48,9 @@ async fn check(misbehavior: &str, expected: Expect) -> Result<()> {
         .await
         .with_context(|| misbehavior.to_owned())?;
     let message = message.lines().next().unwrap_or_default();
-    // The amount used differs between runs.
+    // The amount used differs between runs. On a busy machine, a loop reaches the limit on wall time before the one on CPU time.
     let message = message.split(": it used").next().unwrap_or_default();
+    let message = message.split(": it took").next().unwrap_or_default();
     expected.assert_eq(message);
     Ok(())
 }
