@@ -36,12 +36,14 @@ impl Demo {
             .and_then(|module| module.parent())
             .context("there are no modules")?;
         eprintln!("demo: building the host; the first build takes a few minutes");
+        // The features of the whole workspace let both programs and the tests share one build of the host.
         cargo::run(&[
             "build",
-            "--package",
-            "configurator-cli",
+            "--workspace",
             "--bin",
             "configurator",
+            "--example",
+            "demo",
         ])?;
         let workspace = cargo::workspace();
         let data = std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id()));
@@ -53,21 +55,11 @@ impl Demo {
             std::fs::write(&data, &servers.description)
                 .with_context(|| format!("cannot write {}", data.display()))?;
         }
-        let status = cargo::command()
-            .args([
-                "run",
-                "--quiet",
-                "--package",
-                "configurator-examples",
-                "--example",
-                "demo",
-                "--",
-            ])
+        let status = Command::new(cache::target()?.join("debug/examples/demo"))
             .arg(&workspace)
             .arg(folder)
             .arg(&data)
             .current_dir(&workspace)
-            .env("CARGO_TARGET_DIR", cache::target()?)
             .status()
             .context("cannot run the demo")?;
         let removed = match &servers {
