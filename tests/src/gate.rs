@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::{KubernetesVerb, Operation};
 use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use tokio::sync::watch;
@@ -21,7 +22,7 @@ pub enum GateMode {
     Unavailable,
 }
 
-/// A gate in front of the config store.
+/// A gate in front of a sink.
 #[derive(Clone)]
 pub struct Gate {
     mode: Arc<watch::Sender<GateMode>>,
@@ -73,9 +74,24 @@ impl Gate {
         let gated = GatedSink {
             gate: self.clone(),
             inner: sinks.configstore.clone(),
+            verb: None,
         };
         Sinks {
             configstore: Arc::new(gated),
+            ..sinks
+        }
+    }
+
+    /// Puts the gate in front of the Kubernetes requests with this verb.
+    #[must_use]
+    pub fn wrap_kubernetes(&self, sinks: Sinks, verb: KubernetesVerb) -> Sinks {
+        let gated = GatedSink {
+            gate: self.clone(),
+            inner: sinks.kubernetes.clone(),
+            verb: Some(verb),
+        };
+        Sinks {
+            kubernetes: Arc::new(gated),
             ..sinks
         }
     }
@@ -88,6 +104,8 @@ impl Gate {
 struct GatedSink {
     gate: Gate,
     inner: Arc<dyn Sink>,
+    /// Kubernetes requests with another verb bypass the gate.
+    verb: Option<KubernetesVerb>,
 }
 
 #[async_trait]
@@ -97,6 +115,11 @@ impl Sink for GatedSink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        if let Operation::Kubernetes(request) = operation.operation()
+            && self.verb != Some(request.verb)
+        {
+            return self.inner.execute(operation, scope).await;
+        }
         self.gate.arrived.send_modify(|arrived| *arrived += 1);
         let mut mode = self.gate.mode.subscribe();
         let is_open = match mode.wait_for(|mode| *mode != GateMode::Held).await {

@@ -183,9 +183,14 @@ impl World {
     ///
     /// # Errors
     /// Same as [`start_on`](Self::start_on).
-    pub async fn start_scene(servers: Servers, name: &str, lease: Duration) -> Result<Self> {
+    pub async fn start_scene(
+        servers: Servers,
+        name: &str,
+        lease: Duration,
+        change: impl FnOnce(HostBuilder) -> HostBuilder,
+    ) -> Result<Self> {
         if servers.server.is_some() {
-            return Self::start_on(servers, |builder| builder).await;
+            return Self::start_on(servers, change).await;
         }
         let selector = Selector::from(Expression::Equal(SCENE.into(), name.into()));
         let scope = HostScope::default().selector(selector);
@@ -195,7 +200,10 @@ impl World {
             lease,
             ..Sharding::new("default", "host")
         };
-        Self::start_on(servers, |builder| builder.scope(scope).sharding(sharding)).await
+        Self::start_on(servers, |builder| {
+            change(builder.scope(scope).sharding(sharding))
+        })
+        .await
     }
 
     /// Applies an object.

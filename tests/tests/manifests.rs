@@ -67,7 +67,7 @@ impl Scene {
 
     async fn start(servers: Servers, name: &'static str, namespace: &'static str) -> Result<Self> {
         let has_controllers = servers.server.is_none();
-        let world = World::start_scene(servers, name, LEASE).await?;
+        let world = World::start_scene(servers, name, LEASE, |builder| builder).await?;
         if has_controllers {
             world
                 .apply(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}))

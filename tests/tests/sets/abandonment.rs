@@ -42,7 +42,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: an owner whose inventory is damaged can be deleted, and its members remain.
+    /// An owner whose inventory is damaged can be deleted, and its members remain.
     an_owner_with_a_damaged_inventory_can_be_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

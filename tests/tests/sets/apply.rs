@@ -1,14 +1,17 @@
 //! Members are created, updated, repaired and refused.
 
+use configurator_core::request::KubernetesVerb;
+use configurator_tests::gate::GateMode;
 use expect_test::expect;
 use serde_json::json;
 
 use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// Rows 7 and 10: dependencies are written first, and each member once.
-    members_are_created_after_their_dependencies,
+    /// The inventory also records the waves of the deletion.
+    each_member_of_a_diamond_is_written_once_after_its_dependencies,
     async |scene: Scene| {
+        let (scene, writes) = scene.with_gate(KubernetesVerb::Apply, GateMode::Open).await?;
         let diamond = json!([
             entry_after("d", "4", &["b", "c"]),
             entry_after("b", "2", &["a"]),
@@ -18,6 +21,7 @@ on_both!(
         scene.owner("web", diamond).await?;
         let status = scene.until_state("web", "Ready").await?;
         assert_eq!((status.objects, status.ready), (4, 4));
+        assert_eq!(writes.arrived(), 4);
         assert_eq!(status.waiting_for, "");
         let members = scene.members().await?;
         assert_eq!((&*members[0], &*members[3]), ("a", "d"));
@@ -30,8 +34,8 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 26 and 27: a changed entry updates only its own member, and an omitted field is removed.
-    only_changed_entries_are_written,
+    /// A changed entry updates only its own member, and an omitted field is removed.
+    an_omitted_field_is_removed_and_unchanged_entries_are_not_written,
     async |scene: Scene| {
         let mut first = entry("a", "1");
         first["object"]["data"]["more"] = json!("x");
@@ -52,7 +56,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 26: the server stores `0.5` as `500m`, which does not count as drift.
+    /// The server stores `0.5` as `500m`, which does not count as drift.
     a_normalized_quantity_is_not_written_again,
     async |scene: Scene| {
         let limits = json!({"name": "limits", "object": {
@@ -73,7 +77,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 36: the host reclaims a field that other clients have taken, and names them.
+    /// The host reclaims a field that other clients have taken, and names them.
     drift_is_repaired_and_attributed,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -113,7 +117,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 30 and 33: an existing object is adopted only if the entry requests it, and `create-only` never changes it.
+    /// An existing object is adopted only if the entry requests it, and `create-only` never changes it.
     existing_objects_are_adopted_only_on_request,
     async |scene: Scene| {
         for name in ["refused", "adopted", "kept"] {
@@ -146,8 +150,24 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 31 and 32: the first set owns an object, and the second set fails with the names of both.
-    a_member_of_another_set_is_left_alone,
+    a_create_only_member_is_created_and_never_updated,
+    async |scene: Scene| {
+        let mut a = entry("a", "1");
+        a["onExisting"] = json!("createOnly");
+        scene.apply_until_ready(json!([a])).await?;
+        a["object"]["data"]["text"] = json!("2");
+        scene.owner("web", json!([a, entry("b", "1")])).await?;
+        scene
+            .until_status("web", "both are ready", |status| status.ready == 2)
+            .await?;
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// The first set owns an object, and the second set fails with the names of both.
+    sets_of_two_owners_are_isolated_and_a_conflict_names_the_other_set,
     async |scene: Scene| {
         scene.owner("first", json!([entry("a", "1")])).await?;
         scene.until_state("first", "Ready").await?;
@@ -156,13 +176,18 @@ on_both!(
         let failure = scene.failure("second").await?;
         assert!(failure.contains("ConfigMap") && failure.contains("belongs to the ObjectSet"), "{failure}");
         assert!(failure.contains("/first-"), "{failure}");
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        let before = scene.config_map("a").await?.unwrap();
+        assert_eq!(before["data"]["text"], "1");
+        scene.delete_owner("second").await?;
+        scene.until_gone("second").await?;
+        assert_eq!(scene.members().await?, ["a"]);
+        assert_eq!(scene.config_map("a").await?, Some(before));
         scene.world.stop().await
     }
 );
 
 on_both!(
-    /// Row 34: ignored paths are set at creation and left to others afterwards.
+    /// Ignored paths are set at creation and left to others afterwards.
     ignored_paths_are_left_to_others,
     async |scene: Scene| {
         let mut a = entry("a", "1");

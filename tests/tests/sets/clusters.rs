@@ -177,21 +177,34 @@ fn annotation<'a>(object: &'a Value, name: &str) -> &'a Value {
 }
 
 on_both!(
-    /// Row 40.
     shards_fan_out_and_the_cluster_overrides_the_backup_template,
     async |scene: Scene| {
         create(&scene, |_| ()).await?;
         until_names(&scene, "Component", &SHARDS).await?;
-        let account = async || scene.object("v1", "Secret", "shop-data-account-admin").await;
+        let account = async || {
+            scene
+                .object("v1", "Secret", "shop-data-account-admin")
+                .await
+        };
         let before = account().await?.unwrap();
         assert!(before["data"]["password"].is_string());
         assert!(names(&scene, "BackupSchedule").await?.is_empty());
         for name in SHARDS {
             let shard = report(&scene, name, 1, "Running").await?;
-            assert_eq!(shard["spec"]["accountSecrets"]["admin"], before["metadata"]["name"]);
+            assert_eq!(
+                shard["spec"]["accountSecrets"]["admin"],
+                before["metadata"]["name"]
+            );
         }
         let merged = json!([{"method": "full", "enabled": true, "cronExpression": "0 3 * * *", "retentionPeriod": "7d"}]);
-        scene.until_field((VERSION, "BackupSchedule"), "shop-data-store", "/spec/schedules", merged).await?;
+        scene
+            .until_field(
+                (VERSION, "BackupSchedule"),
+                "shop-data-store",
+                "/spec/schedules",
+                merged,
+            )
+            .await?;
         assert_eq!(names(&scene, "BackupPolicy").await?, ["shop-data-store"]);
         check_labels_and_versions(&scene).await?;
         check_services(&scene).await?;
@@ -205,7 +218,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 63. `configurators/cluster/tests/phase.rs` has the whole table.
+    /// `configurators/cluster/tests/phase.rs` has the whole table.
     the_cluster_phase_follows_its_components_in_any_order,
     async |scene: Scene| {
         create_replicated(&scene).await?;
@@ -229,7 +242,6 @@ on_both!(
 );
 
 on_both!(
-    /// Row 64.
     the_observed_generation_is_the_minimum_over_components,
     async |scene: Scene| {
         create_replicated(&scene).await?;
@@ -246,31 +258,48 @@ on_both!(
     }
 );
 
-on_both!(
-    /// Row 68.
-    placement_is_sticky_and_seeded,
-    async |scene: Scene| {
-        let request = json!({"annotations": {"clusters.configurator.dev/placement": ""}});
-        create(&scene, |cluster| cluster["metadata"]["annotations"] = request["annotations"].clone()).await?;
-        let shard = report(&scene, SHARDS[0], 1, "Running").await?;
-        let placement = annotation(&shard, "placement");
-        assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
-        // Choosing again gives the same placement.
-        scene.patch_externally(VERSION, "Cluster", "shop", json!({"metadata": request})).await?;
-        scene.until_field(CLUSTER, "shop", "/metadata/annotations/clusters.configurator.dev~1placement", placement.clone()).await?;
-        // A new choice would now have three contexts.
-        scale(&scene, 4, 3).await?;
-        assert_eq!(annotation(&report(&scene, "shop-data-3", 1, "Running").await?, "placement"), placement);
-        scene.world.stop().await
-    }
-);
+on_both!(placement_is_sticky_and_seeded, async |scene: Scene| {
+    let request = json!({"annotations": {"clusters.configurator.dev/placement": ""}});
+    create(&scene, |cluster| {
+        cluster["metadata"]["annotations"] = request["annotations"].clone()
+    })
+    .await?;
+    let shard = report(&scene, SHARDS[0], 1, "Running").await?;
+    let placement = annotation(&shard, "placement");
+    assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
+    // Choosing again gives the same placement.
+    scene
+        .patch_externally(VERSION, "Cluster", "shop", json!({"metadata": request}))
+        .await?;
+    scene
+        .until_field(
+            CLUSTER,
+            "shop",
+            "/metadata/annotations/clusters.configurator.dev~1placement",
+            placement.clone(),
+        )
+        .await?;
+    // A new choice would now have three contexts.
+    scale(&scene, 4, 3).await?;
+    assert_eq!(
+        annotation(
+            &report(&scene, "shop-data-3", 1, "Running").await?,
+            "placement"
+        ),
+        placement
+    );
+    scene.world.stop().await
+});
 
 on_both!(
-    /// Row 69.
     a_restore_gives_each_shard_one_target_and_refuses_too_many,
     async |scene: Scene| {
-        let source = json!({"clusters.configurator.dev/restore-from-backup": r#"{"data": "night"}"#});
-        create(&scene, |cluster| cluster["metadata"]["annotations"] = source).await?;
+        let source =
+            json!({"clusters.configurator.dev/restore-from-backup": r#"{"data": "night"}"#});
+        create(&scene, |cluster| {
+            cluster["metadata"]["annotations"] = source
+        })
+        .await?;
         until_status(&scene, "conditions/0/reason", json!("ReferenceMissing")).await?;
         backup(&scene, "night", "earlier", "Retain").await?;
         let message = "the Backup night has 4 targets, but data has 3 shards; add shards";
@@ -279,7 +308,10 @@ on_both!(
         scale(&scene, 5, 2).await?;
         for shard in 0..5 {
             let component = report(&scene, &format!("shop-data-{shard}"), 1, "Running").await?;
-            assert_eq!(*annotation(&component, "restore-target"), json!((shard < 4).then(|| format!("night/old-{shard}"))));
+            assert_eq!(
+                *annotation(&component, "restore-target"),
+                json!((shard < 4).then(|| format!("night/old-{shard}")))
+            );
         }
         let cluster = until_status(&scene, "phase", json!("Running")).await?;
         assert!(annotation(&cluster, "restore-from-backup").is_null());

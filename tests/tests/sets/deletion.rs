@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// Rows 49 and 56: members are deleted in reverse order, and the owner after all of them.
+    /// Members are deleted in reverse order, and the owner after all of them.
     an_owner_is_deleted_after_its_members,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -27,7 +27,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 53: deletion needs neither the handler nor its output. Here the host has just started.
+    /// The next host continues from the inventory.
     a_deletion_continues_after_a_restart,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -44,8 +44,25 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 58 and 60: with DoNotTerminate nothing changes, and a different policy takes effect immediately.
-    the_current_policy_of_the_owner_applies,
+    /// The host that deletes the members has never seen the entries or their expressions.
+    a_deletion_works_without_the_handler,
+    async |scene: Scene| {
+        scene.apply_until_ready(json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
+        let script = json!({"fail": {"message": "broken", "isFatal": true}});
+        scene.configure(|object| object["spec"]["parameters"]["root"] = script).await?;
+        let scene = scene.restart().await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("broken"), "{failure}");
+        scene.delete_owner("web").await?;
+        scene.until_gone("web").await?;
+        assert_eq!(scene.members().await?, [""; 0]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// With DoNotTerminate nothing changes, and a different policy takes effect immediately.
+    do_not_terminate_keeps_members_until_the_policy_changes_mid_deletion,
     async |scene: Scene| {
         let set = json!({"entries": [entry("a", "1")], "terminationPolicyAt": ".metadata.annotations.policy"});
         scene.owner_of_set("web", set).await?;
@@ -83,7 +100,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 59: members that a policy retains remain after the owner is deleted.
+    /// Members that a policy retains remain after the owner is deleted.
     retained_members_outlive_their_owner,
     async |scene: Scene| {
         let mut kept = entry("kept", "1");
@@ -106,7 +123,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: an earlier inventory has a valid seal, but an old sequence number.
+    /// An earlier inventory has a valid seal, but an old sequence number.
     a_rolled_back_inventory_blocks_the_set,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
@@ -125,7 +142,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: the host does not trust an inventory that another client has changed.
+    /// The host does not trust an inventory that another client has changed.
     an_altered_inventory_blocks_the_set,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -140,6 +157,46 @@ on_both!(
         let failure = scene.failure("web").await?;
         assert!(failure.contains("was changed by something other than a host"), "{failure}");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_partial_inventory_blocks_the_deletion,
+    async |scene: Scene| {
+        scene
+            .apply_until_ready(json!([entry("a", "1"), entry("b", "1")]))
+            .await?;
+        // The handler returns no set from now on, so only the deletion can fail.
+        scene
+            .configure(|object| object["spec"]["parameters"] = json!({}))
+            .await?;
+        let scene = scene.restart().await?;
+        let set = scene.object_set("web").await?.unwrap();
+        let damage = json!({"spec": {"members": [set.spec.members[0]]}});
+        scene
+            .patch_externally(
+                "configurator.dev/v1alpha1",
+                "ObjectSet",
+                &set.metadata.name.unwrap(),
+                damage,
+            )
+            .await?;
+        scene.delete_owner("web").await?;
+        let failure = scene.failure("web").await?;
+        assert!(
+            failure.contains("was changed by something other than a host"),
+            "{failure}"
+        );
+        assert!(scene.config_map("web").await?.is_some());
+        for name in ["a", "b"] {
+            assert!(
+                scene.config_map(name).await?.unwrap()["metadata"]
+                    .get("deletionTimestamp")
+                    .is_none(),
+                "{name}"
+            );
+        }
         scene.world.stop().await
     }
 );

@@ -11,9 +11,9 @@ fn thing(name: &str, failed: &str) -> Value {
 }
 
 on_both!(
-    /// Rows 19 and 65: a failure is reported immediately, even while other members are still pending. Every member that is not ready has a
+    /// A failure is reported immediately, even while other members are still pending. Every member that is not ready has a
     /// state and a reason.
-    a_failure_is_distinguished_from_waiting,
+    a_failure_is_reported_early_and_each_member_has_a_state_and_reason,
     async |scene: Scene| {
         scene.define_things().await?;
         let set = json!([thing("t", "object.status.broken"), thing("u", "object.status.broken"), entry_after("b", "1", &["t"])]);
@@ -33,7 +33,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 12: the owner's status from the handler is written after the members, even if one of them has failed.
+    /// The owner's status from the handler is written after the members, even if one of them has failed.
     the_status_of_the_owner_is_written_last,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -70,7 +70,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 47: a member whose deletion is refused stays in the inventory, and is deleted once that is allowed.
+    /// A member whose deletion is refused stays in the inventory, and is deleted once that is allowed.
     a_member_whose_deletion_is_refused_stays_in_the_inventory,
     async |scene: Scene| {
         let verbs = |verbs: Value| move |object: &mut Value| {

@@ -1,4 +1,4 @@
-//! Row 67: kills hosts (`kill -9`) before and after every write of a set during creation, update, prune and deletion. The end state must be
+//! Kills hosts (`kill -9`) before and after every write of a set during creation, update, prune and deletion. The end state must be
 //! the same as without kills.
 
 use std::collections::BTreeMap;

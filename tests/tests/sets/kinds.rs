@@ -33,8 +33,8 @@ fn parts(group: &str) -> Value {
 }
 
 on_both!(
-    /// Rows 13, 14 and 36: a CRD is written before its objects, and the objects are watched.
-    objects_of_a_kind_that_the_set_defines_are_repaired,
+    /// A CRD is written before its objects, and the objects are watched.
+    a_crd_is_created_before_its_instance_in_one_plan,
     async |scene: Scene| {
         let group = "repaired.example";
         scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
@@ -78,9 +78,9 @@ fn grant(configurator: &mut Value, group: &str, verbs: &[&str]) {
 }
 
 on_both!(
-    /// Row 48: a deleted kind causes an error that names it, and the host notices when it is served again. An omitted member of that kind is
+    /// A deleted kind causes an error that names it, and the host notices when it is served again. An omitted member of that kind is
     /// forgotten, because it was deleted with its kind.
-    a_deleted_kind_is_reported_and_its_return_is_noticed,
+    an_absent_kind_fails_its_entry_and_is_skipped_by_a_prune,
     async |scene: Scene| {
         let group = "gone.example";
         scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
@@ -105,7 +105,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 43: the group prefers `v1`, but serves the member's kind only in `v1alpha1`.
+    /// The group prefers `v1`, but serves the member's kind only in `v1alpha1`.
     a_member_outside_the_preferred_version_is_pruned,
     async |scene: Scene| {
         let group = "versions.example";

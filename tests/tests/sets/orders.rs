@@ -2,7 +2,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use configurator_core::request::KubernetesVerb;
 use configurator_host::resource::object_set::ObjectSet;
+use configurator_tests::gate::GateMode;
 use ring::hmac;
 use serde_json::{Value, json};
 
@@ -27,8 +29,8 @@ async fn is_terminating(scene: &Scene, name: &str) -> anyhow::Result<bool> {
 }
 
 on_both!(
-    /// Rows 6 and 8: independent entries do not wait for one another. With a concurrency of 1, they are written in order.
-    independent_entries_do_not_wait_for_one_another,
+    /// Independent entries do not wait for one another. With a concurrency of 1, they are written in order.
+    input_order_breaks_ties_between_independent_entries,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
         let set = json!([entry("c", "1"), marked("b", "1"), entry("a", "1"), entry_after("d", "1", &["b"])]);
@@ -42,7 +44,26 @@ on_both!(
 );
 
 on_both!(
-    /// Row 22: with a concurrency of 1, a second owner becomes ready while the first one waits.
+    independent_entries_are_written_concurrently_up_to_the_limit,
+    async |scene: Scene| {
+        const DEFAULT_CONCURRENCY: u64 = 4;
+        let (scene, writes) = scene
+            .with_gate(KubernetesVerb::Apply, GateMode::Held)
+            .await?;
+        let entries = (0..10).map(|number| entry(&format!("m{number}"), "1"));
+        scene.owner("web", entries.collect()).await?;
+        writes.arrivals(DEFAULT_CONCURRENCY).await;
+        // During this round trip, any excess request would reach the gate.
+        assert!(scene.object_set("web").await?.is_some());
+        assert_eq!(writes.arrived(), DEFAULT_CONCURRENCY);
+        writes.set(GateMode::Open);
+        scene.until_state("web", "Ready").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// With a concurrency of 1, a second owner becomes ready while the first one waits.
     a_waiting_set_holds_no_concurrency_slot,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
@@ -57,7 +78,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 61: creation, update and deletion each have their own order.
+    /// Creation, update and deletion each have their own order.
     creation_update_and_deletion_follow_their_own_orders,
     async |scene: Scene| {
         let set = |text: &str| json!({
@@ -92,7 +113,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 54: a member that another client is deleting blocks the members that are deleted after it.
+    /// A member that another client is deleting blocks the members that are deleted after it.
     a_terminating_member_blocks_later_deletions,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
@@ -112,19 +133,15 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 37 and 51: members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
-    omitted_members_are_deleted_last,
+    /// Members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
+    an_omitted_member_and_its_dependents_are_pruned_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.owner("web", json!([entry("c", "1"), marked("d", "1")])).await?;
         scene.until_status("web", "d is created", |status| status.waiting_for.contains("/d:")).await?;
         assert!(!is_terminating(&scene, "a").await? && !is_terminating(&scene, "b").await?);
-        scene.hold("b", true).await?;
         mark(&scene, "d", "1").await?;
-        scene.until_reason("web", "waits for the deletion of ").await?;
-        assert!(is_terminating(&scene, "b").await? && !is_terminating(&scene, "a").await?);
-        scene.hold("b", false).await?;
         scene.until_status("web", "two members", |status| status.objects == 2).await?;
         assert_eq!(scene.members().await?, ["c", "d"]);
         scene.world.stop().await
@@ -132,20 +149,55 @@ on_both!(
 );
 
 on_both!(
-    /// Row 5.
+    a_prune_runs_in_reverse_order_and_waits_for_absence,
+    async |scene: Scene| {
+        scene
+            .apply_until_ready(json!([
+                entry("a", "1"),
+                entry_after("b", "1", &["a"]),
+                entry("c", "1")
+            ]))
+            .await?;
+        scene.hold("b", true).await?;
+        scene.owner("web", json!([entry("c", "1")])).await?;
+        scene
+            .until_reason("web", "waits for the deletion of ")
+            .await?;
+        assert!(is_terminating(&scene, "b").await? && !is_terminating(&scene, "a").await?);
+        scene.hold("b", false).await?;
+        scene.until_gone("a").await?;
+        assert!(scene.config_map("b").await?.is_none());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     many_roots_and_an_empty_graph_are_valid,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry("b", "1"), entry("c", "1")])).await?;
-        scene.until_status("web", "all members are ready", |status| status.ready == 3).await?;
-        scene.owner_of_set("web", json!({"allowEmpty": true})).await?;
-        scene.until_status("web", "the set is empty", |status| status.state == "Ready" && status.objects == 0).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry("b", "1"), entry("c", "1")]),
+            )
+            .await?;
+        scene
+            .until_status("web", "all members are ready", |status| status.ready == 3)
+            .await?;
+        scene
+            .owner_of_set("web", json!({"allowEmpty": true}))
+            .await?;
+        scene
+            .until_status("web", "the set is empty", |status| {
+                status.state == "Ready" && status.objects == 0
+            })
+            .await?;
         assert!(scene.members().await?.is_empty());
         scene.world.stop().await
     }
 );
 
 on_both!(
-    /// Row 55. With its wave, `b` would be deleted before `a`.
+    /// With its wave, `b` would be deleted before `a`.
     a_member_without_a_known_order_is_deleted_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;

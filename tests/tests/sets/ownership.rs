@@ -1,11 +1,13 @@
 //! Objects and fields that other clients own.
 
+use configurator_core::request::KubernetesVerb;
+use configurator_tests::gate::GateMode;
 use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// Rows 28 and 29: a field that another manager owns causes an error that names the manager, unless the entry forces the write.
+    /// A field that another manager owns causes an error that names the manager, unless the entry forces the write.
     a_field_of_another_manager_is_taken_only_by_force,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -29,7 +31,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 28 and 36: only the repair of an unchanged entry takes a field back without `force`.
+    /// Only the repair of an unchanged entry takes a field back without `force`.
     an_entry_that_changes_before_a_repair_follows_on_conflict,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
@@ -50,7 +52,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 29: a field that another manager has set to the same value belongs to both, and remains when the set releases it.
+    /// A field that another manager has set to the same value belongs to both, and remains when the set releases it.
     a_field_with_the_same_value_belongs_to_both,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -81,7 +83,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 35: changing an immutable field fails. The member is recreated only if the entry allows it.
+    /// Changing an immutable field fails. The member is recreated only if the entry allows it.
     a_member_is_recreated_only_if_its_entry_allows_it,
     async |scene: Scene| {
         let mut desired = entry("a", "1");
@@ -106,7 +108,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 35: the server refuses each of these changes with a message that lacks the word "immutable".
+    /// The server refuses each of these changes with a message that lacks the word "immutable".
     built_in_kinds_are_recreated_when_an_immutable_field_changes,
     async |scene: Scene| {
         let rule = json!({
@@ -153,7 +155,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 45 and 46: an object that another client has created in place of a member is not deleted.
+    /// An object that another client has created in place of a member is not deleted.
     an_object_that_replaced_a_member_is_not_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
@@ -172,6 +174,40 @@ on_both!(
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert!(scene.config_map("a").await?.is_some());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Another client replaces the member while the request to delete it is in flight.
+    a_deletion_has_a_uid_precondition,
+    async |scene: Scene| {
+        let (scene, deletions) = scene.with_gate(KubernetesVerb::Delete, GateMode::Held).await?;
+        scene.apply_until_ready(json!([entry("a", "1")])).await?;
+        scene.delete_owner("web").await?;
+        deletions.arrivals(1).await;
+        replace(&scene, "a", |object| object["metadata"] = json!({"name": "a"})).await?;
+        let replacement = scene.config_map("a").await?.unwrap();
+        deletions.set(GateMode::Open);
+        scene.until_gone("web").await?;
+        assert_eq!(scene.config_map("a").await?, Some(replacement));
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// The object keeps its uid, but loses its proof of membership while the request to delete it is in flight.
+    a_prune_has_a_resource_version_precondition,
+    async |scene: Scene| {
+        let (scene, deletions) = scene.with_gate(KubernetesVerb::Delete, GateMode::Held).await?;
+        scene.apply_until_ready(json!([entry("a", "1"), entry("b", "1")])).await?;
+        scene.owner("web", json!([entry("b", "1")])).await?;
+        deletions.arrivals(1).await;
+        scene.annotate("a", "configurator.dev/nonce", None).await?;
+        let changed = scene.config_map("a").await?.unwrap();
+        deletions.set(GateMode::Open);
+        scene.until_status("web", "the member is forgotten", |status| status.objects == 1).await?;
+        assert_eq!(scene.config_map("a").await?, Some(changed));
         scene.world.stop().await
     }
 );
@@ -232,38 +268,3 @@ async fn replace(
         .await?;
     Ok(created.metadata.uid.unwrap_or_default())
 }
-
-on_both!(
-    /// Rows 43, 44 and 52: members of kinds and namespaces that no entry uses any more are deleted, even by another host.
-    members_of_past_kinds_and_namespaces_are_deleted,
-    async |scene: Scene| {
-        scene.define_things().await?;
-        let elsewhere = format!("{}-2", scene.name);
-        let namespace = json!({"name": "ns", "object": {
-            "apiVersion": "v1", "kind": "Namespace", "metadata": {"name": elsewhere},
-        }});
-        let mut remote = entry("there", "1");
-        remote["object"]["metadata"]["namespace"] = json!(elsewhere);
-        let thing = json!({"name": "thing", "object": {
-            "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "thing"},
-        }});
-        scene.owner("web", json!([namespace, remote, thing, entry("a", "1")])).await?;
-        scene.until_state("web", "Ready").await?;
-        let set = scene.object_set("web").await?.unwrap();
-        let kinds = &set.metadata.annotations.unwrap()["applyset.kubernetes.io/contains-group-kinds"];
-        assert_eq!(kinds, "ConfigMap,Namespace,Thing.sets.example");
-        let scene = scene.restart().await?;
-        scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
-        scene.owner("web", json!([namespace, entry("a", "1")])).await?;
-        scene.until_status("web", "the members are deleted", |status| status.state == "Ready" && status.objects == 2).await?;
-        assert!(scene.object("sets.example/v1", "Thing", "thing").await?.is_none());
-        let maps = scene.world.objects("v1", "ConfigMap", &elsewhere).await?;
-        assert!(maps.get_opt("there").await?.is_none());
-        let set = scene.object_set("web").await?.unwrap();
-        let kinds = &set.metadata.annotations.unwrap()["applyset.kubernetes.io/contains-group-kinds"];
-        assert_eq!(kinds, "ConfigMap,Namespace");
-        scene.delete_owner("web").await?;
-        scene.until_gone("web").await?;
-        scene.world.stop().await
-    }
-);

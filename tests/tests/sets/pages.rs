@@ -39,7 +39,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: the host detects a page that another client has deleted.
+    /// The host detects a page that another client has deleted.
     a_lost_page_blocks_the_set,
     async |scene: Scene| {
         scene.owner("web", entries(0, ENTRIES)).await?;

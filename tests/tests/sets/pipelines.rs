@@ -60,7 +60,7 @@ on_both!(steps_read_and_edit_one_plan, async |scene: Scene| {
 });
 
 on_both!(
-    /// Row 66. The member never becomes ready, so the requeue must also end the wait for it.
+    /// The member never becomes ready, so the requeue must also end the wait for it.
     an_early_stop_keeps_the_plan_and_a_delayed_requeue,
     async |scene: Scene| {
         let mut member = entry("a", "{event}");

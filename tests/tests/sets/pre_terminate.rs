@@ -13,7 +13,7 @@ fn apply(scene: &Scene, name: &str) -> Value {
 }
 
 on_both!(
-    /// Row 62: the members stay until each request has succeeded and its object is ready, also across a restart of the host.
+    /// The members stay until each request has succeeded and its object is ready, also across a restart of the host.
     a_deletion_waits_for_pre_terminate_requests,
     async |scene: Scene| {
         let mut backup = apply(&scene, "backup");
@@ -53,7 +53,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 62: a failed request blocks the deletion, and can be skipped.
+    /// A failed request blocks the deletion, and can be skipped.
     a_failure_before_a_deletion_can_be_skipped,
     async |scene: Scene| {
         let failing = json!({"name": "ask", "getConfigMap": "missing"});

@@ -115,19 +115,3 @@ async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Res
     scene.until_state("web", "Ready").await?;
     scene.world.stop().await
 }
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_requests_in_flight_do_not_exceed_the_concurrency() -> Result<()> {
-    const DEFAULT_CONCURRENCY: u64 = 4;
-    let (scene, gate) = gated_scene("limit", |builder| builder).await?;
-    let keys =
-        (0..10).map(|key| json!({"name": format!("k{key}"), "config": [key.to_string(), "1"]}));
-    scene.owner("web", keys.collect()).await?;
-    gate.arrivals(DEFAULT_CONCURRENCY).await;
-    // During this round trip, any excess request would reach the gate.
-    assert!(scene.object_set("web").await?.is_some());
-    assert_eq!(gate.arrived(), DEFAULT_CONCURRENCY);
-    gate.set(GateMode::Open);
-    scene.until_state("web", "Ready").await?;
-    scene.world.stop().await
-}

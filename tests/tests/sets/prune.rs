@@ -2,26 +2,28 @@
 
 use serde_json::json;
 
-use crate::scene::{Scene, entry, entry_after, on_both};
+use crate::scene::{Scene, entry, on_both};
 
 on_both!(
-    /// Rows 38 and 49: members whose entries were removed are deleted, dependents first.
-    members_without_an_entry_are_deleted,
+    /// A member stays unchanged when its entry moves to another position.
+    a_collection_grows_and_shrinks_by_key,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
-        scene.until_state("web", "Ready").await?;
-        scene.owner("web", json!([entry("c", "1")])).await?;
-        scene.until_gone("a").await?;
-        assert!(scene.config_map("b").await?.is_none());
-        let status = scene.until_status("web", "one member", |status| status.objects == 1).await?;
+        scene.apply_until_ready(json!([entry("b", "1")])).await?;
+        let before = scene.config_map("b").await?;
+        scene.owner("web", json!([entry("a", "1"), entry("b", "1"), entry("c", "1")])).await?;
+        scene.until_status("web", "three members", |status| status.ready == 3).await?;
+        assert_eq!(scene.members().await?.len(), 3);
+        scene.owner("web", json!([entry("c", "1"), entry("b", "1")])).await?;
+        let status = scene.until_status("web", "two members", |status| status.objects == 2).await?;
         assert_eq!(status.state, "Ready");
-        assert_eq!(scene.members().await?, ["c"]);
+        assert_eq!(scene.members().await?, ["b", "c"]);
+        assert_eq!(scene.config_map("b").await?, before);
         scene.world.stop().await
     }
 );
 
 on_both!(
-    /// Row 50: a retained member loses the marks of the set and keeps its content.
+    /// A retained member loses the marks of the set and keeps its content.
     a_retained_member_is_released,
     async |scene: Scene| {
         let mut a = entry("a", "1");
@@ -39,9 +41,8 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 41 and 42, and `maxPrunePercent`: nothing is pruned while an entry fails, if the set is empty, or if too many members would be
-    /// deleted.
-    nothing_is_pruned_by_mistake,
+    /// The limit is `maxPrunePercent`.
+    a_large_prune_needs_a_confirmation,
     async |scene: Scene| {
         let all = ["a", "b", "c", "d", "e", "f"];
         let entries: Vec<_> = all.iter().map(|name| entry(name, "1")).collect();
@@ -53,19 +54,6 @@ on_both!(
         assert_eq!(scene.world.metric_sum("configurator_set_prunes_refused_total", ""), 1);
         let (_, change) = status.waiting_for.split_once("configurator.dev/confirm-prune: ").unwrap();
         let change = change.trim_matches('"').to_owned();
-        scene.owner("web", json!([])).await?;
-        let failure = async || scene.failure("web").await;
-        scene
-            .world
-            .until("the empty set is refused", || async { Ok(failure().await?.contains("allow-empty")) })
-            .await?;
-        let mut failing = entry("a", "1");
-        failing["failedWhen"] = json!("true");
-        scene.owner("web", json!([failing, entry("b", "1"), entry("c", "1"), entry("d", "1"), entry("e", "1")])).await?;
-        scene.until_state("web", "Failed").await?;
-        assert_eq!(scene.members().await?.len(), 6);
-        scene.owner("web", json!(entries[..5])).await?;
-        scene.until_gone("f").await?;
         // A person confirms one specific change, which allows no other.
         scene.owner("web", json!(entries)).await?;
         scene.until_status("web", "six members", |status| status.ready == 6).await?;
@@ -77,6 +65,48 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(scene.members().await?, ["a"]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    nothing_is_pruned_while_an_entry_waits_or_has_failed,
+    async |scene: Scene| {
+        scene
+            .apply_until_ready(json!([entry("a", "1"), entry("b", "1")]))
+            .await?;
+        let before = scene.config_map("b").await?;
+        for (field, expression, state) in [
+            ("readyWhen", "false", "Progressing"),
+            ("failedWhen", "true", "Failed"),
+        ] {
+            let mut a = entry("a", "1");
+            a[field] = json!(expression);
+            scene.owner("web", json!([a])).await?;
+            scene.until_state("web", state).await?;
+            assert_eq!(scene.config_map("b").await?, before, "{state}");
+        }
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.until_gone("b").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    an_empty_set_is_refused_unless_it_is_allowed,
+    async |scene: Scene| {
+        scene.apply_until_ready(json!([entry("a", "1")])).await?;
+        scene.owner("web", json!([])).await?;
+        scene.owner("new", json!([])).await?;
+        for owner in ["web", "new"] {
+            let failure = scene.failure(owner).await?;
+            assert!(failure.contains("allow-empty"), "{failure}");
+        }
+        assert_eq!(scene.members().await?, ["a"]);
+        scene
+            .owner_of_set("web", json!({"allowEmpty": true}))
+            .await?;
+        scene.until_gone("a").await?;
         scene.world.stop().await
     }
 );

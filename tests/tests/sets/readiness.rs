@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::scene::{Scene, entry, entry_after, on_both};
+use crate::scene::{Scene, entry, entry_after, on_both, thing_entry};
 
 on_both!(
-    /// Rows 15, 17, 20 and 22: an entry waits for another entry's expression, reports which one, and continues as soon as it is true.
-    a_false_expression_blocks_dependents,
+    /// An entry waits for another entry's expression, reports which one, and continues as soon as it is true.
+    a_wait_names_its_blocker_and_ends_on_a_watch_event,
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["readyWhen"] = json!("object.data.done == 'yes'");
@@ -28,42 +28,119 @@ on_both!(
     }
 );
 
-/// Row 18: a Deployment is ready when it has its replicas. A real cluster has a controller of its own, which writes the status.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_deployment_is_ready_when_it_has_its_replicas() -> anyhow::Result<()> {
-    let scene = Scene::embedded("deployment").await?;
-    let labels = json!({"app": "web"});
-    let deployment = json!({"name": "web", "object": {
-        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
-        "spec": {
-            "replicas": 1, "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "nothing.example/web:1"}]}},
-        },
-    }});
-    scene
-        .owner("web", json!([deployment, entry_after("b", "1", &["web"])]))
-        .await?;
-    scene.until_reason("web", "waits for web: ").await?;
-    let status = json!({
-        "observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1,
-        "conditions": [{"type": "Available", "status": "True"}],
-    });
-    scene
-        .set_status("apps/v1", "Deployment", "web", status)
-        .await?;
-    scene.until_state("web", "Ready").await?;
-    assert!(scene.config_map("b").await?.is_some());
-    scene.world.stop().await
-}
+on_both!(
+    readiness_is_exists_observed_or_an_expression,
+    async |scene: Scene| {
+        scene.define_things().await?;
+        let entries = json!([
+            thing_entry("exists", "exists"),
+            thing_entry("observed", "observed"),
+            thing_entry("expression", "object.status.done")
+        ]);
+        scene.owner("web", entries).await?;
+        scene
+            .until_status("web", "only the expression waits", |status| {
+                status.ready == 2 && status.waiting_for.contains("object.status.done")
+            })
+            .await?;
+        // The false condition would block the default readiness, `healthy`.
+        for (patch, waiting) in [
+            (
+                json!({"observedGeneration": 0, "conditions": [{"type": "Ready", "status": "False"}]}),
+                vec!["observed", "expression"],
+            ),
+            (json!({"observedGeneration": 1}), vec!["expression"]),
+            (json!({"done": true}), vec![]),
+        ] {
+            for name in ["exists", "observed", "expression"] {
+                scene
+                    .set_status("sets.example/v1", "Thing", name, patch.clone())
+                    .await?;
+            }
+            scene
+                .until_status("web", &format!("only {waiting:?} wait"), |status| {
+                    status
+                        .members
+                        .iter()
+                        .map(|member| member.entry.as_str())
+                        .collect::<Vec<_>>()
+                        == waiting
+                })
+                .await?;
+        }
+        scene.world.stop().await
+    }
+);
 
 on_both!(
-    /// Rows 21 and 23: a set notices when a member loses its readiness and when it regains it.
+    missing_data_counts_as_waiting_and_is_named,
+    async |scene: Scene| {
+        let mut a = entry("a", "1");
+        a["readyWhen"] = json!("object.data.done == 'yes'");
+        scene.owner("web", json!([a])).await?;
+        let status = scene.until_reason("web", "No such key: done").await?;
+        assert_eq!(status.state, "Progressing");
+        assert_eq!(status.members[0].state, "Waiting");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_new_version_of_the_owner_cancels_an_old_wait,
+    async |scene: Scene| {
+        let mut never_ready = entry("a", "1");
+        never_ready["readyWhen"] = json!("has(object.data.done)");
+        scene
+            .owner("web", json!([never_ready, entry_after("b", "1", &["a"])]))
+            .await?;
+        scene.until_reason("web", "waits for a: ").await?;
+        scene.apply_until_ready(json!([entry("c", "1")])).await?;
+        assert_eq!(scene.members().await?, ["c"]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Uses a Deployment. `host/core/src/graph/health/tests.rs` covers the other kinds.
+    known_kinds_are_ready_when_they_are_healthy,
+    async |scene: Scene| {
+        // A real cluster has a Deployment controller, which creates no replicas while the Deployment is paused.
+        let has_controller = scene.world.server.is_none();
+        let labels = json!({"app": "web"});
+        let deployment = json!({"name": "web", "object": {
+            "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
+            "spec": {
+                "replicas": 1, "paused": has_controller, "selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "nothing.example/web:1"}]}},
+            },
+        }});
+        let mut entries = json!([deployment, entry_after("b", "1", &["web"])]);
+        scene.owner("web", entries.clone()).await?;
+        scene.until_reason("web", "waits for web: 0 of 1 replicas are created").await?;
+        if has_controller {
+            // The cluster has no scheduler, so only a rollout without Pods completes.
+            entries[0]["object"]["spec"]["replicas"] = json!(0);
+            entries[0]["object"]["spec"]["paused"] = json!(false);
+            scene.owner("web", entries).await?;
+        } else {
+            let status = json!({
+                "observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1,
+                "conditions": [{"type": "Available", "status": "True"}],
+            });
+            scene.set_status("apps/v1", "Deployment", "web", status).await?;
+        }
+        scene.until_state("web", "Ready").await?;
+        assert!(scene.config_map("b").await?.is_some());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// A set notices when a member loses its readiness and when it regains it.
     lost_and_regained_readiness_are_reported,
     async |scene: Scene| {
         scene.define_things().await?;
-        let thing = json!({"name": "t", "readyWhen": "object.status.ready", "object": {
-            "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "t"}, "spec": {"size": 1},
-        }});
+        let thing = thing_entry("t", "object.status.ready");
         scene.owner("web", json!([thing, entry_after("b", "1", &["t"])])).await?;
         scene.until_reason("web", "waits for t: ").await?;
         for ready in [true, false, true] {
@@ -76,7 +153,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 24 and 25: a status from before the last write does not count.
+    /// A status from before the last write does not count.
     a_stale_status_is_ignored,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -101,48 +178,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 16: an expression that does not compile is an error before anything is written.
-    an_expression_that_does_not_compile_is_refused_before_any_write,
-    async |scene: Scene| {
-        let mut a = entry("a", "1");
-        a["readyWhen"] = json!("object.data.");
-        scene.owner("web", json!([entry("b", "1"), a])).await?;
-        let failure = scene.failure("web").await?;
-        assert!(failure.contains(r#"entry "a": `ready-when`: the expression cannot be compiled"#), "{failure}");
-        assert!(scene.config_map("b").await?.is_none());
-        scene.world.stop().await
-    }
-);
-
-on_both!(
-    /// Rows 1 to 4: the error of an invalid set is reported, and no part of the set is written.
-    invalid_sets_are_refused_before_any_write,
-    async |scene: Scene| {
-        let cycle = json!([entry_after("a", "1", &["b"]), entry_after("b", "1", &["a"])]);
-        scene.owner("cycle", cycle).await?;
-        let failure = scene.failure("cycle").await?;
-        assert!(failure.contains(r#""a" → "b" → "a""#), "{failure}");
-        scene.owner("unknown", json!([entry_after("a", "1", &["nobody"])])).await?;
-        let failure = scene.failure("unknown").await?;
-        assert!(failure.contains("nobody"), "{failure}");
-        scene.owner("self-edge", json!([entry_after("a", "1", &["a"])])).await?;
-        let failure = scene.failure("self-edge").await?;
-        assert!(failure.contains(r#""a" → "a""#), "{failure}");
-        let mut copy = entry("a", "2");
-        copy["name"] = json!("copy");
-        scene.owner("duplicate", json!([entry("a", "1"), copy])).await?;
-        let failure = scene.failure("duplicate").await?;
-        assert!(failure.contains(r#"the entries "a" and "copy" both describe ConfigMap"#), "{failure}");
-        scene.owner("empty", json!([])).await?;
-        let failure = scene.failure("empty").await?;
-        assert!(failure.contains("allow-empty"), "{failure}");
-        assert!(scene.config_map("a").await?.is_none());
-        scene.world.stop().await
-    }
-);
-
-on_both!(
-    /// Row 9: the dependents of a failed entry are not written, but all other entries are.
+    /// The dependents of a failed entry are not written, but all other entries are.
     a_failure_blocks_only_dependents,
     async |scene: Scene| {
         let mut a = entry("a", "1");

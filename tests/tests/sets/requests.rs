@@ -121,7 +121,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 23: a change to the watched object ends the wait of the run for its older content.
+    /// A change to the watched object ends the wait of the run for its older content.
     a_change_of_the_object_ends_the_wait,
     async |scene: Scene| {
         let requests = json!([
@@ -141,7 +141,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 9, 16, 18 and 19, and a missing permission: requests that cannot be executed are refused before anything is sent. A failed
+    /// Requests that cannot be executed are refused before anything is sent. A failed
     /// object is reported as a failure instead of being awaited.
     requests_that_cannot_become_ready_fail,
     async |scene: Scene| {

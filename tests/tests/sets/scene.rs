@@ -4,12 +4,14 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_core::request::KubernetesVerb;
 use configurator_host::cluster::with_retries;
 use configurator_host::host::HostBuilder;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::world::{SCENE, Servers, StoreLocation, World};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Event;
@@ -88,7 +90,7 @@ impl Scene {
 
     async fn start(servers: Servers, name: &str) -> Result<Self> {
         let name = namespace_name(name);
-        let world = World::start_scene(servers.clone(), &name, LEASE).await?;
+        let world = World::start_scene(servers.clone(), &name, LEASE, |builder| builder).await?;
         Self::of(world, servers, name).await
     }
 
@@ -107,6 +109,20 @@ impl Scene {
 
     /// Kills the host and starts another one.
     pub async fn restart(self) -> Result<Self> {
+        self.restart_with(|builder| builder).await
+    }
+
+    /// Restarts the host with a gate in front of its Kubernetes requests with this verb.
+    pub async fn with_gate(self, verb: KubernetesVerb, mode: GateMode) -> Result<(Self, Gate)> {
+        let gate = Gate::new(mode);
+        let sink_gate = gate.clone();
+        let change = move |builder: HostBuilder| {
+            builder.decorate_sinks(move |sinks| sink_gate.wrap_kubernetes(sinks, verb))
+        };
+        Ok((self.restart_with(change).await?, gate))
+    }
+
+    async fn restart_with(self, change: impl FnOnce(HostBuilder) -> HostBuilder) -> Result<Self> {
         let Self {
             world,
             servers,
@@ -114,7 +130,7 @@ impl Scene {
         } = self;
         world.kill().await?;
         expire_leases(&servers, &name).await?;
-        let world = World::start_scene(servers.clone(), &name, LEASE).await?;
+        let world = World::start_scene(servers.clone(), &name, LEASE, change).await?;
         Ok(Self {
             world,
             servers,
@@ -418,6 +434,13 @@ impl Scene {
 pub fn entry(name: &str, text: &str) -> Value {
     json!({"name": name, "object": {
         "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"text": text},
+    }})
+}
+
+/// Returns an entry for a Thing. See [`Scene::define_things`].
+pub fn thing_entry(name: &str, ready_when: &str) -> Value {
+    json!({"name": name, "readyWhen": ready_when, "object": {
+        "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": name}, "spec": {"size": 1},
     }})
 }
 

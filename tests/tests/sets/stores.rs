@@ -82,7 +82,7 @@ impl Scene {
 }
 
 on_both!(
-    /// Row 39: one graph over all stores.
+    /// One graph over all stores.
     a_set_has_members_in_all_stores,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -123,7 +123,26 @@ on_both!(
 );
 
 on_both!(
-    /// Row 59: WipeOut deletes the members that all other policies retain.
+    a_generated_secret_is_stable_across_a_restart,
+    async |scene: Scene| {
+        scene.with_stores().await?;
+        let password = secret(&scene, "password");
+        scene.apply_until_ready(json!([password])).await?;
+        let generated = scene.secret("password").await?.unwrap();
+        let scene = scene.restart().await?;
+        scene
+            .owner("web", json!([password, entry("a", "1")]))
+            .await?;
+        scene
+            .until_status("web", "both are ready", |status| status.ready == 2)
+            .await?;
+        assert_eq!(scene.secret("password").await?, Some(generated));
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// WipeOut deletes the members that all other policies retain.
     wipe_out_deletes_members_in_all_stores,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -241,7 +260,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 30, 31 and 50: an existing key or secret is adopted only on request, belongs to one set, and remains if it is retained.
+    /// An existing key or secret is adopted only on request, belongs to one set, and remains if it is retained.
     keys_and_secrets_belong_to_one_set,
     async |scene: Scene| {
         scene.with_stores().await?;
