@@ -5,7 +5,7 @@ use configurator_tests::gate::GateMode;
 use expect_test::expect;
 use serde_json::json;
 
-use crate::scene::{Scene, entry, entry_after, on_both};
+use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
     /// The inventory also records the waves of the deletion.
@@ -204,6 +204,26 @@ on_both!(
             })
             .await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "theirs");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_path_that_becomes_ignored_keeps_its_value,
+    async |scene: Scene| {
+        let mut a = entry("a", "1");
+        a["object"]["data"] = json!({"text": "1", "changed": "1", "omitted": "1"});
+        scene.apply_until_ready(json!([a])).await?;
+        a["object"]["data"] = json!({"text": "2", "changed": "2"});
+        a["ignore"] = json!([".data.changed", ".data.omitted"]);
+        scene.owner("web", json!([a])).await?;
+        let object = scene
+            .until_field(CONFIG_MAP, "a", "/data/text", json!("2"))
+            .await?;
+        assert_eq!(
+            object["data"],
+            json!({"text": "2", "changed": "1", "omitted": "1"})
+        );
         scene.world.stop().await
     }
 );

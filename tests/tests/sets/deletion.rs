@@ -1,10 +1,11 @@
 //! Deleting an owner deletes its members.
 
+use configurator_tests::world::SCENE;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, DeleteParams};
 use serde_json::json;
 
-use crate::scene::{Scene, entry, entry_after, on_both};
+use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
     /// Members are deleted in reverse order, and the owner after all of them.
@@ -257,6 +258,23 @@ on_both!(
             })
             .await?;
         assert_eq!(scene.world.config.scan("sets/").await.unwrap(), []);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// The set continues when the Configurator selects the owner again.
+    a_deselected_owner_keeps_its_members,
+    async |scene: Scene| {
+        scene.apply_until_ready(json!([entry("a", "1")])).await?;
+        let before = scene.config_map("a").await?.unwrap();
+        scene.patch_externally("v1", "ConfigMap", "web", json!({"metadata": {"labels": {SCENE: null}}})).await?;
+        scene.world.until("the host has forgotten the set", || async { Ok(scene.world.metric_sum("configurator_sets{", "") == 0) }).await?;
+        assert_eq!(scene.config_map("a").await?.unwrap(), before);
+        assert!(scene.object_set("web").await?.is_some());
+        scene.owner("web", json!([entry("a", "2")])).await?;
+        let after = scene.until_field(CONFIG_MAP, "a", "/data/text", json!("2")).await?;
+        assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
         scene.world.stop().await
     }
 );

@@ -194,3 +194,22 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    an_entry_fails_if_it_is_not_ready_within_its_timeout,
+    async |scene: Scene| {
+        let mut a = entry("a", "1");
+        a["readyWhen"] = json!("has(object.data.done)");
+        a["timeoutMs"] = json!(250);
+        scene
+            .owner("web", json!([a, entry_after("b", "1", &["a"])]))
+            .await?;
+        let failure = scene.failure("web").await?;
+        assert!(
+            failure.contains("/a was not ready within 0.25 s: has(object.data.done)"),
+            "{failure}"
+        );
+        assert_eq!(scene.members().await?, ["a"]);
+        scene.world.stop().await
+    }
+);

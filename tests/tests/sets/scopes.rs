@@ -2,10 +2,14 @@
 
 use anyhow::Result;
 use configurator_core::request::KubernetesVerb;
+use configurator_host::cluster::with_retries;
+use configurator_host::resource::object_set::ObjectSet;
 use configurator_tests::gate::GateMode;
+use configurator_tests::world::SCENE;
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, entry, on_both, thing_entry};
+use crate::scene::{CONFIG_MAP, Scene, entry, on_both, thing_entry};
 
 /// Returns the name of a second namespace, an entry for it, and an entry for the ConfigMap `there` in it.
 fn second_namespace(scene: &Scene) -> (String, Value, Value) {
@@ -110,6 +114,88 @@ on_both!(
         scene.hold("a", false).await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(kinds(&scene).await?, "Thing.sets.example");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_member_in_a_terminating_namespace_fails_alone,
+    async |scene: Scene| {
+        scene
+            .configure(|object| object["spec"]["retry"] = json!({"maxAttempts": 1}))
+            .await?;
+        let (elsewhere, namespace, remote) = second_namespace(&scene);
+        scene.world.apply(&namespace["object"]).await?;
+        // The finalizer keeps the namespace terminating.
+        let metadata =
+            json!({"name": "held", "namespace": elsewhere, "finalizers": ["sets.example/hold"]});
+        scene
+            .world
+            .apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))
+            .await?;
+        scene
+            .api("v1", "Namespace")
+            .await?
+            .delete(&elsewhere, &DeleteParams::default())
+            .await?;
+        scene.owner("web", json!([remote, entry("a", "1")])).await?;
+        let failure = scene.failure("web").await?;
+        assert!(
+            failure.contains(r#"entry "there": "#) && failure.contains("being terminated"),
+            "{failure}"
+        );
+        assert_eq!(scene.members().await?, ["a"]);
+        let maps = scene.world.objects("v1", "ConfigMap", &elsewhere).await?;
+        maps.patch(
+            "held",
+            &PatchParams::default(),
+            &Patch::Merge(json!({"metadata": {"finalizers": null}})),
+        )
+        .await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_cluster_scoped_owner_has_its_inventory_in_the_default_namespace,
+    async |scene: Scene| {
+        let (version, kind) = ("rbac.authorization.k8s.io/v1", "ClusterRole");
+        let labels = json!({SCENE: scene.name});
+        scene.configure(|object| {
+            object["spec"]["watch"] = json!({"apiVersion": version, "kind": kind, "labelSelector": {"matchLabels": labels}});
+            object["spec"]["parameters"]["root"] = json!({"desiredAt": "/metadata/annotations/set"});
+        }).await?;
+        let mut a = entry("a", "1");
+        a["object"]["metadata"]["namespace"] = json!(scene.name);
+        let set = json!({"entries": [a]}).to_string();
+        let metadata = json!({"name": scene.name, "labels": labels, "annotations": {"set": set}});
+        scene
+            .world
+            .apply(&json!({"apiVersion": version, "kind": kind, "metadata": metadata}))
+            .await?;
+        scene
+            .until_field(CONFIG_MAP, "a", "/data/text", json!("1"))
+            .await?;
+        let sets: Api<ObjectSet> = Api::namespaced(with_retries(&scene.world.client), "default");
+        let has_inventory = async || {
+            let all = sets.list(&ListParams::default()).await?;
+            anyhow::Ok(
+                all.items
+                    .iter()
+                    .any(|set| set.spec.owner.name == scene.name),
+            )
+        };
+        assert!(has_inventory().await?);
+        let owners = scene.api(version, kind).await?;
+        owners.delete(&scene.name, &DeleteParams::default()).await?;
+        scene
+            .world
+            .until("the owner is gone", || async {
+                Ok(owners.get_opt(&scene.name).await?.is_none())
+            })
+            .await?;
+        assert_eq!(scene.members().await?, [""; 0]);
+        assert!(!has_inventory().await?);
         scene.world.stop().await
     }
 );

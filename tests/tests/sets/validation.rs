@@ -50,3 +50,19 @@ on_both!(
         check_refused(scene, json!([entry("b", "1"), a]), message).await
     }
 );
+
+on_both!(
+    a_configurator_with_sets_and_batches_is_refused,
+    async |scene: Scene| {
+        let declaration =
+            scene.declaration(|object| object["spec"]["chain"]["batch"] = json!({"maxSize": 2}));
+        let error = scene
+            .world
+            .apply(&declaration)
+            .await
+            .unwrap_err()
+            .to_string();
+        assert!(error.contains("sets are not valid with batches"), "{error}");
+        scene.world.stop().await
+    }
+);
