@@ -10,6 +10,7 @@
 
 mod abandonment;
 mod apply;
+mod checklist;
 mod clusters;
 mod configurator_deletion;
 mod deletion;
