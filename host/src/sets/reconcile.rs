@@ -213,7 +213,10 @@ impl<'a> SetRun<'a> {
         let keeps_members = self.is_canary || request.is_partial;
         let pruning = match keeps_members {
             true => Pruning::Suspended,
-            false => pruning_of(&object, &change, options),
+            false => {
+                rights::check_pruned(self.run, desired, &set.members, &self.sets.kinds).await?;
+                pruning_of(&object, &change, options)
+            }
         };
         let goal = Goal::Desired(policy, pruning, &checked, &change);
         set.retry_unserved_kinds();
@@ -341,7 +344,7 @@ impl<'a> SetRun<'a> {
         })?;
         let Digests { all, entries } = digests;
         let compiled = CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
-        rights::check(self.run, &compiled)?;
+        rights::check_entries(self.run, &compiled)?;
         Ok(compiled)
     }
 

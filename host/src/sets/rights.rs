@@ -2,17 +2,19 @@
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::Write as _;
 
+use configurator_core::desired::DesiredEntry;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::Provides;
 use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::members::Members;
 use configurator_core::request::{KubernetesVerb, ObjectKey, SinkName};
 use configurator_core::run::Run;
 
-use super::kinds::{KindName, ServedKind};
+use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::{CompiledSet, object_of};
 use super::requests::MemberRequests;
 use super::stores::StoreRequests;
@@ -44,23 +46,83 @@ enum Subject {
 ///
 /// # Errors
 /// Fails with [`FaultKind::ResourcePermission`] and the list of missing rules. Also fails if an entry cannot be sent under any rules.
-pub(super) fn check(run: &Run, desired: &CompiledSet) -> Result<(), Fault> {
-    let requests = MemberRequests { run };
-    let stores = StoreRequests { run };
-    let mut missing = MissingVerbs::new();
-    let mut reason = None;
+pub(super) fn check_entries(run: &Run, desired: &CompiledSet) -> Result<(), Fault> {
+    let mut review = Review::new(run);
     let defined = LazyCell::new(|| DefinedKinds::of(desired));
     for (entry, key, served) in desired.members() {
         let kind = match served {
             Some(kind) => Some(Cow::Borrowed(kind)),
             None => KindName::of(entry).and_then(|name| defined.find(&name).map(Cow::Owned)),
         };
-        let checked = match &kind {
+        review.check(key, kind.as_deref(), Some(entry))?;
+    }
+    review.finish()
+}
+
+/// Checks the same verbs for the members that have lost their entry. The host reads, watches and marks them before it deletes them.
+///
+/// # Errors
+/// Fails like [`check_entries`].
+pub(super) async fn check_pruned(
+    run: &Run,
+    desired: &CompiledSet,
+    members: &Members,
+    kinds: &ServedKinds,
+) -> Result<(), Fault> {
+    let mut review = Review::new(run);
+    // The lookup of a missing kind is not cached, so it is not repeated for each member.
+    let mut unavailable = HashSet::new();
+    for (key, _) in members.inventory() {
+        match key {
+            _ if desired.entry_of(key).is_some() => {}
+            MemberKey::Kubernetes { group, kind, .. } if !unavailable.contains(&(group, kind)) => {
+                match kinds.preferred(key).await {
+                    Ok(Some(served)) => review.check(key, Some(&served), None)?,
+                    // The entries may repair the server of this kind, so only the prune reports a failed lookup.
+                    Ok(None) | Err(_) => drop(unavailable.insert((group, kind))),
+                }
+            }
+            _ => review.check(key, None, None)?,
+        }
+    }
+    review.finish()
+}
+
+/// Collects the rules that a set lacks.
+struct Review<'a> {
+    run: &'a Run,
+    missing: MissingVerbs,
+    first_denial: Option<String>,
+}
+
+impl<'a> Review<'a> {
+    const fn new(run: &'a Run) -> Self {
+        Self {
+            run,
+            missing: MissingVerbs::new(),
+            first_denial: None,
+        }
+    }
+
+    /// Records the missing verbs of a member. Skips an object without a `kind`. Fails if no rule could allow the member.
+    fn check(
+        &mut self,
+        key: &MemberKey,
+        kind: Option<&ServedKind>,
+        entry: Option<&DesiredEntry>,
+    ) -> Result<(), Fault> {
+        let run = self.run;
+        let stores = StoreRequests { run };
+        let checked = match kind {
             Some(kind) => {
                 let object = object_key(key, kind);
-                let apply = requests.apply_unmarked((key, kind), entry);
+                let requests = MemberRequests { run };
+                let apply = match entry {
+                    Some(entry) => requests.apply_unmarked((key, kind), entry).map(drop),
+                    None => run.check_member(&object, KubernetesVerb::Apply),
+                };
                 vec![
-                    ("apply", apply.map(drop)),
+                    ("apply", apply),
                     ("delete", run.check_member(&object, KubernetesVerb::Delete)),
                     ("get", run.check_member(&object, KubernetesVerb::Get)),
                     ("watch", run.check_watch(&object)),
@@ -70,43 +132,32 @@ pub(super) fn check(run: &Run, desired: &CompiledSet) -> Result<(), Fault> {
         };
         for (verb, checked) in checked {
             let Err(fault) = checked else { continue };
-            if fault.kind != FaultKind::ResourcePermission {
-                return Err(Fault {
-                    message: format!("entry {:?}: {}", entry.name, fault.message),
-                    ..fault
-                });
-            }
-            let namespace = stores.partition(key);
-            let subject = match (&kind, key) {
-                (Some(kind), _) => Subject::Kind {
-                    group: kind.group.clone(),
-                    plural: kind.plural.clone(),
-                    namespace: key.namespace().to_owned(),
-                },
-                (None, MemberKey::Config { key, .. }) => Subject::Key {
-                    key: key.clone(),
-                    namespace,
-                },
-                (None, MemberKey::Secret { name, .. } | MemberKey::Kubernetes { name, .. }) => {
-                    Subject::Secret {
-                        name: name.clone(),
-                        namespace,
-                    }
-                }
+            let message = match entry {
+                Some(entry) => format!("entry {:?}: {}", entry.name, fault.message),
+                None => format!("cannot prune {key}: {}", fault.message),
             };
-            missing.entry(subject).or_default().insert(verb);
-            reason.get_or_insert_with(|| format!("entry {:?}: {}", entry.name, fault.message));
+            if fault.kind != FaultKind::ResourcePermission {
+                return Err(Fault { message, ..fault });
+            }
+            let subject = Subject::of(key, kind, stores.partition(key));
+            self.missing.entry(subject).or_default().insert(verb);
+            self.first_denial.get_or_insert(message);
         }
+        Ok(())
     }
-    match reason {
-        None => Ok(()),
-        Some(reason) => Err(Fault::new(
+
+    /// Fails with the missing rules, if there are any.
+    fn finish(self) -> Result<(), Fault> {
+        let Some(reason) = self.first_denial else {
+            return Ok(());
+        };
+        Err(Fault::new(
             FaultKind::ResourcePermission,
             format!(
                 "no member was written, because rules are missing: {reason}. The set needs:\n{}",
-                rules(&missing)
+                rules(&self.missing)
             ),
-        )),
+        ))
     }
 }
 
@@ -178,6 +229,26 @@ fn rules(missing: &MissingVerbs) -> String {
 }
 
 impl Subject {
+    fn of(key: &MemberKey, kind: Option<&ServedKind>, partition: Option<String>) -> Self {
+        match (kind, key) {
+            (Some(kind), _) => Self::Kind {
+                group: kind.group.clone(),
+                plural: kind.plural.clone(),
+                namespace: key.namespace().to_owned(),
+            },
+            (None, MemberKey::Config { key, .. }) => Self::Key {
+                key: key.clone(),
+                namespace: partition,
+            },
+            (None, MemberKey::Secret { name, .. } | MemberKey::Kubernetes { name, .. }) => {
+                Self::Secret {
+                    name: name.clone(),
+                    namespace: partition,
+                }
+            }
+        }
+    }
+
     const fn sink(&self) -> SinkName {
         match self {
             Self::Kind { .. } => SinkName::Kubernetes,
