@@ -68,6 +68,18 @@ pub struct CheckedSet {
 /// The kinds that cannot own a set, because the host may not put finalizers on their objects.
 const FORBIDDEN_OWNER_KINDS: [&str; 3] = ["Pod", "Node", "Namespace"];
 
+/// The group and kind of inventories.
+const INVENTORY_KIND: (&str, &str) = ("configurator.dev", "ObjectSet");
+
+/// Returns the namespace of an owner's inventory. A cluster-scoped owner has its inventory in `default`, like its Events and Commands.
+#[must_use]
+pub fn inventory_namespace(owner_namespace: &str) -> &str {
+    match owner_namespace {
+        "" => "default",
+        namespace => namespace,
+    }
+}
+
 impl DesiredSet {
     /// Validates the set and orders its entries. The time is linear in entries and dependencies, up to a logarithmic factor. This does not
     /// compile expressions or check permissions.
@@ -333,8 +345,7 @@ fn check_path(field: &str, path: &str) -> Result<(), Fault> {
 }
 
 impl Owner<'_> {
-    /// Rejects a member that the owner needs in order to exist. Deleting that member would delete the owner, and the owner's deletion would
-    /// wait for the member.
+    /// Rejects a member that the owner or the inventory needs in order to exist. Their deletions would wait for each other.
     fn check_member(&self, key: &MemberKey, provides: Option<&Provides>) -> Result<(), Fault> {
         let MemberKey::Kubernetes {
             group,
@@ -350,7 +361,7 @@ impl Owner<'_> {
         if is_owner {
             return Err(invalid("the set contains its own owner"));
         }
-        if *kind == "ObjectSet" && *group == "configurator.dev" {
+        if (&**group, &**kind) == INVENTORY_KIND {
             return Err(invalid("ObjectSets are reserved for the host"));
         }
         match provides {
@@ -362,6 +373,12 @@ impl Owner<'_> {
                     "the set contains the CustomResourceDefinition of its owner's kind",
                 ))
             }
+            Some(Provides::Namespace(name)) if name == inventory_namespace(self.namespace) => {
+                Err(invalid("the set contains the Namespace of its ObjectSet"))
+            }
+            Some(Provides::Kind { group, kind }) if (&**group, &**kind) == INVENTORY_KIND => Err(
+                invalid("the set contains the CustomResourceDefinition of ObjectSets"),
+            ),
             _ => Ok(()),
         }
     }

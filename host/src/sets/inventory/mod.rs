@@ -15,6 +15,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
+use configurator_core::desired::check::inventory_namespace;
 use configurator_core::desired::marks::{CONFIGURATOR, SetId};
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
@@ -49,8 +50,6 @@ const TOOLING: &str = "configurator/v1";
 const NAME_PREFIX_LENGTH: usize = 40;
 /// The number of hexadecimal digits that make the name of an `ObjectSet` unique.
 const NAME_HASH_DIGITS: usize = 16;
-/// The namespace for the inventories of cluster-scoped owners. Their Events and Commands are there too.
-const CLUSTER_NAMESPACE: &str = "default";
 /// The prefix of sequence numbers in the config store.
 const PREFIX: &str = "sets/";
 
@@ -127,12 +126,8 @@ impl InventoryStore {
         // Some kinds allow characters in names that other kinds do not.
         let prefix = prefix.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
         let prefix = prefix.to_ascii_lowercase();
-        let namespace = match owner.namespace.as_str() {
-            "" => CLUSTER_NAMESPACE,
-            namespace => namespace,
-        };
         ObjectRef {
-            namespace: namespace.to_owned(),
+            namespace: inventory_namespace(&owner.namespace).to_owned(),
             name: format!("{}-{digest}", prefix.trim_matches('-'))
                 .trim_matches('-')
                 .to_owned(),

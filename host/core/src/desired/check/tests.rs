@@ -307,6 +307,33 @@ fn objects_that_the_owner_depends_on_cannot_be_members() {
 }
 
 #[test]
+fn the_definition_and_the_namespace_of_the_inventory_are_rejected() {
+    let definition = json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "objectsets.configurator.dev"},
+        "spec": {"group": "configurator.dev", "names": {"kind": "ObjectSet"}, "scope": "Namespaced"},
+    });
+    check(
+        set([object("definition", definition)]),
+        expect![[
+            r#"ResourceGeneric: entry "definition": the set contains the CustomResourceDefinition of ObjectSets"#
+        ]],
+    );
+    let default = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default"}});
+    let with_default = set([object("namespace", default)]);
+    check(with_default.clone(), expect!["Namespace default"]);
+    check_for_owner(
+        Owner {
+            namespace: "",
+            ..OWNER
+        },
+        with_default,
+        expect![[
+            r#"ResourceGeneric: entry "namespace": the set contains the Namespace of its ObjectSet"#
+        ]],
+    );
+}
+
+#[test]
 fn invalid_entries_are_rejected_before_any_write() {
     let list = json!({"apiVersion": "v1", "kind": "ConfigMapList", "items": []});
     check(
