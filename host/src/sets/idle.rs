@@ -16,8 +16,9 @@ use serde_json::Value;
 
 use super::corrections::Corrections;
 use super::live::{CompiledSet, Conditions, LiveSet};
-use super::registry::{MemberObservation, Sets, WatchedKind};
+use super::registry::{MemberObservation, Sets};
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
+use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::metrics::{IdleGuard, SetMetrics};
 

@@ -27,6 +27,7 @@ mod status;
 mod stores;
 mod turn;
 mod undo;
+mod watched_kinds;
 mod watches;
 mod window;
 

@@ -15,11 +15,12 @@ use tokio::sync::Notify;
 
 use super::idle::{CompletedInputs, IdleSet};
 use super::inventory::InventoryStore;
-use super::kinds::{ServedKind, ServedKinds};
+use super::kinds::ServedKinds;
 use super::live::LiveSet;
 use super::snapshot::ReadSource;
 use super::status::UNCONFIRMED;
 use super::stores::Stores;
+use super::watched_kinds::{WatchedKind, WatchedKinds};
 use crate::metrics::{SetCounts, SetMetrics};
 use crate::resource::object_set::SetOwner;
 use crate::seal::HostKey;
@@ -47,10 +48,13 @@ struct RegistryState {
     sets: HashMap<String, Slot>,
     /// The owner's uid, by the id of the set.
     owners: HashMap<String, String>,
+    watched: WatchedKinds,
 }
 
 struct Slot {
     owner: ObjectRef,
+    /// The id of the set, once it is subscribed to events.
+    id: Option<String>,
     set: SetLocation,
     watched: BTreeSet<WatchedKind>,
     /// The set's current contribution to the metrics.
@@ -71,17 +75,6 @@ pub(super) struct TakenSet {
     pub(super) idle: Option<Box<IdleSet>>,
     /// Collects its events.
     pub(super) inbox: Arc<Inbox>,
-}
-
-/// A kind in a namespace whose members are watched.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct WatchedKind {
-    pub(crate) group: String,
-    pub(crate) version: String,
-    pub(crate) kind: String,
-    pub(crate) plural: String,
-    /// Empty: objects of a cluster-scoped kind, or those in all namespaces.
-    pub(crate) namespace: String,
 }
 
 /// Collects the events of members whose set is in a run.
@@ -270,6 +263,7 @@ impl Sets {
             None => {
                 let slot = Slot {
                     owner: owner.clone(),
+                    id: None,
                     set: location,
                     watched: BTreeSet::new(),
                     counts: None,
@@ -307,21 +301,25 @@ impl Sets {
     /// Routes the events of a set's members to it from now on. Call this before the first member is read or written: another set may have
     /// started the watch of their kind, and a watch delivers each event only once.
     pub(super) fn subscribe(&self, set: &LiveSet) {
-        let uid = set.stored.owner.uid.clone();
-        self.state().owners.insert(set.id.to_string(), uid);
+        let mut state = self.state();
+        let uid = &set.stored.owner.uid;
+        if let Some(slot) = state.sets.get_mut(uid) {
+            slot.id = Some(set.id.to_string());
+            state.owners.insert(set.id.to_string(), uid.clone());
+        }
     }
 
     /// Sets the kinds to watch for the members of a set.
     pub(super) fn watch(&self, set: &LiveSet, watched: BTreeSet<WatchedKind>) {
-        let mut state = self.state();
+        let state = &mut *self.state();
         let uid = &set.stored.owner.uid;
         let Some(slot) = state.sets.get_mut(uid) else {
             return;
         };
-        if slot.watched != watched {
-            slot.watched = watched;
+        if state.watched.replace(&slot.watched, &watched) {
             self.kinds_changed.notify_one();
         }
+        slot.watched = watched;
     }
 
     /// Updates the metrics of a set.
@@ -353,20 +351,27 @@ impl Sets {
     pub(crate) fn forget(&self, uid: &str) {
         let mut state = self.state();
         if let Some(slot) = state.sets.remove(uid) {
-            self.metrics.count(slot.counts.as_ref(), None);
+            self.release(&mut state, &slot);
         }
-        state.owners.retain(|_, owner| owner != uid);
-        self.kinds_changed.notify_one();
     }
 
     /// Forgets the sets of owners that another host has taken over.
     pub(crate) fn release_owners(&self, is_released: impl Fn(&str) -> bool) {
         let mut state = self.state();
-        for (_, slot) in state.sets.extract_if(|uid, _| is_released(uid)) {
-            self.metrics.count(slot.counts.as_ref(), None);
+        for (_, slot) in Vec::from_iter(state.sets.extract_if(|uid, _| is_released(uid))) {
+            self.release(&mut state, &slot);
         }
-        state.owners.retain(|_, uid| !is_released(uid));
-        self.kinds_changed.notify_one();
+    }
+
+    /// Releases the metrics, the subscription and the watches of a removed set.
+    fn release(&self, state: &mut RegistryState, slot: &Slot) {
+        self.metrics.count(slot.counts.as_ref(), None);
+        if let Some(id) = &slot.id {
+            state.owners.remove(id);
+        }
+        if state.watched.replace(&slot.watched, &BTreeSet::new()) {
+            self.kinds_changed.notify_one();
+        }
     }
 
     /// Waits until the kinds to watch change.
@@ -376,9 +381,7 @@ impl Sets {
 
     /// Returns the member kinds to watch.
     pub(crate) fn watched(&self) -> HashSet<WatchedKind> {
-        let state = self.state();
-        let sets = state.sets.values();
-        sets.flat_map(|slot| slot.watched.iter().cloned()).collect()
+        self.state().watched.all()
     }
 
     /// Returns the store members that are known to exist, for sets that are not in a run: all of them, or only the unready ones.
@@ -492,38 +495,5 @@ fn observe(
             set.invalidate(key);
             true
         }
-    }
-}
-
-impl WatchedKind {
-    /// Returns the same kind for all namespaces.
-    pub(super) fn in_all_namespaces(&self) -> Self {
-        Self {
-            namespace: String::new(),
-            ..self.clone()
-        }
-    }
-
-    pub(super) fn group_kind(&self) -> (String, String) {
-        (self.group.clone(), self.kind.clone())
-    }
-
-    /// Returns whether the watch covers this namespace.
-    pub(super) fn covers(&self, namespace: &str) -> bool {
-        self.namespace.is_empty() || self.namespace == namespace
-    }
-
-    /// Returns the kind of a member, in the member's namespace.
-    pub(super) fn of(kind: &ServedKind, key: &MemberKey) -> Option<Self> {
-        let MemberKey::Kubernetes { namespace, .. } = key else {
-            return None;
-        };
-        Some(Self {
-            group: kind.group.clone(),
-            version: kind.version.clone(),
-            kind: kind.kind.clone(),
-            plural: kind.plural.clone(),
-            namespace: namespace.clone(),
-        })
     }
 }

@@ -17,7 +17,8 @@ use kube::api::{Api, ApiResource, ListParams};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt, watcher as watch_kind};
 
-use super::registry::{MemberObservation, Sets, WatchedKind};
+use super::registry::{MemberObservation, Sets};
+use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::cluster::WatchBackoff;
 use crate::kubernetes_faults::watch_status;

@@ -1,0 +1,109 @@
+//! The kinds and namespaces in which sets have members.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use configurator_core::graph::member::MemberKey;
+
+use super::kinds::ServedKind;
+
+/// A kind in a namespace whose members are watched.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct WatchedKind {
+    pub(crate) group: String,
+    pub(crate) version: String,
+    pub(crate) kind: String,
+    pub(crate) plural: String,
+    /// Empty: objects of a cluster-scoped kind, or those in all namespaces.
+    pub(crate) namespace: String,
+}
+
+impl WatchedKind {
+    /// Returns the same kind for all namespaces.
+    pub(super) fn in_all_namespaces(&self) -> Self {
+        Self {
+            namespace: String::new(),
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn group_kind(&self) -> (String, String) {
+        (self.group.clone(), self.kind.clone())
+    }
+
+    /// Returns whether the watch covers this namespace.
+    pub(super) fn covers(&self, namespace: &str) -> bool {
+        self.namespace.is_empty() || self.namespace == namespace
+    }
+
+    /// Returns the kind of a member, in the member's namespace.
+    pub(super) fn of(kind: &ServedKind, key: &MemberKey) -> Option<Self> {
+        let MemberKey::Kubernetes { namespace, .. } = key else {
+            return None;
+        };
+        Some(Self {
+            group: kind.group.clone(),
+            version: kind.version.clone(),
+            kind: kind.kind.clone(),
+            plural: kind.plural.clone(),
+            namespace: namespace.clone(),
+        })
+    }
+}
+
+/// The number of sets that need each watch. The cost of a change does not depend on the number of sets.
+#[derive(Default)]
+pub(super) struct WatchedKinds(HashMap<WatchedKind, usize>);
+
+impl WatchedKinds {
+    /// Replaces the kinds of one set. Returns whether a watch must start or stop.
+    pub(super) fn replace(
+        &mut self,
+        old: &BTreeSet<WatchedKind>,
+        new: &BTreeSet<WatchedKind>,
+    ) -> bool {
+        let mut has_changed = false;
+        for kind in new.difference(old) {
+            let sets = self.0.entry(kind.clone()).or_default();
+            has_changed |= *sets == 0;
+            *sets += 1;
+        }
+        for kind in old.difference(new) {
+            match self.0.get_mut(kind) {
+                Some(sets) if *sets > 1 => *sets -= 1,
+                _ => has_changed |= self.0.remove(kind).is_some(),
+            }
+        }
+        has_changed
+    }
+
+    /// Returns the kinds that at least one set needs.
+    pub(super) fn all(&self) -> HashSet<WatchedKind> {
+        self.0.keys().cloned().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_watch_starts_with_its_first_set_and_stops_with_its_last() {
+        let secrets = BTreeSet::from([WatchedKind {
+            group: String::new(),
+            version: "v1".to_owned(),
+            kind: "Secret".to_owned(),
+            plural: "secrets".to_owned(),
+            namespace: "shop".to_owned(),
+        }]);
+        let (mut watched, none) = (WatchedKinds::default(), BTreeSet::new());
+        for (old, new, expected) in [
+            (&none, &secrets, (true, 1)),
+            (&none, &secrets, (false, 1)),
+            (&secrets, &secrets, (false, 1)),
+            (&secrets, &none, (false, 1)),
+            (&secrets, &none, (true, 0)),
+        ] {
+            assert_eq!((watched.replace(old, new), watched.all().len()), expected);
+        }
+    }
+}
