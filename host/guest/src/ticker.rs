@@ -7,10 +7,6 @@ use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// The number of ticks without a running call after which the thread sleeps until the next call. Waking the thread costs a call a few
-/// microseconds, so it stays awake between calls in quick succession. Each tick costs about as much.
-const IDLE_TICKS: u32 = 3;
-
 /// The time between ticks while a long call [sleeps](crate::long_calls) briefly at each of them.
 const SHORT_TICK: Duration = Duration::from_millis(1);
 
@@ -72,14 +68,9 @@ impl Ticker {
 
 impl Shared {
     fn run(&self, engine: &Engine, tick: Duration) {
-        let mut idle = 0;
         while !self.stopped.load(Ordering::SeqCst) {
-            if self.running.load(Ordering::SeqCst) > 0 {
-                idle = 0;
-            } else {
-                idle += 1;
-            }
-            if idle > IDLE_TICKS {
+            // A tick follows each wakeup, so calls wake the thread at most once per tick.
+            if self.running.load(Ordering::SeqCst) == 0 {
                 self.asleep.store(true, Ordering::SeqCst);
                 while self.asleep.load(Ordering::SeqCst)
                     && self.running.load(Ordering::SeqCst) == 0
@@ -88,7 +79,6 @@ impl Shared {
                     std::thread::park();
                 }
                 self.asleep.store(false, Ordering::SeqCst);
-                idle = 0;
             }
             std::thread::park_timeout(match self.short_tick_calls.load(Ordering::Relaxed) {
                 0 => tick,
