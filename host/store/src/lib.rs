@@ -138,7 +138,10 @@ impl Store {
 
     /// Returns the current value of a key.
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        self.read(|state| state.get(key))?
+        match &self.engine {
+            Engine::Memory(memory) => memory.read(|state| state.get(key)),
+            Engine::File(file) => file.get(key),
+        }
     }
 
     /// Returns the first `limit` entries whose key starts with `prefix`, in the newest state.

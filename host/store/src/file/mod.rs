@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread::JoinHandle;
 
+use bytes::Bytes;
 use redb::{Database, ReadableDatabase, TableDefinition};
 use tokio::sync::mpsc;
 
@@ -98,6 +99,15 @@ impl File {
                 inner: snapshot,
             };
             Ok(inspect(&snapshot))
+        })
+    }
+
+    /// Reads one key. This is cheaper than a snapshot, which also reads the revision.
+    pub(crate) fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        self.shared.with_database(|database| {
+            let entries = guarded(|| Ok(database.begin_read()?.open_table(ENTRIES)?))
+                .map_err(|failure| failure.into_store_error(self.path()))?;
+            snapshot::get(self.path(), &entries, key)
         })
     }
 

@@ -75,7 +75,7 @@ impl Read for WithPath<'_, (&WriteTable<'_>, u64)> {
     }
 }
 
-fn get(
+pub(super) fn get(
     path: &Path,
     table: &impl ReadableTable<&'static [u8], &'static [u8]>,
     key: &[u8],
