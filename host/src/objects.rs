@@ -5,6 +5,7 @@ use std::time::Duration;
 
 pub use configurator_core::field::text;
 use configurator_core::request::ObjectRef;
+use http::header::{ACCEPT, HeaderValue};
 use kube::api::{
     Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
 };
@@ -281,6 +282,11 @@ pub(crate) fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
+/// Asks a server to respond with only the metadata of an object, if it can.
+const PREFER_METADATA: HeaderValue = HeaderValue::from_static(
+    "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
+);
+
 /// The identity and version of an object after a write. The rest of the response is ignored.
 #[derive(Debug, Default)]
 pub(crate) struct WrittenObject {
@@ -306,7 +312,8 @@ impl WrittenObject {
             uid: String,
             resource_version: Option<String>,
         }
-        let request = request.map_err(kube::Error::BuildRequest)?;
+        let mut request = request.map_err(kube::Error::BuildRequest)?;
+        request.headers_mut().insert(ACCEPT, PREFER_METADATA);
         let Object { metadata } = client.request(request).await?;
         Ok(Self {
             uid: metadata.uid,

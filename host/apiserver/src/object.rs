@@ -29,8 +29,12 @@ impl Live {
 }
 
 pub(crate) fn parse_stored(bytes: &[u8]) -> Result<Value> {
-    serde_json::from_slice(bytes)
-        .map_err(|error| Status::internal(format!("a stored object is damaged: {error}")))
+    serde_json::from_slice(bytes).map_err(damaged)
+}
+
+/// Returns the status for a stored object that cannot be parsed.
+pub(crate) fn damaged(error: serde_json::Error) -> Status {
+    Status::internal(format!("a stored object is damaged: {error}"))
 }
 
 /// Returns a string field of the metadata, or an empty string if it is absent.

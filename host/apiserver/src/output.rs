@@ -1,8 +1,11 @@
 //! Objects in the form that the client asked for.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use configurator_background::pause::pause_if_due;
 use jiff::Timestamp;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::conversion;
@@ -40,10 +43,7 @@ impl Output {
     pub(crate) fn object(&self, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
         match self.form {
             Form::Object => served(resource, stored),
-            Form::Metadata => {
-                let value = object::parse_stored(stored)?;
-                encode(&metadata_only(&value))
-            }
+            Form::Metadata => encode_metadata(stored),
             Form::Table => encode(&self.table(resource, std::slice::from_ref(stored), true)?),
         }
     }
@@ -66,7 +66,7 @@ impl Output {
             }
             let included = match self.include {
                 Include::Nothing => Some(Value::Null),
-                Include::Metadata => Some(metadata_only(&value)),
+                Include::Metadata => Some(object::parse_stored(&encode_metadata(bytes)?)?),
                 Include::Object => Some(value),
             };
             object::set_field(&mut row, "object", included);
@@ -199,11 +199,17 @@ fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
 
 const METADATA_MARKER: &[u8] = br#","metadata":{"#;
 
-fn metadata_only(value: &Value) -> Value {
-    json!({
-        "kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1",
-        "metadata": value.get("metadata").cloned().unwrap_or_else(|| json!({})),
-    })
+/// Encodes the metadata of a stored object, without parsing its fields.
+fn encode_metadata(stored: &[u8]) -> Result<Bytes> {
+    let fields: BTreeMap<String, &RawValue> =
+        serde_json::from_slice(stored).map_err(object::damaged)?;
+    let metadata = fields
+        .get("metadata")
+        .map_or("{}", |metadata| metadata.get());
+    Ok(format!(
+        r#"{{"apiVersion":"meta.k8s.io/v1","kind":"PartialObjectMetadata","metadata":{metadata}}}"#
+    )
+    .into())
 }
 
 pub(crate) fn encode(value: &Value) -> Result<Bytes> {
