@@ -12,7 +12,7 @@ use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field;
-use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::member::{Inventory, MemberKey};
 use configurator_core::graph::members::Members;
 use configurator_core::graph::plan::Pruning;
 use configurator_core::plan::Failure;
@@ -27,6 +27,7 @@ use serde_json::Value;
 use super::actions::MemberActions;
 use super::digests::Digests;
 use super::idle::CompletedInputs;
+use super::inventory::StoredInventory;
 use super::kinds::{KindName, ServedKind};
 use super::live::{CompiledSet, LiveSet};
 use super::outcome::AttemptEnd;
@@ -116,7 +117,17 @@ impl<'a> SetRun<'a> {
         let Some(owner) = self.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
         };
-        self.outcome(self.try_reconcile(owner, request, checked).await)
+        self.outcome(match self.try_reconcile(owner, request, checked).await {
+            // The owner has an inventory after all, because another client had removed its finalizer.
+            Err(fault) if self.is_new && fault.kind == FaultKind::ResourceConflict => {
+                let known = Self {
+                    is_new: false,
+                    ..self
+                };
+                Box::pin(known.try_reconcile(owner, request, None)).await
+            }
+            result => result,
+        })
     }
 
     pub(super) fn outcome(self, result: Result<SetOutcome, Fault>) -> SetOutcome {
@@ -173,6 +184,10 @@ impl<'a> SetRun<'a> {
         let TakenSet { live, idle, inbox } = self.sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
+            // The first write creates the inventory and fails if it exists, so no read is needed.
+            None if self.is_new && hold.is_none() && !request.set.entries.is_empty() => {
+                self.subscribed(self.sets.inventories.unsaved(&owner), Inventory::new())
+            }
             None => self.load(&owner).await?,
         };
         let mut history = self.advance_history(&mut set, &object, request).await?;
@@ -275,11 +290,16 @@ impl<'a> SetRun<'a> {
     }
 
     pub(super) async fn load(self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
-        let (stored, inventory) = self.sets.inventories.load(owner, self.is_new).await?;
+        let (stored, inventory) = self.sets.inventories.load(owner).await?;
+        Ok(self.subscribed(stored, inventory))
+    }
+
+    /// Returns the set with this inventory, subscribed to the events of its members.
+    fn subscribed(self, stored: StoredInventory, inventory: Inventory) -> Box<LiveSet> {
         let members = Members::new(inventory, HashMap::new());
         let set = Box::new(LiveSet::new(stored, members));
         self.sets.subscribe(&set);
-        Ok(set)
+        set
     }
 
     pub(super) fn owner_of(self, member: &Member) -> SetOwner {

@@ -94,7 +94,6 @@ impl Replay {
             .request_text(maps().patch(name, &patch, &finalizer)?)
             .await?;
         let key = format!("replay/{name}");
-        self.config.get(&key).await?;
         let mut inventory = self.inventory.clone();
         inventory["metadata"] = json!({"name": name});
         let status = inventory["status"].take();

@@ -134,8 +134,23 @@ impl InventoryStore {
         }
     }
 
-    /// Reads the inventory of an owner. A missing inventory is empty. For a new owner, skips the read if the config store has no record of
-    /// the inventory. If it exists anyway, the API rejects its creation.
+    /// Returns an inventory that is not stored yet. If the owner already has one, the first [`save`](Self::save) fails with a conflict.
+    pub(crate) fn unsaved(&self, owner: &SetOwner) -> StoredInventory {
+        let object_set = self.name_of(owner);
+        StoredInventory {
+            pages: vec![self.page(&object_set, owner, 0)],
+            object_set,
+            owner: owner.clone(),
+            termination_policy: String::new(),
+            version: 0,
+            pre_terminate: PreTerminate::default(),
+            has_history: false,
+            distribution: Pages::default(),
+            status: None,
+        }
+    }
+
+    /// Reads the inventory of an owner. A missing inventory is empty.
     ///
     /// # Errors
     /// Fails if a request to a server fails. Also fails if the inventory is not as a host left it, in which case nothing may be written or
@@ -143,41 +158,24 @@ impl InventoryStore {
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
-        is_new: bool,
     ) -> Result<(StoredInventory, Inventory), Fault> {
-        let object_set = self.name_of(owner);
+        let mut stored = self.unsaved(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
         let numbers: HashMap<String, u64> = numbers
             .into_iter()
             .filter_map(|(key, number)| Some((key, number.parse().ok()?)))
             .collect();
         let page = |index: usize| {
-            let mut page = self.page(&object_set, owner, index);
+            let mut page = self.page(&stored.object_set, owner, index);
             page.recorded = numbers.get(&page.sequence_key).copied().unwrap_or(0);
             page
         };
-        let mut stored = StoredInventory {
-            object_set: object_set.clone(),
-            owner: owner.clone(),
-            termination_policy: String::new(),
-            version: 0,
-            pre_terminate: PreTerminate::default(),
-            has_history: false,
-            pages: Vec::new(),
-            distribution: Pages::default(),
-            status: None,
-        };
         let mut inventory = Inventory::new();
         let mut head = page(0);
-        let found = match is_new && numbers.is_empty() {
-            true => None,
-            false => self.read_page(&mut head).await?,
-        };
-        let Some(found) = found else {
+        let Some(found) = self.read_page(&mut head).await? else {
             if !numbers.is_empty() {
                 return Err(head.damaged("is missing"));
             }
-            stored.pages.push(head);
             return Ok((stored, inventory));
         };
         let spec = found.spec;
@@ -191,7 +189,7 @@ impl InventoryStore {
         let pre_terminate = PreTerminate::open(key, &owner.uid, spec.pre_terminate, spec.sent);
         stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
         stored.status = found.status;
-        stored.pages.push(head);
+        stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
             stored.distribution.track(0, inventory.keys());
