@@ -7,10 +7,11 @@
 
 mod batching;
 mod coalescing;
+mod executor;
+mod in_flight;
 mod socket;
 
 use std::pin::Pin;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -26,7 +27,7 @@ use http_body_util::combinators::UnsyncBoxBody;
 use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client as HttpClient;
 use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use hyper_util::rt::TokioTimer;
 use kube::client::retry::RetryPolicy;
 use kube::client::{Body, ConfigExt as _};
 use kube::runtime::utils::Backoff;
@@ -40,6 +41,8 @@ use tracing::Instrument as _;
 
 use self::batching::{Connector, ReadMode};
 use self::coalescing::CoalescingStream;
+use self::executor::SingleTaskExecutor;
+use self::in_flight::{InFlight, RequestGuard};
 
 /// The interval between pings on an idle connection.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -235,7 +238,7 @@ struct Connections {
     /// so both are handled in batches.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
-    /// The connections that watch members of desired sets. Most events only confirm a write of the host, so they are read in batches.
+    /// The connections that watch members of desired sets. During a wave, most events only confirm an apply, so they are read in batches.
     member_watches: Arc<Pool>,
 }
 
@@ -249,17 +252,12 @@ struct Pool {
 #[derive(Clone)]
 struct CountedConnection {
     connection: Connection,
-    /// The number of open response streams.
-    open_streams: Arc<AtomicUsize>,
+    in_flight: Arc<InFlight>,
 }
 
 impl CountedConnection {
-    fn take(&self) -> (Connection, StreamGuard) {
-        self.open_streams.fetch_add(1, Ordering::Relaxed);
-        (
-            self.connection.clone(),
-            StreamGuard(self.open_streams.clone()),
-        )
+    fn take(&self) -> (Connection, RequestGuard) {
+        (self.connection.clone(), self.in_flight.start())
     }
 }
 
@@ -285,18 +283,18 @@ impl Connections {
             let connector = builder.wrap_connector(Connector { tcp, reads });
             Ok::<_, kube::Error>(TlsConnector::new(connector.map_response(wrap)))
         };
-        let applies = Arc::<AtomicUsize>::default();
+        let applies = Arc::<InFlight>::default();
         let immediate = connector(ReadMode::Immediate, CoalescingStream::disabled)?;
-        let batched = connector(ReadMode::Batched, CoalescingStream::disabled)?;
-        let waves = connector(
-            ReadMode::BatchedWhileBusy(applies.clone()),
-            CoalescingStream::new,
+        let batched = connector(
+            ReadMode::Events(applies.clone()),
+            CoalescingStream::disabled,
         )?;
+        let waves = connector(ReadMode::Responses(applies.clone()), CoalescingStream::new)?;
         Ok(Self {
             short: connection(immediate.clone()),
             member_applies: CountedConnection {
                 connection: connection(waves),
-                open_streams: applies,
+                in_flight: applies,
             },
             watches: Pool::new(immediate),
             member_watches: Pool::new(batched),
@@ -304,7 +302,7 @@ impl Connections {
     }
 
     /// Returns the connection for a watch or for the apply of a member. Returns `None` for other requests.
-    fn take_for(&self, uri: &http::Uri) -> Option<(Connection, StreamGuard)> {
+    fn take_for(&self, uri: &http::Uri) -> Option<(Connection, RequestGuard)> {
         let query = form_urlencoded::parse(uri.query()?.as_bytes());
         let value = |name: &str| {
             let mut pairs = query;
@@ -332,42 +330,32 @@ impl Pool {
     }
 
     /// Returns a connection that has capacity for another watch.
-    fn take(&self) -> (Connection, StreamGuard) {
+    fn take(&self) -> (Connection, RequestGuard) {
         let mut connections = self
             .connections
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         let free = connections
             .iter()
-            .find(|connection| connection.open_streams.load(Ordering::Relaxed) < MAX_WATCHES);
+            .find(|connection| connection.in_flight.count() < MAX_WATCHES);
         if let Some(free) = free {
             return free.take();
         }
         let new = CountedConnection {
             connection: connection(self.connector.clone()),
-            open_streams: Arc::default(),
+            in_flight: Arc::default(),
         };
         connections.push_mut(new).take()
     }
 }
 
 fn connection(connector: TlsConnector) -> Connection {
-    HttpClient::builder(TokioExecutor::new())
+    HttpClient::builder(SingleTaskExecutor::spawn())
         .timer(TokioTimer::new())
         .pool_timer(TokioTimer::new())
         .http2_keep_alive_interval(PING_INTERVAL)
         .http2_keep_alive_timeout(PING_TIMEOUT)
-        .http2_adaptive_window(true)
         .build(connector)
-}
-
-/// A guard that counts a response until it is dropped.
-struct StreamGuard(Arc<AtomicUsize>);
-
-impl Drop for StreamGuard {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
-    }
 }
 
 impl Service<Request<Body>> for Connections {
@@ -395,7 +383,7 @@ impl Service<Request<Body>> for Connections {
 /// A response body that is counted until it is dropped.
 struct CountedBody {
     body: hyper::body::Incoming,
-    _guard: Option<StreamGuard>,
+    _guard: Option<RequestGuard>,
 }
 
 impl HttpBody for CountedBody {

@@ -37,6 +37,7 @@ pub mod mutex;
 pub mod network;
 pub mod objects;
 pub mod observer;
+mod repoll;
 pub mod sinks;
 pub mod suspect_requests;
 pub mod tasks;

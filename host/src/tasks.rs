@@ -3,9 +3,12 @@
 use std::future::Future;
 
 use futures::future::{self, Either, Pending};
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+use crate::repoll::repoll;
 
 /// The purpose of a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,6 +48,10 @@ impl Tasks {
         tracing::trace!(?kind, "task");
         // Box the future. Otherwise each wrapping future would hold its own copy of a large future.
         let future = Box::pin(future);
+        let future = match Handle::current().runtime_flavor() {
+            RuntimeFlavor::CurrentThread => Either::Left(future),
+            _ => Either::Right(repoll(future)),
+        };
         self.tracker
             .spawn(async move { abort.run_until_cancelled(future).await })
     }

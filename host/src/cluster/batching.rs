@@ -3,52 +3,57 @@
 //! An API server sends each watch event and each response in packets of its own. Waking up for each packet costs more CPU than handling it.
 
 use std::io::{self, IoSlice};
+use std::mem::take;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::Uri;
 use hyper_util::client::legacy::connect::{Connected, Connection, HttpConnector};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::{Sleep, sleep};
+use tokio::time::timeout;
 use tower::{BoxError, Service};
 
+use super::in_flight::InFlight;
 use super::socket::{Deregister, Socket};
 
-/// The pause after a small batch. It delays the events that arrive meanwhile.
-const PAUSE: Duration = Duration::from_millis(20);
-/// The pause after a small batch of responses.
-const BUSY_PAUSE: Duration = Duration::from_millis(5);
-/// The number of requests in flight from which a connection is busy.
-const BUSY: usize = 5;
+/// The pause after a small batch of responses, for each apply in flight. A server needs longer for a larger wave.
+const RESPONSE_PAUSE: Duration = Duration::from_millis(1);
+/// The pause after a small batch of events, for each apply in flight. It is longer, because a wave rarely waits for events.
+const EVENT_PAUSE: Duration = Duration::from_millis(3);
+/// The number of applies in flight from which responses are batched.
+const MIN_WAVE: u32 = 5;
+/// The number of applies in flight from which the pauses stop growing.
+const MAX_WAVE: u32 = 20;
 /// No pause follows a batch of this many bytes, so batching does not limit throughput.
 const LARGE_BATCH: usize = 32 << 10;
 
-/// How a connection is read.
+/// The way to read a connection. Batching depends on the member applies in flight.
 #[derive(Debug, Clone)]
 pub(super) enum ReadMode {
-    /// As soon as data arrives.
+    /// Reads data as soon as it arrives.
     Immediate,
-    /// Reads the first data after an idle period immediately. Data that follows within [`PAUSE`] is read as one batch.
-    Batched,
-    /// Like `Batched`, with [`BUSY_PAUSE`], but only while this count of requests in flight is at least [`BUSY`].
-    BatchedWhileBusy(Arc<AtomicUsize>),
+    /// Reads watch events in batches while any apply is in flight.
+    Events(Arc<InFlight>),
+    /// Reads responses in batches while at least [`MIN_WAVE`] applies are in flight.
+    Responses(Arc<InFlight>),
 }
 
 impl ReadMode {
-    /// Returns the pause after a small batch, if any.
-    fn pause(&self) -> Option<Duration> {
-        match self {
-            Self::Immediate => None,
-            Self::Batched => Some(PAUSE),
-            Self::BatchedWhileBusy(requests) => {
-                (requests.load(Ordering::Relaxed) >= BUSY).then_some(BUSY_PAUSE)
-            }
-        }
+    /// Starts the pause before the next batch, if any. It ends early when no apply is left in flight.
+    fn start_pause(&self) -> Option<BoxFuture<'static, ()>> {
+        let (applies, threshold, pause) = match self {
+            Self::Immediate => return None,
+            Self::Events(applies) => (applies, 1, EVENT_PAUSE),
+            Self::Responses(applies) => (applies, MIN_WAVE, RESPONSE_PAUSE),
+        };
+        let count = u32::try_from(applies.count()).unwrap_or(MAX_WAVE);
+        let pause = pause * count.clamp(MIN_WAVE, MAX_WAVE);
+        (count >= threshold).then(|| timeout(pause, applies.clone().drained()).map(drop).boxed())
     }
 }
 
@@ -83,7 +88,9 @@ pub(super) struct Stream<S> {
     reads: ReadMode,
     /// The bytes read since the socket was last empty.
     batch: usize,
-    pause: Option<Pin<Box<Sleep>>>,
+    /// True if requests may have been sent since the last read.
+    has_written: bool,
+    pause: Option<BoxFuture<'static, ()>>,
 }
 
 impl<S> Stream<S> {
@@ -92,7 +99,18 @@ impl<S> Stream<S> {
             socket,
             reads,
             batch: 0,
+            has_written: false,
             pause: None,
+        }
+    }
+}
+
+impl<S: Deregister> Stream<S> {
+    fn start_pause(&mut self) -> io::Result<()> {
+        self.pause = self.reads.start_pause();
+        match self.pause {
+            Some(_) => self.socket.deregister(),
+            None => Ok(()),
         }
     }
 }
@@ -103,19 +121,22 @@ impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        // The first packets after a wave of requests only acknowledge it.
+        let awaits_responses =
+            take(&mut self.has_written) && matches!(self.reads, ReadMode::Responses(_));
+        if awaits_responses && self.batch == 0 && self.pause.is_none() {
+            self.start_pause()?;
+        }
         if let Some(pause) = &mut self.pause {
             ready!(pause.as_mut().poll(context));
             self.pause = None;
         }
         let capacity = buffer.remaining();
         ready!(Pin::new(&mut self.socket).poll_read(context, buffer))?;
-        if let Some(pause) = self.reads.pause() {
-            self.batch = self.batch.saturating_add(capacity - buffer.remaining());
-            let is_empty = buffer.remaining() > 0;
-            if is_empty && std::mem::take(&mut self.batch) < LARGE_BATCH {
-                self.socket.deregister()?;
-                self.pause = Some(Box::pin(sleep(pause)));
-            }
+        self.batch = self.batch.saturating_add(capacity - buffer.remaining());
+        let is_empty = buffer.remaining() > 0;
+        if is_empty && take(&mut self.batch) < LARGE_BATCH {
+            self.start_pause()?;
         }
         Poll::Ready(Ok(()))
     }
@@ -127,6 +148,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Stream<S> {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        self.has_written = true;
         Pin::new(&mut self.socket).poll_write(context, bytes)
     }
 
@@ -135,6 +157,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Stream<S> {
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        self.has_written = true;
         Pin::new(&mut self.socket).poll_write_vectored(context, slices)
     }
 
@@ -161,7 +184,7 @@ impl Connection for Stream<Socket> {
 mod tests {
     use expect_test::{Expect, expect};
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
-    use tokio::time::Instant;
+    use tokio::time::{Instant, sleep};
 
     use super::*;
 
@@ -188,28 +211,62 @@ mod tests {
         expected.assert_eq(&seen.join(", "));
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn only_small_packets_in_a_burst_are_delayed() {
-        let waits = &[1, 2, 2, 100];
-        let immediate = expect!["1 at 1ms, 1 at 3ms, 1 at 5ms, 1 at 105ms"];
-        check(ReadMode::Immediate, 1, waits, immediate).await;
-        let batched = expect!["1 at 1ms, 2 at 21ms, 1 at 105ms"];
-        check(ReadMode::Batched, 1, waits, batched).await;
-        let large = expect!["32768 at 1ms, 32768 at 3ms, 32768 at 5ms, 32768 at 105ms"];
-        check(ReadMode::Batched, LARGE_BATCH, waits, large).await;
+    /// Returns applies that never end.
+    fn applies(count: usize) -> Arc<InFlight> {
+        let applies = Arc::<InFlight>::default();
+        (0..count).for_each(|_| std::mem::forget(applies.start()));
+        applies
     }
 
     #[tokio::test(start_paused = true)]
-    async fn responses_are_delayed_only_on_a_busy_connection() {
-        let reads = |requests| ReadMode::BatchedWhileBusy(Arc::new(AtomicUsize::new(requests)));
-        let waits = &[1, 2, 2];
-        check(
-            reads(BUSY - 1),
-            1,
-            waits,
-            expect!["1 at 1ms, 1 at 3ms, 1 at 5ms"],
-        )
-        .await;
-        check(reads(BUSY), 1, waits, expect!["1 at 1ms, 2 at 6ms"]).await;
+    async fn only_small_events_during_applies_are_delayed() {
+        let waits = &[1, 2, 2, 100];
+        let events = |count| ReadMode::Events(applies(count));
+        for reads in [ReadMode::Immediate, events(0)] {
+            let immediate = expect!["1 at 1ms, 1 at 3ms, 1 at 5ms, 1 at 105ms"];
+            check(reads, 1, waits, immediate).await;
+        }
+        let shortest = expect!["1 at 1ms, 2 at 16ms, 1 at 105ms"];
+        check(events(1), 1, waits, shortest).await;
+        let longest = expect!["1 at 1ms, 2 at 61ms, 1 at 121ms"];
+        check(events(1_000), 1, waits, longest).await;
+        let large = expect!["32768 at 1ms, 32768 at 3ms, 32768 at 5ms, 32768 at 105ms"];
+        check(events(1), LARGE_BATCH, waits, large).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pause_ends_with_the_last_apply() {
+        let applies = applies(0);
+        let apply = applies.start();
+        tokio::spawn(sleep(Duration::from_millis(6)).map(|()| drop(apply)));
+        let expected = expect!["1 at 1ms, 2 at 6ms, 1 at 7ms"];
+        check(ReadMode::Events(applies), 1, &[1, 2, 2, 2], expected).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_wave_starts_a_pause_that_further_writes_do_not_extend() {
+        let (mut server, socket) = duplex(64);
+        let mut stream = Stream::new(socket, ReadMode::Responses(applies(10)));
+        let start = Instant::now();
+        server.write_u8(1).await.unwrap();
+        for _ in 0..2 {
+            stream.write_u8(1).await.unwrap();
+            timeout(Duration::from_millis(4), stream.read_u8())
+                .await
+                .unwrap_err();
+        }
+        stream.read_u8().await.unwrap();
+        assert_eq!(start.elapsed(), Duration::from_millis(10));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_delay_of_responses_grows_with_the_wave_up_to_a_limit() {
+        for (count, expected) in [
+            (4, expect!["1 at 1ms, 1 at 3ms, 1 at 5ms"]),
+            (5, expect!["1 at 1ms, 2 at 6ms"]),
+            (1_000, expect!["1 at 1ms, 2 at 21ms"]),
+        ] {
+            check(ReadMode::Responses(applies(count)), 1, &[1, 2, 2], expected).await;
+        }
     }
 }

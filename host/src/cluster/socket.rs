@@ -2,7 +2,7 @@
 //!
 //! The kernel wakes a thread of the runtime for each packet on a registered socket, even if no task waits for the packet.
 
-use std::io::{self, ErrorKind, IoSlice, Read as _};
+use std::io::{self, ErrorKind, IoSlice, Read as _, Write as _};
 use std::mem::replace;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -12,7 +12,7 @@ use tokio::net::TcpStream;
 
 /// A source of data that can stop waking the runtime.
 pub(super) trait Deregister {
-    /// Ignores arriving data until the next write, or until a read finds no data.
+    /// Ignores arriving data until a read or a write has to wait.
     fn deregister(&mut self) -> io::Result<()>;
 }
 
@@ -72,11 +72,11 @@ impl AsyncRead for Socket {
 
 impl AsyncWrite for Socket {
     fn poll_write(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.registered()?.poll_write(context, bytes)
+        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
     }
 
     fn poll_write_vectored(
@@ -84,6 +84,12 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        if let Self::Deregistered(socket) = &mut *self {
+            match socket.write_vectored(slices) {
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {}
+                written => return Poll::Ready(written),
+            }
+        }
         self.registered()?.poll_write_vectored(context, slices)
     }
 
@@ -137,6 +143,7 @@ mod tests {
     #[tokio::test]
     async fn a_socket_with_a_blocked_write_stays_registered() {
         let (mut socket, _peer) = connected().await;
+        socket.deregister().unwrap();
         let bytes = vec![0; 1 << 20];
         while socket.write(&bytes).now_or_never().is_some() {}
         socket.deregister().unwrap();

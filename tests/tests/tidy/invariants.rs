@@ -60,12 +60,14 @@ fn the_core_has_no_io_clock_or_global_state() {
 
 #[test]
 fn the_host_spawns_its_tasks_in_one_place() {
-    // A task of `cluster.rs` ends with its request. A watch of a load test outlives its host on purpose.
+    // A task of `cluster.rs` ends with its request, and that of an executor with its client.
+    // A watch of a load test outlives its host on purpose.
     check(
         "host/src",
         r"tokio::spawn\(|\.spawn\(async|JoinSet",
         expect![[r#"
             host/src/cluster.rs
+            host/src/cluster/executor.rs
             host/src/tasks.rs
             host/src/testplane/support/ready_watch.rs"#]],
     );
