@@ -28,7 +28,7 @@ use crate::row;
 const FEW_MEMBERS: usize = 20;
 /// The number of sets that a busy host creates concurrently.
 const BUSY_OWNERS: usize = 16;
-const ROUNDS: usize = 15;
+const ROUNDS: usize = 25;
 /// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
 const OWNERS: usize = 1_000;
 /// The time within which a host writes the status of a Configurator after a run.
