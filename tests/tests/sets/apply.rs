@@ -254,17 +254,31 @@ on_both!(
     a_prune_without_permission_refuses_the_entire_set,
     async |scene: Scene| {
         let secret = json!({"name": "s", "object": {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}}});
-        scene.apply_until_ready(json!([entry("a", "1"), secret])).await?;
-        scene.configure(|object| object["spec"]["capabilities"]["kubernetes"][0]["resources"] = json!(["configmaps"])).await?;
+        scene
+            .apply_until_ready(json!([entry("a", "1"), secret]))
+            .await?;
+        scene
+            .configure(|object| {
+                object["spec"]["capabilities"]["kubernetes"][0]["resources"] = json!(["configmaps"])
+            })
+            .await?;
         scene.owner("web", json!([entry("a", "2")])).await?;
-        scene.world.until("the prune is refused", || async {
-            Ok(scene.failure("web").await?.contains("cannot prune Secret"))
-        }).await?;
+        scene
+            .world
+            .until("the prune is refused", || async {
+                Ok(scene.failure("web").await?.contains("cannot prune Secret"))
+            })
+            .await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains(r#"resources: ["secrets"], verbs: [apply, delete, get, watch]"#), "{failure}");
+        assert!(
+            failure.contains(r#"resources: ["secrets"], verbs: [apply, delete, get, watch]"#),
+            "{failure}"
+        );
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
         scene.configure(|_| ()).await?;
-        scene.until_status("web", "the Secret is pruned", |status| status.objects == 1).await?;
+        scene
+            .until_status("web", "the Secret is pruned", |status| status.objects == 1)
+            .await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.world.stop().await
     }

@@ -278,3 +278,20 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    /// The next host takes the owner for a new one, until it fails to create the inventory.
+    an_owner_that_lost_its_finalizer_keeps_its_inventory,
+    async |scene: Scene| {
+        scene.configure(|object| object["spec"]["retry"] = json!({"maxAttempts": 1})).await?;
+        scene.apply_until_ready(json!([entry("a", "1"), entry("b", "1")])).await?;
+        let before = scene.config_map("a").await?;
+        scene.patch_externally("v1", "ConfigMap", "web", json!({"metadata": {"finalizers": null}})).await?;
+        let scene = scene.restart().await?;
+        scene.world.until("the set is loaded", || async { Ok(scene.world.metric_sum("configurator_sets{", "Ready") == 1) }).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.until_gone("b").await?;
+        assert_eq!(scene.config_map("a").await?, before);
+        scene.world.stop().await
+    }
+);
