@@ -29,7 +29,7 @@ const EVENT_PAUSE: Duration = Duration::from_millis(3);
 const MIN_WAVE: u32 = 5;
 /// The number of applies in flight from which the pauses stop growing.
 const MAX_WAVE: u32 = 20;
-/// No pause follows a batch of this many bytes, so batching does not limit throughput.
+/// A batch of this many bytes starts no pause. New requests still start one.
 const LARGE_BATCH: usize = 32 << 10;
 
 /// The way to read a connection. Batching depends on the member applies in flight.
