@@ -23,6 +23,7 @@ pub mod backoff;
 pub mod canary;
 pub mod capability;
 pub mod ceiling;
+pub mod companion;
 pub mod configurator;
 pub mod content;
 pub mod desired;

@@ -35,17 +35,6 @@ const MAX_QUEUED_TASKS: usize = 1024;
 /// The delay before the host retries checking whether an object exists.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
-/// The namespace that holds the Commands and Events of cluster-scoped objects.
-pub(crate) const CLUSTER_NAMESPACE: &str = "default";
-
-/// Returns the namespace that holds the Commands and the ConfigMap of an object in `namespace`.
-pub fn companion_namespace(namespace: &str) -> &str {
-    match namespace {
-        "" => CLUSTER_NAMESPACE,
-        namespace => namespace,
-    }
-}
-
 /// A watch event for Commands, with the watched namespace (empty for all namespaces).
 pub(crate) type CommandEvent = (String, watcher::Result<Event<Command>>);
 

@@ -47,6 +47,5 @@ pub mod supervisor;
 mod sweep;
 pub mod worker;
 
-pub use self::commands::companion_namespace;
 pub(crate) use self::machine_run::missing_handler;
 pub use self::state_store::{config_map_name, read_unverified};

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand, ValueEnum};
+use configurator_core::companion::companion_namespace;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::{NodeState, State, Turn};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::controller::companion_namespace;
 use configurator_host::objects;
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
 use configurator_host::resource::kind_of;

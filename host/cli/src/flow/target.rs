@@ -3,10 +3,11 @@
 use std::fmt::Debug;
 
 use anyhow::{Context as _, bail, ensure};
+use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::{Configurator, MachineMode, StateLocation};
 use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
-use configurator_host::controller::{companion_namespace, config_map_name, read_unverified};
+use configurator_host::controller::{config_map_name, read_unverified};
 use configurator_host::declaration::{self, FlowSet};
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::flow::{ClusterFlow, Flow};

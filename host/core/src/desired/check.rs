@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::marks::reserved_in;
 use super::{ConfigContent, Content, DesiredEntry, DesiredSet, SecretContent, Termination};
+use crate::companion::companion_namespace;
 use crate::fault::{Fault, FaultKind};
 use crate::field;
 use crate::graph::Graph;
@@ -70,15 +71,6 @@ const FORBIDDEN_OWNER_KINDS: [&str; 3] = ["Pod", "Node", "Namespace"];
 
 /// The group and kind of inventories.
 const INVENTORY_KIND: (&str, &str) = ("configurator.dev", "ObjectSet");
-
-/// Returns the namespace of an owner's inventory. A cluster-scoped owner has its inventory in `default`, like its Events and Commands.
-#[must_use]
-pub fn inventory_namespace(owner_namespace: &str) -> &str {
-    match owner_namespace {
-        "" => "default",
-        namespace => namespace,
-    }
-}
 
 impl DesiredSet {
     /// Validates the set and orders its entries. The time is linear in entries and dependencies, up to a logarithmic factor. This does not
@@ -373,7 +365,7 @@ impl Owner<'_> {
                     "the set contains the CustomResourceDefinition of its owner's kind",
                 ))
             }
-            Some(Provides::Namespace(name)) if name == inventory_namespace(self.namespace) => {
+            Some(Provides::Namespace(name)) if name == companion_namespace(self.namespace) => {
                 Err(invalid("the set contains the Namespace of its ObjectSet"))
             }
             Some(Provides::Kind { group, kind }) if (&**group, &**kind) == INVENTORY_KIND => Err(

@@ -1,5 +1,6 @@
 //! Reads and writes a state at its declared location: the status, a ConfigMap or the config store.
 
+use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::StateLocation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
@@ -8,7 +9,6 @@ use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
 use serde_json::{Map, Value, json};
 
 use super::{SaveOutcome, StateHandle, StateStore};
-use crate::controller::commands::companion_namespace;
 use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 

@@ -1,5 +1,6 @@
 //! Delivers Commands to the machines of their objects, or holds them until their objects are selected.
 
+use configurator_core::companion::CLUSTER_NAMESPACE;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::StreamExt;
@@ -7,9 +8,7 @@ use kube::ResourceExt as _;
 use kube::runtime::watcher::Event;
 
 use super::{CommandStream, Worker, WorkerParts};
-use crate::controller::commands::{
-    self, CLUSTER_NAMESPACE, CommandEvent, CommandRef, CommandTask, PendingCommand,
-};
+use crate::controller::commands::{self, CommandEvent, CommandRef, CommandTask, PendingCommand};
 use crate::controller::inbox::Wake;
 use crate::controller::pending::{EnqueueOutcome, Expired};
 use crate::objects;

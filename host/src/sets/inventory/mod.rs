@@ -14,8 +14,8 @@ mod pages;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::Configurator;
-use configurator_core::desired::check::inventory_namespace;
 use configurator_core::desired::marks::{CONFIGURATOR, SetId};
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
@@ -127,7 +127,7 @@ impl InventoryStore {
         let prefix = prefix.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
         let prefix = prefix.to_ascii_lowercase();
         ObjectRef {
-            namespace: inventory_namespace(&owner.namespace).to_owned(),
+            namespace: companion_namespace(&owner.namespace).to_owned(),
             name: format!("{}-{digest}", prefix.trim_matches('-'))
                 .trim_matches('-')
                 .to_owned(),
