@@ -7,7 +7,7 @@ use clap::Subcommand;
 
 use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
 
-const GRAPH_PARTS: [&str; 3] = ["plan", "embedded", "real"];
+const GRAPH_PARTS: [&str; 4] = ["plan", "embedded", "real", "memory"];
 
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
@@ -115,7 +115,7 @@ impl Bench {
                     .collect()
             }
             Benchmark::Graph { parts } => {
-                if parts.iter().any(|part| part == "real") {
+                if parts.iter().any(|part| part == "real" || part == "memory") {
                     controlplane::build()?;
                     controlplane::clients()?;
                 }

@@ -171,7 +171,10 @@ fn main() -> Result<()> {
         runtime.block_on(sets::embedded(&mut figures))?;
     }
     if is_named("graph-real") {
-        runtime.block_on(sets::real::measure(&mut figures))?;
+        runtime.block_on(sets::real::cpu(&mut figures))?;
+    }
+    if is_named("graph-memory") {
+        runtime.block_on(sets::real::memory(&mut figures))?;
     }
     if is_named("cluster") {
         runtime.block_on(cluster::measure(&mut figures))?;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::Running;
@@ -31,17 +31,26 @@ const BUSY_OWNERS: usize = 16;
 const ROUNDS: usize = 25;
 /// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
 const OWNERS: usize = 1_000;
+/// The sets that [`Host::start`] creates.
+const WARMUP_SETS: usize = 1;
+/// The size of a uid, which the host keeps for each member.
+const MIN_MEMBER_BYTES: f64 = 16.0;
 /// The time within which a host writes the status of a Configurator after a run.
 const STATUS_DELAY: Duration = Duration::from_secs(1);
 
-/// Measures on a real control plane, compared with a bare loop.
-pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
+/// Starts a control plane and a host on it.
+async fn start() -> Result<(ControlPlane, Host)> {
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let servers = plane.info().servers().await?;
     let runs = Runs::default();
     let observer = runs.clone();
     let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
-    let host = Host::start(world, runs).await?;
+    Ok((plane, Host::start(world, runs).await?))
+}
+
+/// Measures the CPU time per member, compared with a bare loop.
+pub async fn cpu(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    let (plane, host) = start().await?;
     let config = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
     let config = kube::Config::from_custom_kubeconfig(config, &Default::default()).await?;
     let comparison = CpuComparison::new(&host, config.try_into()?).await;
@@ -59,7 +68,26 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         "graph cpu ratio to controller-runtime".into(),
         host_us / operator,
     ));
-    let bytes = idle_bytes(&host).await?;
+    host.world.kill().await
+}
+
+/// Measures the heap per idle member. The host is new, because memory freed from earlier work would distort the figure.
+pub async fn memory(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    let (_plane, host) = start().await?;
+    host.configure("nothing", "nothing", json!({})).await?;
+    host.configure("idle", "idle", copies()).await?;
+    until_idle(&host, WARMUP_SETS).await?;
+    let without_set = bytes_per_owner(&host, "nothing", WARMUP_SETS).await?;
+    let with_set = bytes_per_owner(&host, "idle", WARMUP_SETS + OWNERS).await?;
+    row(
+        &format!("each of {OWNERS} owners, without and with a set"),
+        &format!("{without_set:.0} and {with_set:.0} bytes of heap"),
+    );
+    let bytes = (with_set - without_set) / FEW_MEMBERS as f64;
+    ensure!(
+        without_set > 0.0 && bytes >= MIN_MEMBER_BYTES,
+        "the heap figures are impossible; other work of this process has distorted them"
+    );
     row(
         &format!("each of {} idle members", OWNERS * FEW_MEMBERS),
         &format!("{bytes:.0} bytes of heap"),
@@ -219,44 +247,40 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
     Ok(cpu.as_secs_f64() * 1e6 / (ROUNDS * MEMBERS) as f64)
 }
 
-/// Returns the heap bytes per idle member, excluding the owner.
-async fn idle_bytes(host: &Host) -> Result<f64> {
-    const NOTHING: &str = "nothing";
-    const IDLE: &str = "idle";
-    host.configure(NOTHING, NOTHING, json!({})).await?;
-    host.configure(IDLE, IDLE, copies()).await?;
-    let mut heap_bytes = Vec::new();
-    for app in [NOTHING, IDLE] {
-        count_allocations();
-        let maps = host.maps();
-        futures::stream::iter(0..OWNERS)
-            .map(|number| {
-                let owner = owner_of(&format!("{app}-{number}"), app, FEW_MEMBERS);
-                let maps = maps.clone();
-                async move { create(&maps, &owner).await }
-            })
-            .buffer_unordered(CONCURRENCY)
-            .try_collect::<()>()
-            .await?;
-        let belongs_to_app = |name: &&String| name.starts_with(&format!("{app}-"));
-        host.runs
-            .until("all owners", |ended| {
-                ended.keys().filter(belongs_to_app).count() == OWNERS
-            })
-            .await?;
-        if app == IDLE {
-            let waiting = async {
-                while host.world.metric_sum("configurator_idle_sets", "") < OWNERS as u64 {
-                    tokio::time::sleep(SETTLE_TIME).await;
-                }
-            };
-            tokio::time::timeout(TIMEOUT, waiting).await?;
+/// Creates [`OWNERS`] owners, and returns the growth of the heap per owner once the host has this many idle sets.
+async fn bytes_per_owner(host: &Host, app: &str, idle_sets: usize) -> Result<f64> {
+    let (maps, prefix) = (host.maps(), format!("{app}-"));
+    count_allocations();
+    futures::stream::iter(0..OWNERS)
+        .map(|number| owner_of(&format!("{prefix}{number}"), app, FEW_MEMBERS))
+        .map(async |owner| create(&maps, &owner).await)
+        .buffer_unordered(CONCURRENCY)
+        .try_collect::<()>()
+        .await?;
+    host.runs
+        .until("all owners", |ended| {
+            ended
+                .keys()
+                .filter(|name| name.starts_with(&prefix))
+                .count()
+                == OWNERS
+        })
+        .await?;
+    until_idle(host, idle_sets).await?;
+    stop_counting();
+    Ok(allocated() as f64 / OWNERS as f64)
+}
+
+/// Waits until the host has this many idle sets, and its watches have caught up.
+async fn until_idle(host: &Host, sets: usize) -> Result<()> {
+    let waiting = async {
+        while host.world.metric_sum("configurator_idle_sets", "") < sets as u64 {
+            tokio::time::sleep(SETTLE_TIME).await;
         }
-        tokio::time::sleep(SETTLE_TIME * 10).await;
-        heap_bytes.push(allocated() as f64);
-        stop_counting();
-    }
-    Ok((heap_bytes[1] - heap_bytes[0]) / (OWNERS * FEW_MEMBERS) as f64)
+    };
+    tokio::time::timeout(TIMEOUT, waiting).await?;
+    tokio::time::sleep(SETTLE_TIME * 10).await;
+    Ok(())
 }
 
 /// Returns an owner for the controller-runtime program, which reads the members from it.
