@@ -211,7 +211,7 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
-// The staging modules of Kubernetes have versions of their own outside its repository.
+// The staging modules of Kubernetes are published separately, with their own version numbers.
 replace (
 	k8s.io/api => k8s.io/api v0.36.3
 	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.36.3

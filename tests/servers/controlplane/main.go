@@ -1,11 +1,11 @@
-// The servers that tests run against: a real control plane, a real etcd and a real Vault, started together.
+// Command controlplane runs the servers for tests: a Kubernetes control plane, etcd and Vault.
 //
 // Usage:
 //
-//	controlplane up [FLAGS]                          starts them all, and stops them when its standard input ends
-//	controlplane SERVER [FLAGS OF THAT SERVER]       is one of them: etcd, kube-apiserver, kube-controller-manager, kwok
+//	controlplane up [FLAGS]                          starts all servers, and stops them when standard input closes
+//	controlplane SERVER [FLAGS OF THAT SERVER]       runs etcd, kube-apiserver, kube-controller-manager or kwok
 //
-// The servers are those of their own projects, linked into one program because that is built once and cached.
+// The upstream servers are linked into one program, so that their shared packages are built only once.
 package main
 
 import (
@@ -21,7 +21,7 @@ func main() {
 	name := os.Args[1]
 	os.Args = append([]string{name}, os.Args[2:]...)
 	if name != "up" {
-		os.Exit(server(name))
+		os.Exit(runServer(name))
 	}
 	if err := up(); err != nil {
 		fmt.Fprintln(os.Stderr, "controlplane:", err)

@@ -50,7 +50,7 @@ func newAuthority(dir string) (*authority, error) {
 
 func (a *authority) path(name string) string { return filepath.Join(a.dir, name) }
 
-// issue writes NAME.crt and NAME.key, for a server on loopback as well as for a client with this user name and group.
+// issue writes NAME.crt and NAME.key. They are valid for a server on loopback, and for a client with this user name and group.
 func (a *authority) issue(name, user, group string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -22,17 +22,16 @@ import (
 	pods "sigs.k8s.io/kwok/kustomize/stage/pod/fast"
 )
 
-// options say which servers there are.
+// options select the servers to start.
 type options struct {
-	stores       int
-	vault        string
-	standby      bool
-	kwok         bool
-	audit        string
-	watchHistory string
+	stores  int
+	vault   string
+	standby bool
+	kwok    bool
+	audit   string
 }
 
-// plane is the servers of one test, in one folder.
+// plane holds the servers of one test. They share one folder.
 type plane struct {
 	options    options
 	dir        string
@@ -41,11 +40,11 @@ type plane struct {
 	etcdClient *http.Client
 	processes  map[string]*process
 	order      []string
-	about      about
+	info       connectionInfo
 }
 
-// about is what a client has to know; it is printed as one line of JSON.
-type about struct {
+// connectionInfo holds the connection details for clients. The program prints it as one line of JSON.
+type connectionInfo struct {
 	Dir        string     `json:"dir"`
 	CA         string     `json:"ca"`
 	Kubernetes kubernetes `json:"kubernetes"`
@@ -76,10 +75,10 @@ type vault struct {
 }
 
 const (
-	// adminToken is that of a user who may do everything.
+	// adminToken authenticates a user with all permissions.
 	adminToken = "admin-token"
-	// patience is how long a server may take until it is ready, on a machine that compiles at the same time.
-	patience = 3 * time.Minute
+	// startupTimeout limits the startup of a server. It allows for a machine that is also compiling.
+	startupTimeout = 3 * time.Minute
 )
 
 func newPlane(dir string, o options) (*plane, error) {
@@ -88,13 +87,13 @@ func newPlane(dir string, o options) (*plane, error) {
 		return nil, err
 	}
 	p := &plane{options: o, dir: dir, authority: a, processes: map[string]*process{}}
-	for _, who := range [][3]string{
+	for _, identity := range [][3]string{
 		{"server", "server", ""},
 		{"admin", "admin", "system:masters"},
 		{"controller-manager", "system:kube-controller-manager", ""},
 		{"root", "root", ""},
 	} {
-		if err := a.issue(who[0], who[1], who[2]); err != nil {
+		if err := a.issue(identity[0], identity[1], identity[2]); err != nil {
 			return nil, err
 		}
 	}
@@ -109,14 +108,14 @@ func newPlane(dir string, o options) (*plane, error) {
 	roots.AddCert(a.certificate)
 	p.client = &http.Client{
 		Timeout: 10 * time.Second,
-		// Only etcd knows users by their certificates alone; the API would take one before a token.
+		// This client has no certificate, because the API would use it instead of the token.
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}},
 	}
 	p.etcdClient = &http.Client{
 		Timeout:   10 * time.Second,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{pair}}},
 	}
-	p.about = about{Dir: dir, CA: a.path("ca.crt")}
+	p.info = connectionInfo{Dir: dir, CA: a.path("ca.crt")}
 	return p, nil
 }
 
@@ -127,7 +126,7 @@ func (p *plane) add(name string, argv ...string) *process {
 	return process
 }
 
-// start starts every server, those that depend on others after them.
+// start starts all servers in dependency order.
 func (p *plane) start() error {
 	self, err := os.Executable()
 	if err != nil {
@@ -141,14 +140,14 @@ func (p *plane) start() error {
 	if err != nil {
 		return err
 	}
-	p.about.Store = store{Endpoints: stores, Cert: p.authority.path("root.crt"), Key: p.authority.path("root.key")}
+	p.info.Store = store{Endpoints: stores, Cert: p.authority.path("root.crt"), Key: p.authority.path("root.key")}
 	if p.options.vault != "" {
 		if err := p.startVault(); err != nil {
 			return err
 		}
 	}
 	for _, endpoint := range append(etcd, stores...) {
-		if err := p.processes[nameOf(p, endpoint)].await(patience, p.answers(p.etcdClient, endpoint+"/health", "")); err != nil {
+		if err := p.processes[nameOf(p, endpoint)].await(startupTimeout, p.probe(p.etcdClient, endpoint+"/health", "")); err != nil {
 			return err
 		}
 	}
@@ -156,12 +155,12 @@ func (p *plane) start() error {
 		return err
 	}
 	if p.options.vault != "" {
-		return p.openVault()
+		return p.initVault()
 	}
 	return nil
 }
 
-// nameOf is the name of the etcd member with this endpoint.
+// nameOf returns the name of the etcd member with this endpoint.
 func nameOf(p *plane, endpoint string) string {
 	for name, process := range p.processes {
 		for _, argument := range process.argv {
@@ -182,8 +181,8 @@ func (p *plane) etcd(self, cluster string, members int) ([]string, error) {
 			name = fmt.Sprintf("%s-%d", cluster, i)
 		}
 		names = append(names, name)
-		clients = append(clients, "https://"+address())
-		peers = append(peers, "http://"+address())
+		clients = append(clients, "https://"+freeAddress())
+		peers = append(peers, "http://"+freeAddress())
 		initial = append(initial, name+"="+peers[i])
 	}
 	for i, name := range names {
@@ -201,7 +200,7 @@ func (p *plane) etcd(self, cluster string, members int) ([]string, error) {
 	return clients, nil
 }
 
-// auditPolicy keeps what changes something as it was sent, and of the rest that it was asked.
+// auditPolicy logs the body of each write, and only the metadata of other requests.
 const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
@@ -219,18 +218,18 @@ rules:
 
 func (p *plane) startKubernetes(self, etcd string) error {
 	a := p.authority
-	address := address()
+	address := freeAddress()
 	url := "https://" + address
 	_, port, _ := net.SplitHostPort(address)
 	tokens := adminToken + `,admin,admin,"system:masters"` + "\nkwok-token,kwok,kwok,\"system:masters\"\n"
-	p.about.Kubernetes = kubernetes{
+	p.info.Kubernetes = kubernetes{
 		URL: url, Kubeconfig: a.path("kubeconfig"), Token: adminToken, Etcd: etcd, Audit: a.path("audit.log"),
 	}
 	for name, text := range map[string]string{
 		"tokens.csv":        tokens,
 		"audit-policy.yaml": auditPolicy,
 		"kubeconfig":        a.kubeconfig(url, "token: "+adminToken),
-		// What becomes of nodes and pods, in kwok's own quickest way.
+		// KWOK's fastest stages for Nodes and Pods.
 		"kwok.yaml": strings.Join([]string{
 			nodes.DefaultNodeInit, heartbeat.DefaultNodeHeartbeatWithLease,
 			pods.DefaultPodReady, pods.DefaultPodComplete, pods.DefaultPodDelete,
@@ -246,7 +245,7 @@ func (p *plane) startKubernetes(self, etcd string) error {
 	arguments := []string{self, "kube-apiserver",
 		"--etcd-servers=" + etcd, "--etcd-cafile=" + a.path("ca.crt"),
 		"--etcd-certfile=" + a.path("root.crt"), "--etcd-keyfile=" + a.path("root.key"),
-		// Compaction is a test's to ask for; by itself it would come every five minutes.
+		// Tests request compaction themselves. By default, the server compacts every five minutes.
 		"--etcd-compaction-interval=0",
 		"--secure-port=" + port, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
 		"--tls-cert-file=" + a.path("server.crt"), "--tls-private-key-file=" + a.path("server.key"),
@@ -254,28 +253,25 @@ func (p *plane) startKubernetes(self, etcd string) error {
 		"--service-account-key-file=" + a.path("sa.key"), "--service-account-signing-key-file=" + a.path("sa.key"),
 		"--service-account-issuer=https://kubernetes.default.svc", "--authorization-mode=RBAC",
 		"--service-cluster-ip-range=10.0.0.0/24", "--disable-admission-plugins=ServiceAccount",
-		// The service `kubernetes` may not lead to loopback.
+		// The Service `kubernetes` cannot have a loopback endpoint.
 		"--endpoint-reconciler-type=none",
 	}
 	if p.options.audit != "none" {
 		arguments = append(arguments, "--audit-policy-file="+a.path("audit-policy.yaml"),
-			"--audit-log-path="+p.about.Kubernetes.Audit, "--audit-log-mode=blocking")
-	}
-	if p.options.watchHistory != "" {
-		arguments = append(arguments, "--default-watch-cache-size="+p.options.watchHistory)
+			"--audit-log-path="+p.info.Kubernetes.Audit, "--audit-log-mode=blocking")
 	}
 	apiserver := p.add("kube-apiserver", arguments...)
 	if err := apiserver.start(); err != nil {
 		return err
 	}
-	if err := apiserver.await(patience, p.answers(p.client, url+"/readyz", adminToken)); err != nil {
+	if err := apiserver.await(startupTimeout, p.probe(p.client, url+"/readyz", adminToken)); err != nil {
 		return err
 	}
 	manager := p.add("kube-controller-manager", self, "kube-controller-manager",
 		"--kubeconfig="+a.path("controller-manager.kubeconfig"), "--leader-elect=false",
 		"--service-account-private-key-file="+a.path("sa.key"), "--root-ca-file="+a.path("ca.crt"),
 		"--use-service-account-credentials=true", "--secure-port=0",
-		// Garbage and namespaces go at once in tests: the default allows 20 requests a second.
+		// The default of 20 requests per second would slow down garbage collection and namespace deletion.
 		"--kube-api-qps=500", "--kube-api-burst=1000")
 	if err := manager.start(); err != nil {
 		return err
@@ -289,8 +285,8 @@ func (p *plane) startKubernetes(self, etcd string) error {
 			return err
 		}
 	}
-	// The namespace's own account shows that the controllers are at work.
-	return manager.await(patience, p.answers(p.client, url+"/api/v1/namespaces/default/serviceaccounts/default", adminToken))
+	// The default ServiceAccount appears once the controllers are running.
+	return manager.await(startupTimeout, p.probe(p.client, url+"/api/v1/namespaces/default/serviceaccounts/default", adminToken))
 }
 
 func (a *authority) kubeconfig(url string, user ...string) string {
@@ -307,30 +303,29 @@ users:
 }
 
 func (p *plane) startVault() error {
-	listen, second := address(), ""
+	listen, second := freeAddress(), ""
 	arguments := []string{p.options.vault, "-listen", listen, "-data", filepath.Join(p.dir, "vault"),
 		"-cert", p.authority.path("server.crt"), "-key", p.authority.path("server.key")}
-	p.about.Vault = &vault{URL: "https://" + listen, Audit: p.authority.path("vault-audit.log")}
+	p.info.Vault = &vault{URL: "https://" + listen, Audit: p.authority.path("vault-audit.log")}
 	if p.options.standby {
-		second = address()
+		second = freeAddress()
 		arguments = append(arguments, "-standby", second)
-		p.about.Vault.Standby = "https://" + second
+		p.info.Vault.Standby = "https://" + second
 	}
 	return p.add("vault", arguments...).start()
 }
 
-// openVault initialises and unseals it, mounts secrets of version 2 at secret/ and of version 1 at old/, the two logins,
-// and its audit log.
-func (p *plane) openVault() error {
-	v := p.about.Vault
+// initVault initializes and unseals Vault. It enables KV version 2 at secret/, version 1 at old/, two auth methods and the audit log.
+func (p *plane) initVault() error {
+	v := p.info.Vault
 	ready := func() error {
-		_, err := p.ask("GET", v.URL+"/v1/sys/seal-status", nil)
+		_, err := p.callVault("GET", v.URL+"/v1/sys/seal-status", nil)
 		return err
 	}
-	if err := p.processes["vault"].await(patience, ready); err != nil {
+	if err := p.processes["vault"].await(startupTimeout, ready); err != nil {
 		return err
 	}
-	answer, err := p.ask("PUT", v.URL+"/v1/sys/init", map[string]any{"secret_shares": 1, "secret_threshold": 1})
+	content, err := p.callVault("PUT", v.URL+"/v1/sys/init", map[string]any{"secret_shares": 1, "secret_threshold": 1})
 	if err != nil {
 		return err
 	}
@@ -338,19 +333,19 @@ func (p *plane) openVault() error {
 		Keys []string `json:"keys"`
 		Root string   `json:"root_token"`
 	}
-	if err := json.Unmarshal(answer, &keys); err != nil || len(keys.Keys) != 1 {
-		return fmt.Errorf("vault answers %s to init", answer)
+	if err := json.Unmarshal(content, &keys); err != nil || len(keys.Keys) != 1 {
+		return fmt.Errorf("unexpected response of Vault to init: %s", content)
 	}
 	v.Unseal, v.Token = keys.Keys[0], keys.Root
-	// The first node is to be the active one, so the second is opened after it has become that.
+	// Unseal the standby only after the first node has become active.
 	if err := p.unsealNode(v.URL); err != nil {
 		return err
 	}
 	active := func() error {
-		_, err := p.ask("GET", v.URL+"/v1/sys/health", nil)
+		_, err := p.callVault("GET", v.URL+"/v1/sys/health", nil)
 		return err
 	}
-	if err := p.processes["vault"].await(patience, active); err != nil {
+	if err := p.processes["vault"].await(startupTimeout, active); err != nil {
 		return err
 	}
 	for path, body := range map[string]any{
@@ -361,19 +356,19 @@ func (p *plane) openVault() error {
 		"sys/audit/file": map[string]any{"type": "file",
 			"options": map[string]string{"file_path": v.Audit, "log_raw": "true"}},
 	} {
-		if _, err := p.ask("POST", v.URL+"/v1/"+path, body); err != nil {
+		if _, err := p.callVault("POST", v.URL+"/v1/"+path, body); err != nil {
 			return err
 		}
 	}
 	return p.unsealNode(v.Standby)
 }
 
-// unseal opens every node of Vault; those that are open already stay so.
+// unseal unseals every sealed node of Vault.
 func (p *plane) unseal() error {
-	if p.about.Vault == nil {
-		return errors.New("there is no vault")
+	if p.info.Vault == nil {
+		return errors.New("cannot unseal: the servers were started without -vault")
 	}
-	for _, url := range []string{p.about.Vault.URL, p.about.Vault.Standby} {
+	for _, url := range []string{p.info.Vault.URL, p.info.Vault.Standby} {
 		if err := p.unsealNode(url); err != nil {
 			return err
 		}
@@ -385,14 +380,14 @@ func (p *plane) unsealNode(url string) error {
 	if url == "" {
 		return nil
 	}
-	return p.processes["vault"].await(patience, func() error {
-		_, err := p.ask("PUT", url+"/v1/sys/unseal", map[string]string{"key": p.about.Vault.Unseal})
+	return p.processes["vault"].await(startupTimeout, func() error {
+		_, err := p.callVault("PUT", url+"/v1/sys/unseal", map[string]string{"key": p.info.Vault.Unseal})
 		return err
 	})
 }
 
-// ask sends JSON to Vault as root.
-func (p *plane) ask(method, url string, body any) ([]byte, error) {
+// callVault sends JSON to Vault as root.
+func (p *plane) callVault(method, url string, body any) ([]byte, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
@@ -401,8 +396,8 @@ func (p *plane) ask(method, url string, body any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.about.Vault != nil {
-		request.Header.Set("X-Vault-Token", p.about.Vault.Token)
+	if p.info.Vault != nil {
+		request.Header.Set("X-Vault-Token", p.info.Vault.Token)
 	}
 	return send(p.client, request)
 }
@@ -413,18 +408,18 @@ func send(client *http.Client, request *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
+	content, err := io.ReadAll(response.Body)
 	if err != nil {
 		return nil, err
 	}
 	if response.StatusCode >= 300 {
-		return nil, fmt.Errorf("%s %s: %s: %s", request.Method, request.URL, response.Status, answer)
+		return nil, fmt.Errorf("%s %s: %s: %s", request.Method, request.URL, response.Status, content)
 	}
-	return answer, nil
+	return content, nil
 }
 
-// answers is whether a GET of this address succeeds.
-func (p *plane) answers(client *http.Client, url, token string) func() error {
+// probe returns a function that fails unless a GET of this URL succeeds.
+func (p *plane) probe(client *http.Client, url, token string) func() error {
 	return func() error {
 		request, err := http.NewRequest("GET", url, nil)
 		if err != nil {
@@ -445,12 +440,11 @@ func (p *plane) stop() {
 	}
 }
 
-// taken are the addresses that were handed out; their servers may not listen yet.
+// taken holds the addresses that are already assigned. Their servers may not be listening yet.
 var taken sync.Map
 
-// address is one on loopback that is free now. It lies below the ports that the system gives to clients, so that it stays
-// free while its server is down.
-func address() string {
+// freeAddress returns an unused loopback address. Its port is below the ephemeral range, so it stays free while its server is down.
+func freeAddress() string {
 	for {
 		address := fmt.Sprintf("127.0.0.1:%d", 15000+rand.IntN(15000))
 		if _, found := taken.LoadOrStore(address, true); found {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// process is one server: started, signalled, killed and started again on the same port and data.
+// process is one server. It keeps its port and data across restarts.
 type process struct {
 	name string
 	argv []string
@@ -22,7 +22,7 @@ type process struct {
 	ended   chan struct{}
 }
 
-// spawn is where children are started: a child dies with the thread that made it, so that thread must not end.
+// spawn starts children on a thread that never exits, because the kernel kills a child when its parent thread exits.
 var spawn = make(chan func())
 
 func init() {
@@ -42,7 +42,7 @@ func (p *process) start() error {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	if p.command != nil {
-		return fmt.Errorf("%s is running already", p.name)
+		return fmt.Errorf("%s is already running", p.name)
 	}
 	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -51,12 +51,12 @@ func (p *process) start() error {
 	defer log.Close()
 	command := exec.Command(p.argv[0], p.argv[1:]...)
 	command.Stdout, command.Stderr = log, log
-	// A session of its own, so that an interrupt at the terminal reaches this program alone, which then stops it.
+	// With Setsid, Ctrl-C reaches only this program, which then stops the server.
 	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
 	spawn <- func() { started <- command.Start() }
 	if err := <-started; err != nil {
-		return fmt.Errorf("%s does not start: %w", p.name, err)
+		return fmt.Errorf("cannot start %s: %w", p.name, err)
 	}
 	ended := make(chan struct{})
 	p.command, p.ended = command, ended
@@ -79,7 +79,7 @@ func (p *process) signal(signal syscall.Signal) error {
 	return p.command.Process.Signal(signal)
 }
 
-// kill returns when the process is gone; a stopped one goes as well.
+// kill kills the process, even if it is paused, and waits until it has exited.
 func (p *process) kill() {
 	p.mutex.Lock()
 	command, ended := p.command, p.ended
@@ -99,7 +99,7 @@ func (p *process) pid() int {
 	return p.command.Process.Pid
 }
 
-// await returns when ready does without an error; fails when the process ends or the time is over.
+// await polls ready until it succeeds. It fails if the process exits or the limit expires.
 func (p *process) await(limit time.Duration, ready func() error) error {
 	p.mutex.Lock()
 	ended := p.ended
@@ -114,7 +114,7 @@ func (p *process) await(limit time.Duration, ready func() error) error {
 		}
 		select {
 		case <-ended:
-			return fmt.Errorf("%s ended while starting; the end of its log:\n%s", p.name, tail(p.log))
+			return fmt.Errorf("%s exited while starting; the end of its log:\n%s", p.name, tail(p.log))
 		case <-deadline:
 			return fmt.Errorf("%s is not ready after %s: %w; the end of its log:\n%s", p.name, limit, last, tail(p.log))
 		case <-tick.C:

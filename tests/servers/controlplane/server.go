@@ -16,8 +16,8 @@ import (
 	kwoklog "sigs.k8s.io/kwok/pkg/log"
 )
 
-// server is one of the servers until it ends; returns the exit status.
-func server(name string) int {
+// runServer runs one server and returns its exit status.
+func runServer(name string) int {
 	switch name {
 	case "etcd":
 		etcdmain.Main(os.Args)
@@ -37,7 +37,7 @@ func server(name string) int {
 		}
 		return 0
 	}
-	fmt.Fprintf(os.Stderr, "controlplane: there is no server %q here\n", name)
+	fmt.Fprintf(os.Stderr, "controlplane: unknown server %q\n", name)
 	return 2
 }
 
@@ -53,7 +53,7 @@ func kwok() (*cobra.Command, error) {
 	command := kwokcmd.NewCommand(ctx)
 	command.PersistentFlags().AddFlagSet(flags)
 	command.SetContext(ctx)
-	// Kubernetes has put a flag of this name into every command of the process, with another type.
+	// Kubernetes adds a --version flag of another type to every command of the process.
 	command.Version = ""
 	return command, nil
 }

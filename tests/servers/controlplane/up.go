@@ -11,10 +11,10 @@ import (
 	"syscall"
 )
 
-// folders is how the folder of a plane is named, below the system's folder for temporary files.
-const folders = "configurator-controlplane-"
+// folderPrefix starts the name of each plane's temporary folder.
+const folderPrefix = "configurator-controlplane-"
 
-// command is one line of standard input; its answer is one line of standard output.
+// command is one line of standard input. Its response is one line of standard output.
 type command struct {
 	// Do is start, kill, pause, resume, unseal, or pid.
 	Do string `json:"do"`
@@ -22,34 +22,33 @@ type command struct {
 	Server string `json:"server"`
 }
 
-type answer struct {
+type response struct {
 	Error string `json:"error,omitempty"`
 	PID   int    `json:"pid,omitempty"`
 }
 
-// up starts the servers and obeys commands until standard input ends: when whoever started it has closed it or is dead.
-// Then nothing is left: no process, no file.
+// up starts the servers and executes commands until standard input closes, which also happens if the parent dies.
+// It then stops all servers and removes their files.
 func up() error {
 	var o options
-	flag.IntVar(&o.stores, "stores", 1, "members of the etcd that is a config store")
-	flag.StringVar(&o.vault, "vault", "", "program of the secret store; default: there is none")
+	flag.IntVar(&o.stores, "stores", 1, "number of etcd members for the config store")
+	flag.StringVar(&o.vault, "vault", "", "path of the Vault program; without it, Vault does not start")
 	flag.BoolVar(&o.standby, "standby", false, "give the secret store a second node")
 	flag.BoolVar(&o.kwok, "kwok", false, "let nodes and pods become ready")
-	flag.StringVar(&o.audit, "audit", "", "none: keep no record of requests to the API")
-	flag.StringVar(&o.watchHistory, "watch-history", "", "changes that the API keeps for watches, for each kind")
+	flag.StringVar(&o.audit, "audit", "", "set to none to disable the API's audit log")
 	flag.Parse()
 
 	sweep()
-	dir, err := os.MkdirTemp("", folders)
+	dir, err := os.MkdirTemp("", folderPrefix)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	held, err := hold(dir)
+	folderLock, err := lockFolder(dir)
 	if err != nil {
 		return err
 	}
-	defer held.Close()
+	defer folderLock.Close()
 	p, err := newPlane(dir, o)
 	if err != nil {
 		return err
@@ -67,13 +66,13 @@ func up() error {
 	}()
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
-	// Whoever reads the answers may be gone before the end of input is seen.
+	// The parent may exit before this program sees the end of its input.
 	signal.Ignore(syscall.SIGPIPE)
 
 	started := make(chan error, 1)
 	go func() { started <- p.start() }()
 	out := json.NewEncoder(os.Stdout)
-	// Nobody is listened to before there is something to command.
+	// Commands wait until the servers have started.
 	var commands <-chan []byte
 	for {
 		select {
@@ -81,12 +80,12 @@ func up() error {
 			if err != nil {
 				return err
 			}
-			if err := out.Encode(p.about); err != nil {
+			if err := out.Encode(p.info); err != nil {
 				return err
 			}
 			commands = lines
 		case line := <-commands:
-			if err := out.Encode(p.obey(line)); err != nil {
+			if err := out.Encode(p.execute(line)); err != nil {
 				return err
 			}
 		case err := <-ended:
@@ -97,48 +96,48 @@ func up() error {
 	}
 }
 
-func (p *plane) obey(line []byte) answer {
+func (p *plane) execute(line []byte) response {
 	var c command
 	if err := json.Unmarshal(line, &c); err != nil {
-		return answer{Error: fmt.Sprintf("%s is no command: %v", line, err)}
+		return response{Error: fmt.Sprintf("invalid command %s: %v", line, err)}
 	}
 	if c.Do == "unseal" {
-		return answerOf(p.unseal())
+		return responseOf(p.unseal())
 	}
 	process, found := p.processes[c.Server]
 	if !found {
-		return answer{Error: fmt.Sprintf("there is no server %q", c.Server)}
+		return response{Error: fmt.Sprintf("unknown server %q", c.Server)}
 	}
 	switch c.Do {
 	case "start":
-		return answerOf(process.start())
+		return responseOf(process.start())
 	case "kill":
 		process.kill()
-		return answer{}
+		return response{}
 	case "pause":
-		return answerOf(process.signal(syscall.SIGSTOP))
+		return responseOf(process.signal(syscall.SIGSTOP))
 	case "resume":
-		return answerOf(process.signal(syscall.SIGCONT))
+		return responseOf(process.signal(syscall.SIGCONT))
 	case "pid":
-		return answer{PID: process.pid()}
+		return response{PID: process.pid()}
 	}
-	return answer{Error: fmt.Sprintf("%q is no command", c.Do)}
+	return response{Error: fmt.Sprintf("unknown command %q", c.Do)}
 }
 
-func answerOf(err error) answer {
+func responseOf(err error) response {
 	if err != nil {
-		return answer{Error: err.Error()}
+		return response{Error: err.Error()}
 	}
-	return answer{}
+	return response{}
 }
 
-// holder is locked as long as the process of a plane lives: who finds it unlocked may remove the folder.
-const holder = "held"
+// lockFile stays locked while the process of a plane runs. If it is unlocked, another process may remove the folder.
+const lockFile = "lock"
 
-func hold(dir string) (*os.File, error) {
-	// It appears under its name locked, so that nobody who sweeps finds it in between.
-	aside := filepath.Join(dir, holder+".new")
-	file, err := os.OpenFile(aside, os.O_CREATE|os.O_RDWR, 0o600)
+func lockFolder(dir string) (*os.File, error) {
+	// Lock the file before it gets its name, so that sweep never sees it unlocked.
+	temporary := filepath.Join(dir, lockFile+".new")
+	file, err := os.OpenFile(temporary, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +145,7 @@ func hold(dir string) (*os.File, error) {
 		file.Close()
 		return nil, err
 	}
-	return file, os.Rename(aside, filepath.Join(dir, holder))
+	return file, os.Rename(temporary, filepath.Join(dir, lockFile))
 }
 
 func lock(file *os.File) error {
@@ -155,9 +154,9 @@ func lock(file *os.File) error {
 
 // sweep removes the folders of planes whose process was killed.
 func sweep() {
-	found, _ := filepath.Glob(filepath.Join(os.TempDir(), folders+"*"))
+	found, _ := filepath.Glob(filepath.Join(os.TempDir(), folderPrefix+"*"))
 	for _, dir := range found {
-		file, err := os.Open(filepath.Join(dir, holder))
+		file, err := os.Open(filepath.Join(dir, lockFile))
 		if err != nil {
 			continue
 		}
