@@ -259,6 +259,14 @@ impl ControlPlane {
         if !options.audit {
             command.arg("-audit=none");
         }
+        // Idle threads and garbage collection take a third of the servers' CPU time. Benchmarks keep Go's defaults, for a fair comparison.
+        if cfg!(debug_assertions) {
+            let threads = std::thread::available_parallelism()?.get().div_ceil(2);
+            command
+                .env("GOMAXPROCS", threads.to_string())
+                .env("GOGC", "400")
+                .env("GOMEMLIMIT", "1GiB");
+        }
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

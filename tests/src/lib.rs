@@ -15,6 +15,7 @@ pub mod machine;
 pub mod operator;
 pub mod pipeline_plan;
 pub mod poison;
+pub mod polling;
 pub mod program;
 pub mod proxy;
 pub mod recording_config_store;

@@ -30,6 +30,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use crate::polling::Polling;
 use crate::program::SECRET_KEY;
 
 /// The label of the Configurators that the host of a scene runs. A scene is one test's share of a cluster.
@@ -387,8 +388,9 @@ where
     F: Future<Output = Result<bool>>,
 {
     let waiting = async {
+        let mut polling = Polling::start();
         while !condition().await? {
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            polling.pause().await;
         }
         Ok(())
     };

@@ -23,6 +23,7 @@ use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetStatus};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::guests;
+use configurator_tests::polling::Polling;
 use configurator_tests::world::{SCENE, Servers, StoreLocation, World, manifest};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -204,9 +205,10 @@ impl Scene {
         F: Future<Output = Result<bool>>,
     {
         let waiting = async {
+            let mut polling = Polling::start();
             while !condition().await? {
                 self.act_as_controllers().await?;
-                tokio::time::sleep(Duration::from_millis(50)).await;
+                polling.pause().await;
             }
             anyhow::Ok(())
         };

@@ -1,11 +1,11 @@
 //! The end state of a scene, and its comparison with a fault-free baseline.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use anyhow::Result;
 use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::polling::Polling;
 use configurator_tests::world::WAIT_TIMEOUT;
 use etcd_client::GetOptions;
 use kube::ResourceExt as _;
@@ -74,6 +74,7 @@ impl Scene {
         let start = tokio::time::Instant::now();
         let mut last = None;
         let waiting = async {
+            let mut polling = Polling::start();
             loop {
                 // A server that has just restarted may still refuse requests.
                 match self.outcome().await {
@@ -81,7 +82,7 @@ impl Scene {
                     Ok(outcome) => last = Some(Ok(difference(&baseline.outcome, &outcome))),
                     Err(error) => last = Some(Err(error)),
                 }
-                tokio::time::sleep(Duration::from_millis(50)).await;
+                polling.pause().await;
             }
         };
         if tokio::time::timeout(CONVERGENCE_TIMEOUT, waiting)

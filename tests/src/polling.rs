@@ -1,0 +1,36 @@
+//! The pauses of a test that polls a condition.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+const MIN_PAUSE: Duration = Duration::from_millis(20);
+const MAX_PAUSE: Duration = Duration::from_millis(500);
+/// The length of a pause, as a multiple of the check before it.
+const PAUSE_FACTOR: u32 = 8;
+
+/// Pauses longer after an expensive check, so that polling leaves the CPU to the work that the test awaits.
+pub struct Polling {
+    started_at: Instant,
+    check_started_at: Instant,
+}
+
+impl Polling {
+    /// Starts to time the first check.
+    #[must_use]
+    pub fn start() -> Self {
+        let now = Instant::now();
+        Self {
+            started_at: now,
+            check_started_at: now,
+        }
+    }
+
+    /// Waits 20 to 500 ms until the next check is due. Above the minimum, a pause lasts at most half as long as the wait so far.
+    pub async fn pause(&mut self) {
+        let pause = self.check_started_at.elapsed() * PAUSE_FACTOR;
+        let pause = pause.min(self.started_at.elapsed() / 2);
+        sleep(pause.clamp(MIN_PAUSE, MAX_PAUSE)).await;
+        self.check_started_at = Instant::now();
+    }
+}
