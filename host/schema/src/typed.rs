@@ -13,7 +13,7 @@ use crate::{
     schema::{Kind, ListType, Node, any_node},
 };
 
-/// How the right object differs from the left. No field is in two of the sets.
+/// The differences between the left and the right object. No field is in two of the sets.
 #[derive(Debug, Default)]
 pub(crate) struct Comparison {
     pub added: FieldSet,

@@ -17,7 +17,7 @@ pub(crate) fn first_error(root: &Node, object: &Value) -> Option<String> {
 /// The location of a value: a field of the innermost enclosing struct.
 struct Location<'a> {
     owner: &'a Node,
-    /// The location of the struct, and the name of the field. `None`: the root.
+    /// The location of the struct, and the name of the field. `None` for the root.
     field: Option<(&'a Location<'a>, &'a str)>,
 }
 

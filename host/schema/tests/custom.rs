@@ -8,7 +8,7 @@ fn format_errors(errors: &[FieldError]) -> String {
     errors.iter().map(|e| format!("{e}\n")).collect()
 }
 
-/// A schema whose `spec` is given.
+/// Returns a schema with this `spec`.
 fn schema_with_spec(spec: Value) -> Result<Schema, Vec<FieldError>> {
     Schema::from_crd(&json!({"type": "object", "properties": {"spec": spec}}))
 }

@@ -1,4 +1,4 @@
-//! Laws that hold for all objects, and a real application.
+//! Property tests, and a test with the manifests of a real application.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -42,7 +42,7 @@ fn word() -> impl Strategy<Value = String> {
     "[a-c]"
 }
 
-/// Some fields of a widget's spec.
+/// Generates a widget's spec with a random subset of its fields.
 fn spec() -> impl Strategy<Value = Value> {
     let texts = || prop::collection::btree_map(word(), word(), 0..4);
     let words = || prop::collection::btree_set(word(), 0..4);
@@ -272,7 +272,7 @@ fn json_value() -> impl Strategy<Value = Value> {
 }
 
 #[test]
-fn a_real_application_is_valid_and_applies_once() {
+fn a_real_application_is_valid_and_a_second_apply_changes_nothing() {
     // The path is relative to the package directory, where cargo runs tests.
     let path = Path::new("../../../shared/data/online-boutique.yaml");
     let Ok(text) = std::fs::read_to_string(path) else {

@@ -159,7 +159,7 @@ impl<'a> PodSummary<'a> {
     }
 }
 
-/// Why a container ended.
+/// Returns the reason why a container ended.
 fn exit_reason(terminated: &Value) -> String {
     match (str(terminated, "/reason"), int(terminated, "/signal")) {
         ("", 0) => format!("ExitCode:{}", int(terminated, "/exitCode")),
