@@ -77,14 +77,14 @@ pub(super) fn explore(
     };
     explorer.explore()?;
     let Explorer {
-        report: mut explored,
-        findings: found,
+        mut report,
+        findings,
         entropy,
         ..
     } = explorer;
-    explored.findings = found.into_values().collect();
-    explored.entropy = entropy.into_values().collect();
-    Ok(explored)
+    report.findings = findings.into_values().collect();
+    report.entropy = entropy.into_values().collect();
+    Ok(report)
 }
 
 struct Explorer<'a> {
