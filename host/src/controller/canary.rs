@@ -24,7 +24,7 @@ pub struct Canary {
     pub started_at: Timestamp,
 }
 
-/// How a canary ended.
+/// The outcome of a canary.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CanaryEnd {
     /// The canary became the stable module.

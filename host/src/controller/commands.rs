@@ -100,7 +100,7 @@ pub(crate) fn configurator_of(command: &Command) -> ObjectRef {
 pub(crate) struct Finished {
     /// The completion time from the status.
     pub(crate) time: Option<Timestamp>,
-    /// How long to keep the Command after it finished.
+    /// The time to keep the Command after it finished.
     pub(crate) ttl: Option<Duration>,
 }
 

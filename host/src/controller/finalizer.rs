@@ -151,8 +151,8 @@ impl Finalizer {
         Ok(changed.await?.is_changed)
     }
 
-    /// Removes the finalizer, so that the object can be deleted. Keeps it if it was placed again after [`mark_for_release`](Self::mark_for_release), or during the
-    /// release.
+    /// Removes the finalizer, so that the object can be deleted. Keeps the finalizer if it was placed again after
+    /// [`mark_for_release`](Self::mark_for_release), or during the release.
     ///
     /// # Errors
     /// Fails if the API is unreachable or rejects the request.
@@ -174,7 +174,7 @@ impl Finalizer {
         }
     }
 
-    /// Removes the finalizer. Returns the resource version from which the object no longer has it.
+    /// Removes the finalizer. Returns a resource version at which the object no longer has it.
     async fn remove(&self, key: &ObjectRef, uid: &str) -> Result<Option<u64>, Fault> {
         let changed = self.change(key, uid, None, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();

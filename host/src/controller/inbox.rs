@@ -15,7 +15,7 @@ pub(crate) enum Wake {
     /// The object has changed.
     Observed {
         /// True if the object is marked as canceled.
-        is_cancelled: bool,
+        is_canceled: bool,
     },
     /// The object is being deleted.
     Deleted,

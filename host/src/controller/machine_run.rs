@@ -52,7 +52,7 @@ use crate::objects;
 use crate::shards::Permit;
 use crate::watched::is_marked_cancelled;
 
-/// How long the config store may lag behind the newest state revision while steps run back to back.
+/// The maximum time that the config store may lag behind the newest state revision while steps run back to back.
 const RECORD_AFTER: Duration = Duration::from_secs(1);
 
 /// The suffix of a remedy's results key. It cannot occur in a node name.
@@ -124,7 +124,7 @@ pub(crate) struct TurnParts {
     /// The in-memory state from the previous turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
     pub(crate) permit: Option<Arc<Permit>>,
-    /// Shared by the runs of its entries.
+    /// The slot that the runs of the turn's entries share.
     pub(crate) slot: Arc<Slot>,
     /// Canceled when no new work may start. Work in progress is finished and stored.
     pub(crate) stop: CancellationToken,
@@ -199,12 +199,12 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let attempts = match &end {
         RunEnd::Paused(
             Pause::Park {
-                attempts: tries, ..
+                attempts, ..
             }
             | Pause::Resend {
-                attempts: tries, ..
+                attempts, ..
             },
-        ) => *tries,
+        ) => *attempts,
         RunEnd::Paused(Pause::Members { .. } | Pause::Unready { .. }) | RunEnd::Finished(_) => {
             start.attempts
         }
@@ -240,18 +240,18 @@ impl MachineRun {
     async fn start(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
             context,
-            machine_context: own,
+            machine_context,
             start,
             inbox,
             memory,
             permit,
-            slot: place,
+            slot,
             stop,
         } = parts;
         let Some(member) = start.members.first().cloned() else {
             return Err((Finish::Succeeded.into(), None));
         };
-        let found = match own.store.load(&member.key, &member.uid).await {
+        let found = match machine_context.store.load(&member.key, &member.uid).await {
             Ok(found) => found,
             Err(fault) => return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory)),
         };
@@ -271,8 +271,8 @@ impl MachineRun {
             },
             LoadedState::Untrusted(handle, reason) => {
                 let is_restart = |wake: &Wake| matches!(wake, Wake::Command(_, command) if command.verb == Verb::Restart);
-                let order = inbox.take_from(is_restart);
-                let Some(Wake::Command(resource, command)) = order else {
+                let restart = inbox.take_from(is_restart);
+                let Some(Wake::Command(resource, command)) = restart else {
                     return Err((untrusted_failure(&start, &reason).into(), None));
                 };
                 let mut memory = MachineMemory::new(*handle, State::default());
@@ -286,11 +286,11 @@ impl MachineRun {
         if is_being_deleted {
             events.push_back(Event::Deleted);
         } else {
-            let is_cancelled = is_marked_cancelled(memory.handle.object.get("metadata"));
+            let is_canceled = is_marked_cancelled(memory.handle.object.get("metadata"));
             events.push_back(Event::Observed {
                 // An object that is seen for the first time does not count as changed.
                 is_changed: member.event == WatchEvent::Modified,
-                is_canceled: is_cancelled,
+                is_canceled,
             });
         }
         if !is_being_deleted && member.event == WatchEvent::Modified {
@@ -306,13 +306,13 @@ impl MachineRun {
             checkpoint: Checkpoint::new(interval, context.clock.now()),
             record_due: context.clock.now().after(RECORD_AFTER),
             context,
-            machine: own.store.machine(),
-            machine_context: own,
+            machine: machine_context.store.machine(),
+            machine_context,
             start,
             member,
             inbox,
             permit,
-            slot: place,
+            slot,
             stop,
             memory,
             events,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::broadcast;
 
-/// The capacity for a slow receiver. A receiver that misses a change assumes that everything has changed.
+/// The number of changes buffered for a slow receiver. A receiver that misses a change assumes that everything has changed.
 const CAPACITY: usize = 64;
 
 /// Broadcasts the namespaces in which something changes. Clones share the channel.

@@ -45,7 +45,7 @@ impl Namespaces {
         self.0.subscribe()
     }
 
-    /// Returns the namespaces; `None` until they are listed.
+    /// Returns the namespaces, or `None` until they are listed.
     pub(crate) fn known(&self) -> Option<Arc<NamespaceSet>> {
         self.0.borrow().clone()
     }

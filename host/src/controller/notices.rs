@@ -112,10 +112,10 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
             (true, "OutcomeUnknown", message)
         }
         MachineNotice::CommandDone { .. } => return None,
-        MachineNotice::CommandRefused { reason: why, .. } => (
+        MachineNotice::CommandRefused { reason, .. } => (
             true,
             "CommandRefused",
-            format!("a Command was refused: {why}"),
+            format!("a Command was refused: {reason}"),
         ),
         MachineNotice::UnknownPhase { phase } => {
             let message = format!(

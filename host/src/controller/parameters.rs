@@ -79,7 +79,7 @@ impl Source {
         }))
     }
 
-    /// Watches the resource version. `None`: the object does not exist.
+    /// Watches the resource version. Yields `None` if the object does not exist.
     fn watch(self, client: &Client, seed: u64) -> BoxStream<'static, (Self, Option<String>)> {
         match self.is_secret {
             true => self.watch_as::<Secret>(client, seed),

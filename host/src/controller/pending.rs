@@ -18,7 +18,7 @@ const MAX_FINISHED: usize = 10_000;
 pub struct CommandLimits {
     /// The maximum number of Commands that wait for their object.
     pub max_pending: usize,
-    /// How long a finished Command is kept, and how long a pending Command may wait. Zero means no limit.
+    /// The retention time of a finished Command, and the maximum wait of a pending Command. Zero means no limit.
     pub ttl: Duration,
 }
 

@@ -19,7 +19,7 @@ use crate::resource::{Configurator, ModuleSpec};
 /// The maximum number of cached modules.
 const MAX_CACHED: usize = 8;
 
-/// The earlier modules of one Configurator, as far as they are still available.
+/// The earlier modules of one Configurator that are still available.
 pub(crate) struct PinnedModules {
     source: Arc<dyn ModuleSource>,
     guest: GuestRuntime,

@@ -85,7 +85,7 @@ pub(crate) struct Reconciler {
     status_reporter: StatusReporter,
     recheck_at: Option<Timestamp>,
     canary: Option<Canary>,
-    /// When the next decision about the canary is due.
+    /// The time of the next decision about the canary.
     decide_at: Option<Timestamp>,
     /// The digest of the last canary that was promoted, and the module before it. Another host may still roll it back.
     promoted: Option<(String, Arc<Module>)>,

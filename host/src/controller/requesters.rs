@@ -18,7 +18,7 @@ use crate::clock::SharedClock;
 use crate::resource::admission::{commands_binding, commands_policy};
 use crate::resource::command::{Command, RequesterStatus};
 
-/// How long the result of a check is cached.
+/// The time for which the result of a check is cached.
 const CACHE_TTL: Duration = Duration::from_secs(10);
 /// The timeout for the check. After a timeout, requesters count as unverified.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -19,7 +19,7 @@ const BURST: Duration = Duration::from_secs(1);
 pub(crate) struct RunRates {
     /// Hosts that share the objects also share the quota, in the same proportion.
     shards: Option<Arc<Shards>>,
-    /// When the next run of each namespace is due at a constant rate, in microseconds.
+    /// The time at which the next run of each namespace is due at a constant rate, in microseconds.
     due: Arc<Mutex<HashMap<String, i64>>>,
 }
 
@@ -50,7 +50,7 @@ impl RunRates {
         };
         let reserved = (*due).max(now);
         *due = reserved.saturating_add(interval);
-        // Rounded up, so that it is never too early.
+        // Round up, so that the run never starts too early.
         let micros = reserved.saturating_sub(burst).saturating_add(interval);
         Timestamp::from_millis(micros.saturating_add(999) / 1000)
     }

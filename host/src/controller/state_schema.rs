@@ -141,17 +141,17 @@ mod tests {
             memento: names("memento"),
         };
         let result = check(&definition, "v1", &location);
-        expected.assert_eq(&result.map_or_else(|error| error, |()| "it keeps them".to_owned()));
+        expected.assert_eq(&result.map_or_else(|error| error, |()| "preserved".to_owned()));
     }
 
     #[test]
     fn the_schema_check_reports_missing_state_fields() {
         let open = || json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
         let text = || json!({"type": "string"});
-        verify(open(), expect!["it keeps them"]);
+        verify(open(), expect!["preserved"]);
         verify(
             json!({"type": "object", "properties": {"phase": text(), "state": open(), "memento": text()}}),
-            expect!["it keeps them"],
+            expect!["preserved"],
         );
         verify(
             json!({"type": "object", "properties": {"phase": text(), "state": open()}}),

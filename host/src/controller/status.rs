@@ -109,7 +109,7 @@ impl Refusal {
 pub struct ObservedState {
     /// The newest generation.
     pub generation: i64,
-    /// How objects pass through the phases of the newest generation.
+    /// The mode of the newest generation: chain or machine.
     pub mode: Option<ModeStatus>,
     /// The generation that runs, with its module's digest.
     pub running: Option<(i64, String)>,

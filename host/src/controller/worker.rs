@@ -75,7 +75,7 @@ pub struct WorkerParts {
     pub(crate) related: Vec<RelatedWatch>,
     /// Limits how often runs start in the namespace.
     pub(crate) run_rates: RunRates,
-    /// The namespaces whose objects are selected; `None`: all.
+    /// The namespaces whose objects are selected. `None` means all namespaces.
     pub namespaces: Option<Box<SelectedNamespaces>>,
     /// The watches of this host.
     pub(crate) object_watches: ObjectWatches,

@@ -35,7 +35,7 @@ use crate::suspect_requests::SuspectRequests;
 pub struct RunContext {
     /// Calls handlers.
     pub guest: GuestRuntime,
-    /// How handlers are called.
+    /// The mode in which the host calls handlers.
     pub call_mode: CallMode,
     /// Selects the module for each new run.
     pub rollout: Arc<Rollout>,

@@ -58,8 +58,8 @@ impl MachineRun {
         }
         let (uid, outcome) = match notice {
             MachineNotice::CommandDone { uid } => (uid, CommandOutcome::Done),
-            MachineNotice::CommandRefused { uid, reason: why } => {
-                (uid, CommandOutcome::Refused(why))
+            MachineNotice::CommandRefused { uid, reason } => {
+                (uid, CommandOutcome::Refused(reason))
             }
             _ => return,
         };

@@ -44,7 +44,7 @@ impl MachineRun {
     pub(super) async fn module_of_entry(&mut self) -> Result<RunModule, String> {
         self.pin_module();
         let Self {
-            machine_context: own,
+            machine_context,
             memory,
             leaves,
             ..
@@ -58,7 +58,7 @@ impl MachineRun {
             return Ok(self.context.rollout.choose(&self.start.members));
         };
         let module =
-            await_while_polling_leaves(leaves, ended, own.pinned_modules.get(pinned)).await;
+            await_while_polling_leaves(leaves, ended, machine_context.pinned_modules.get(pinned)).await;
         module.map_err(|reason| {
             format!(
                 "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"
@@ -210,7 +210,7 @@ impl MachineRun {
 
     /// Keeps a paused entry until it resumes.
     pub(super) fn park(&mut self, run: Run, reason: ParkReason, after: Option<Duration>) {
-        // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take long.
+        // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take a long time.
         if !self.memory.handle.is_stored() {
             self.memory.pending.push_back(Action::Persist);
         }
@@ -280,7 +280,7 @@ impl MachineRun {
             has_written,
             ..
         } = outcome;
-        // Between checkpoints, the watch reports the changes of others.
+        // Between checkpoints, the watch reports changes by other writers.
         self.is_fresh &= own_writes.is_empty()
             && run.continues_immediately()
             && !self.checkpoint.is_due(self.context.clock.now());

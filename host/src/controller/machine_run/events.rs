@@ -42,14 +42,14 @@ impl MachineRun {
         }
         while let Some(wake) = self.inbox.take() {
             return Ok(Some(match wake {
-                Wake::Observed { is_cancelled } => {
+                Wake::Observed { is_canceled } => {
                     self.is_fresh = false;
                     self.abort_upkeep();
                     self.memory.stale_below = self.memory.state.token;
                     self.renew_stale();
                     Event::Observed {
                         is_changed: true,
-                        is_canceled: is_cancelled,
+                        is_canceled,
                     }
                 }
                 Wake::Deleted => {

@@ -20,23 +20,23 @@ pub(super) fn end_by_failure(start: &RunStart, failure: Failure) -> RunEnd {
     let RetryVerdict {
         decision,
         failure,
-        attempts: tries,
+        attempts,
     } = retry::decide(failure, start.attempts, policy, start.jitter());
     match decision {
         Decision::Park { after } => RunEnd::Paused(Pause::Park {
             after,
             failure,
-            attempts: tries,
+            attempts,
         }),
         Decision::Fail => RunEnd::Finished(Finish::Failed {
             failure,
-            failures: tries.failures,
+            failures: attempts.failures,
         }),
         Decision::Resend { after } | Decision::Restart { after } => {
             RunEnd::Finished(Finish::Restart {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             })
         }
     }

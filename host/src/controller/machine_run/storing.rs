@@ -37,7 +37,7 @@ impl MachineRun {
     pub(super) async fn save(&mut self) -> Result<SaveOutcome, Fault> {
         let Self {
             context,
-            machine_context: own,
+            machine_context,
             start,
             member,
             memory,
@@ -46,7 +46,7 @@ impl MachineRun {
             ..
         } = self;
         let MachineMemory {
-            handle: held,
+            handle,
             state,
             ended,
             status,
@@ -71,9 +71,9 @@ impl MachineRun {
             }
             state.status = status.fields();
             if let Some(object) = status.take_applied() {
-                own.store.note_version(held, &object);
+                machine_context.store.note_version(handle, &object);
             }
-            own.store.save(held, state, fences).await
+            machine_context.store.save(handle, state, fences).await
         };
         await_while_polling_leaves(leaves, ended, saving).await
     }

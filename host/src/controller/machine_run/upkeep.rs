@@ -18,7 +18,7 @@ use crate::response_budget::PausedResponses;
 pub(super) const UPKEEP: u64 = u64::MAX;
 
 impl MachineRun {
-    /// Starts the upkeep of the phase. Without an upkeep, inspects the set as far as the host has it in memory. Either happens once per
+    /// Starts the upkeep of the phase. Without an upkeep, inspects the set if the host has it in memory. Either happens once per
     /// turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn start_upkeep(&mut self) -> Result<bool, TurnEnd> {
         let should_skip =

@@ -28,19 +28,19 @@ pub(super) type ObjectEvent = Result<Event<LazyObject>, String>;
 /// The objects to watch, and the account that watches them.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub(super) struct Subject {
-    /// The account whose permissions apply. `None`: the host's.
+    /// The account whose permissions apply. `None` means the host's account.
     pub account: Option<ServiceAccount>,
     pub api_version: String,
     pub plural: String,
-    /// Empty: all namespaces.
+    /// Empty means all namespaces.
     pub namespace: String,
-    /// Empty: all objects.
+    /// Empty selects all objects.
     pub label_selector: String,
-    /// Empty: all objects.
+    /// Empty selects all objects.
     pub field_selector: String,
 }
 
-/// The watches of a host; clones share them.
+/// The watches of a host. Clones share them.
 #[derive(Clone, Default)]
 pub(crate) struct ObjectWatches(Arc<Mutex<HashMap<Arc<Subject>, Watchers>>>);
 

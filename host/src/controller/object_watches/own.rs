@@ -14,7 +14,7 @@ use crate::cluster::WatchBackoff;
 use crate::objects;
 use crate::watched::LazyObject;
 
-/// Objects per page of a listing that is not streamed.
+/// The number of objects per page of a listing that is not streamed.
 const PAGE_SIZE: u32 = 500;
 
 /// Everything needed to open a watch.
@@ -23,7 +23,7 @@ pub(crate) struct OwnWatch {
     pub subject: Arc<Subject>,
     /// Reads the objects of the subject, as its account.
     pub api: Api<LazyObject>,
-    /// Seed of the jitter.
+    /// The seed for jitter.
     pub seed: u64,
 }
 

@@ -15,11 +15,11 @@ use super::own::OwnWatch;
 use crate::tasks::{TaskKind, Tasks};
 use crate::watched::LazyObject;
 
-/// The most notifications that a subscriber may buffer. A subscriber with more is disconnected.
+/// The maximum number of notifications that a subscriber may buffer. A subscriber with more is disconnected.
 const MAX_BUFFERED: usize = 128;
-/// The most bytes of objects that all subscribers may buffer together. Beyond that, every subscriber with a backlog is disconnected.
+/// The maximum size of the objects that all subscribers may buffer together. Beyond that, every subscriber with a backlog is disconnected.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
-/// The most bytes of objects to cache for later subscribers. Beyond that, each subscriber lists the objects itself.
+/// The maximum size of the objects to cache for later subscribers. Beyond that, each subscriber lists the objects itself.
 const MAX_CACHED_BYTES: usize = 256 << 10;
 
 /// A message to the subscribers.
@@ -89,7 +89,7 @@ struct State {
     cache: Cache,
 }
 
-/// All objects of the watch, up to a size.
+/// All objects of the watch, up to a size limit.
 struct Cache {
     /// `None` once the objects exceed the size limit.
     objects: Option<BTreeMap<ObjectRef, LazyObject>>,

@@ -130,7 +130,7 @@ impl Stream for Subscription {
 }
 
 impl Shared {
-    /// Returns the next event; `None` if the subscriber needs its own watch from now on.
+    /// Returns the next event, or `None` if the subscriber needs its own watch from now on.
     fn poll_next(
         &mut self,
         own: &OwnWatch,

@@ -22,12 +22,12 @@ pub(super) async fn check_account(
     let client = acting_as(&host.client, Some(account));
     impersonation::check(&client, account).await.map_err(
         |ImpersonationError {
-             has_response: is_answer,
-             reason: why,
+             has_response,
+             reason,
          }| {
-            let message = format!("the host cannot act as the {account}; it retries: {why}");
+            let message = format!("the host cannot act as the {account}; it retries: {reason}");
             Refusal {
-                is_denial: is_answer,
+                is_denial: has_response,
                 ..Refusal::temporary("CannotImpersonate", message)
             }
         },

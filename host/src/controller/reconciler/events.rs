@@ -19,7 +19,7 @@ use crate::module_source::SourceError;
 use crate::shards::{ClaimFault, changed};
 use crate::tasks::if_some;
 
-/// The delay between an RBAC change and the next check for what is missing. RBAC changes often arrive in bursts.
+/// The delay between an RBAC change and the next check of a refused Configurator. RBAC changes often arrive in bursts.
 const RBAC_DEBOUNCE: Duration = Duration::from_millis(500);
 
 /// The next event for the reconciler.

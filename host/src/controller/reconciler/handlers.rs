@@ -86,7 +86,7 @@ fn check_capabilities(
         return Err(missing(rule, "spec.capabilities"));
     }
     match ceiling.and_then(|ceiling| ceiling.first_missing(&requested)) {
-        Some((rule, whose)) => Err(missing(rule, whose)),
+        Some((rule, origin)) => Err(missing(rule, origin)),
         None => Ok(()),
     }
 }

@@ -42,7 +42,7 @@ pub(super) struct Loaded {
     pub(super) resource: ApiResource,
     pub(super) watched: WatchedResource,
     pub(super) related: Vec<RelatedWatch>,
-    /// The namespaces that `spec.watch.namespaceSelector` selects. `None`: all.
+    /// The namespaces that `spec.watch.namespaceSelector` selects. `None` means all namespaces.
     pub(super) namespaces: Option<SelectedNamespaces>,
     /// Watches the sources in `spec.parametersFrom`, if there are any.
     pub(super) parameters: Option<ParameterSources>,
@@ -84,10 +84,10 @@ pub(super) async fn load(
     };
     let LoadedModules {
         main: module,
-        additional: further,
-        fallback_reason: copied,
+        additional,
+        fallback_reason,
     } = loader.load_all(&resource.spec, None).await?;
-    configurator.modules = further;
+    configurator.modules = additional;
     let stable_digest = stable_digest.filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), stable_digest) {
         (Some(_), Some(stable_digest)) => {
@@ -109,7 +109,7 @@ pub(super) async fn load(
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
     Ok(Loaded {
-        fallback_reason: copied,
+        fallback_reason,
         stable,
         configurator,
         module,

@@ -45,7 +45,7 @@ impl ModuleLoader<'_> {
         let (
             Fetched {
                 bytes,
-                stale_reason: mut copied,
+                stale_reason: mut fallback_reason,
             },
             source,
         ) = match main {
@@ -67,7 +67,7 @@ impl ModuleLoader<'_> {
                 ..refusal
             };
             let fetched = self.fetch(declared).await.map_err(with_key)?;
-            copied = copied.or(fetched.stale_reason);
+            fallback_reason = fallback_reason.or(fetched.stale_reason);
             let module = self
                 .compile(declared, fetched.bytes, &spec.display_name())
                 .await
@@ -80,7 +80,7 @@ impl ModuleLoader<'_> {
         Ok(LoadedModules {
             main,
             additional,
-            fallback_reason: copied,
+            fallback_reason,
         })
     }
 

@@ -26,10 +26,10 @@ use crate::resource::object_set::ObjectSet;
 const OWN_FINALIZER: &str = "configurator.dev/release";
 /// The delay before a failed removal of finalizers is retried.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
-/// The time between two checks whether other hosts still run a Configurator that is being deleted.
+/// The interval for checking whether other hosts still run a Configurator that is being deleted.
 const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The time between two checks whether a Configurator that is being deleted still has sets.
+/// The interval for checking whether a Configurator that is being deleted still has sets.
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Reconciler {

@@ -89,12 +89,12 @@ impl Worker {
         if self.is_known(&command) && self.is_listed && self.pending_listings == 0 {
             self.pending.remove(&command.reference.uid);
             let PendingCommand {
-                reference: own,
+                reference,
                 target,
                 order,
                 ..
             } = command;
-            return self.wake_machine(&target, Wake::Command(own, order)).await;
+            return self.wake_machine(&target, Wake::Command(reference, order)).await;
         }
         match self.pending.enqueue(command.clone(), now) {
             EnqueueOutcome::Duplicate => {}
@@ -155,7 +155,7 @@ impl Worker {
         }
     }
 
-    /// Handles the result of the check whether a Command's target exists.
+    /// Handles the result of checking whether a Command's target exists.
     pub(super) fn on_target_checked(&mut self, command: &str, exists: bool) {
         if !exists {
             if let Some(pending) = self.pending.remove(command) {

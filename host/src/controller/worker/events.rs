@@ -209,7 +209,7 @@ async fn next_event<E>(
         let Watches {
             streams,
             related,
-            command_events: orders,
+            command_events,
             awaited,
             member_watches,
         } = watches;
@@ -227,7 +227,7 @@ async fn next_event<E>(
                     }
                     None => Poll::Pending,
                 },
-                &mut |context| match orders {
+                &mut |context| match command_events {
                     Some(command_events) => item(command_events.poll_next_unpin(context))
                         .map(|event| WorkerEvent::Command(Box::new(event))),
                     None => Poll::Pending,

@@ -113,8 +113,8 @@ impl WorkerHandle {
     /// Switches new runs to this module, and queues a run for every object that used another module. Runs in progress keep their module. In
     /// a machine, each new entry uses this module, and only permanently failed objects are retried.
     ///
-    /// In a chain, the worker applies the change itself, so that no run starts on the new module before every object is marked as needing
-    /// one.
+    /// In a chain, the worker applies the change itself, so that no run starts on the new module before every object is marked as needing a
+    /// run.
     pub fn swap(&mut self, module: Arc<Module>) {
         self.stable = module.clone();
         self.has_canary = false;
@@ -160,7 +160,7 @@ impl WorkerHandle {
 
     /// Immediately retries every object that has failed permanently.
     pub fn retry(&self) {
-        // One notification suffices: a worker that has not seen the previous one still will, and an ended worker has nothing to retry.
+        // One pending notification covers any number of requests. A worker that has ended has nothing to retry.
         self.retry.notify_one();
     }
 }

@@ -29,7 +29,7 @@ impl Worker {
     pub(super) async fn list(&mut self) {
         // Read the ledger before the first run needs it, so that nothing is recorded twice.
         self.recorded = self.read_recorded().await;
-        // Dropped first: otherwise the new watches would be shared with the old ones.
+        // Stop the old watches first. Otherwise the new watches would be shared with them.
         self.stop_watching();
         let watch = &self.parts.configurator.watch;
         let selectors = (&*watch.label_selector, &*watch.field_selector);
@@ -308,7 +308,7 @@ impl Worker {
         {
             tracker.note_placed(object.uid(), object.version());
         }
-        let is_cancelled = object.is_cancelled();
+        let is_canceled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
             Ok(observed) => {
                 let now = self.now();
@@ -317,7 +317,7 @@ impl Worker {
                     if observed.deleting_since.is_some() {
                         inbox.put(Wake::Deleted);
                     } else if known.is_some_and(|(_, content)| content != observed.content) {
-                        inbox.put(Wake::Observed { is_cancelled });
+                        inbox.put(Wake::Observed { is_canceled });
                     }
                 }
                 let observed = Observed {

@@ -143,10 +143,10 @@ impl Worker {
                     ticket,
                     members,
                     chain,
-                    attempts: tries,
+                    attempts,
                     is_suspect,
                 } => {
-                    let start = self.run_start(members, chain, tries);
+                    let start = self.run_start(members, chain, attempts);
                     self.start(ticket, start, is_suspect);
                 }
                 Action::Resume {
