@@ -1,4 +1,4 @@
-//! How handlers are called.
+//! The modes in which the host calls handlers.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,15 +10,15 @@ use configurator_guest::call_queue::CallQueue;
 
 use crate::clock::SharedClock;
 
-/// How handlers are called.
+/// The mode in which the host calls handlers.
 #[derive(Debug, Clone, Default)]
 pub enum CallMode {
-    /// Several calls at a time. Long calls move off the task's thread.
+    /// Runs several calls at a time. Long calls move off the task's thread.
     #[default]
     Parallel,
-    /// On the task's thread. For the simulator, where time must not pass while a handler runs.
+    /// Runs calls on the task's thread. The simulator uses this mode, because time must not pass while a handler runs.
     Inline,
-    /// On the task's thread, and each call takes a declared time. For tests in virtual time.
+    /// Runs calls on the task's thread, and each call takes a declared time. Tests in virtual time use this mode.
     Charged(ChargedCalls),
 }
 

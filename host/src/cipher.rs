@@ -32,7 +32,7 @@ impl Cipher {
         Ok(STANDARD.encode([nonce.as_slice(), &sealed].concat()))
     }
 
-    /// Returns the value; `None` if it was sealed for another purpose or with another key, or was altered.
+    /// Returns the value, or `None` if it was sealed for another purpose or with another key, or was altered.
     pub(crate) fn open(&self, purpose: &str, sealed: &str) -> Option<Vec<u8>> {
         let bytes = STANDARD.decode(sealed).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<24>()?;
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_opens_for_its_purpose_with_its_key_unaltered() {
+    fn opening_fails_for_another_purpose_another_key_or_an_altered_value() {
         let cipher = Cipher::new(&[1; 32].into());
         let sealed = cipher.seal("purpose", b"value").unwrap();
         assert_eq!(cipher.open("purpose", &sealed).unwrap(), b"value");

@@ -281,7 +281,7 @@ fn check_name<'a>(
 
 /// The maximum number of entries in `spec.sets.adoptedManagers`.
 const MAX_ADOPTED_MANAGERS: usize = 64;
-/// The minimum for the interval at which members are reread, and for the time after which a set is idle.
+/// The smallest value of `spec.sets.pollInterval` and `spec.sets.idleAfter`.
 const MIN_SET_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.

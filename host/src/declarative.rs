@@ -100,7 +100,7 @@ impl DeclarativeRequests {
         let name = target_of(&job);
         let mut targets = self.targets();
         if let Some(target) = targets.get_mut(&name) {
-            target.is_cancelled = false;
+            target.is_canceled = false;
             target.owner = job.owner.as_ref().map(|owner| owner.uid.clone());
             target.next = Some(job);
             target.changed.notify_one();
@@ -131,7 +131,7 @@ impl DeclarativeRequests {
     pub fn cancel(&self, uid: &str) {
         for target in self.targets().iter_mut() {
             if target.owner.as_deref() == Some(uid) {
-                target.is_cancelled = true;
+                target.is_canceled = true;
                 target.next = None;
                 target.changed.notify_one();
             }
@@ -222,7 +222,7 @@ impl DeclarativeRequests {
                     job = next;
                     attempts = Attempts::default();
                 }
-                None if wait.is_none() || target.is_cancelled || is_stopping => {
+                None if wait.is_none() || target.is_canceled || is_stopping => {
                     targets.remove(&name);
                     return;
                 }

@@ -81,7 +81,7 @@ pub(crate) async fn check(
 
 /// The reason why the impersonation of a ServiceAccount failed.
 pub(crate) struct ImpersonationError {
-    /// True if the API server responded. If false, the impersonation may still work.
+    /// True if the API server denied the request or reported another identity. If false, the impersonation may still work.
     pub(crate) has_response: bool,
     /// The server's response, or the connection error.
     pub(crate) reason: String,

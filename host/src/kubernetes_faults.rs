@@ -247,7 +247,7 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
 /// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so the message decides.
 pub(crate) fn is_immutable(fault: &Fault) -> bool {
     const PHRASES: [&str; 5] = [
-        // The space excludes the paths of fields.
+        // The leading space prevents a match in a field path.
         " immutable",
         "updates to statefulset spec",
         "pod updates may not change",

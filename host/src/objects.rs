@@ -16,7 +16,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// How long a new kind may take until it is served.
+/// The maximum time to wait until a new kind is served.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval for polling whether a new kind is served.
 const DISCOVERY_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -107,7 +107,7 @@ pub fn is_missing(error: &kube::Error) -> bool {
     }
 }
 
-/// Returns the parameters for the next page of a list; `None` after the last page.
+/// Returns the parameters for the next page of a list, or `None` after the last page.
 pub(crate) fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParams> {
     let token = page.continue_.as_deref()?;
     (!token.is_empty()).then(|| params.continue_token(token))

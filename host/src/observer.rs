@@ -101,7 +101,7 @@ pub enum Notice {
     Started {
         /// The module's digest.
         digest: String,
-        /// How many objects exist.
+        /// The number of objects.
         objects: usize,
     },
     /// The module was swapped. New runs use the new module.
@@ -134,7 +134,7 @@ pub enum Notice {
     },
     /// Every object that existed at start has settled.
     Bootstrapped {
-        /// How many objects there are.
+        /// The number of objects.
         objects: usize,
     },
     /// The Configurator is waiting for an external dependency.

@@ -315,7 +315,7 @@ mod tests {
         });
         expect![[r#"{"[redacted]":{"of":"x [redacted]"},"code":"[redacted]","level":3,"login":["admin","[redacted]"],"longer":"9[redacted]7","none":null,"pin":"[redacted]","ready":true}"#]]
             .assert_eq(&redactor.redact_value(value).to_string());
-        // Spread over two numbers.
+        // This secret spans two numbers.
         assert_eq!(redactor.redact_value(json!([1, 234567])), REDACTED);
     }
 }

@@ -150,11 +150,11 @@ pub struct ConfiguratorSpec {
 impl ConfiguratorSpec {
     /// Returns the sources of all modules, the main one first.
     pub fn all_modules(&self) -> impl Iterator<Item = DeclaredModule<'_>> {
-        let further = self.modules.iter().map(|(key, spec)| DeclaredModule {
+        let additional = self.modules.iter().map(|(key, spec)| DeclaredModule {
             key: Some(key),
             spec,
         });
-        std::iter::once(self.main_module()).chain(further)
+        std::iter::once(self.main_module()).chain(additional)
     }
 
     /// Returns the source of the main module.

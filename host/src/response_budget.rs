@@ -137,8 +137,8 @@ impl RunResponses {
         Ok(reservation)
     }
 
-    /// Completes when a response is slow to read, because it is [large](LARGE) or must wait for memory. Only responses after this call
-    /// count, even if the future has not been polled yet.
+    /// Completes when a response is slow to read, because it is [large](LARGE_DOCUMENT_BYTES) or must wait for memory. Only responses after
+    /// this call count, even if the future has not been polled yet.
     pub(crate) fn slow(&self) -> Notified<'_> {
         self.0.slow.notified()
     }
@@ -190,7 +190,7 @@ impl RunResponses {
 }
 
 impl Run {
-    /// Waits until `additional` additional bytes are reserved for the run.
+    /// Waits until `additional` more bytes are reserved for the run.
     async fn take(&self, additional: u64) -> Result<(), Fault> {
         loop {
             let mut changed = pin!(self.changed.notified());
@@ -516,7 +516,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wait_that_is_dropped_returns_everything() {
+    async fn a_dropped_wait_releases_its_memory() {
         let budget = budget(16 * MIB);
         let (first, second) = (budget.run(), budget.run());
         read(&first, 60 * MIB).await.unwrap();
@@ -526,7 +526,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_run_whose_responses_never_fit_is_refused_with_both_numbers() {
+    async fn the_refusal_of_oversized_responses_states_the_size_and_the_limit() {
         let budget = budget(16 * MIB);
         let (first, second) = (budget.run(), budget.run());
         read(&second, 16 * MIB).await.unwrap();

@@ -23,7 +23,7 @@ use crate::resource::policy::ConfiguratorPolicy;
 /// The namespace for Events about cluster-scoped objects.
 const CLUSTER_EVENTS_NAMESPACE: &str = "default";
 
-/// How a watched kind is served.
+/// The resource under which the API serves a watched kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WatchedResource {
     /// The plural name of the kind.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use configurator_core::request::ObjectRef;
 use kube::core::{Selector, SelectorExt as _};
 
-/// The Configurators that a host runs: by default all.
+/// The Configurators that a host runs. By default, it runs all of them.
 ///
 /// A selector matches the labels of a Configurator's namespace, never the Configurator's own labels. A user who can write Configurators in a
 /// namespace therefore cannot choose which host runs them, or which capability limit applies. For a ClusterConfigurator, a selector matches

@@ -25,9 +25,9 @@ use super::socket::{Deregister, Socket};
 const RESPONSE_PAUSE: Duration = Duration::from_millis(1);
 /// The pause after a small batch of events, for each apply in flight. It is longer, because a wave rarely waits for events.
 const EVENT_PAUSE: Duration = Duration::from_millis(3);
-/// The number of applies in flight from which responses are batched.
+/// The minimum number of applies in flight for batching responses.
 const MIN_WAVE: u32 = 5;
-/// The number of applies in flight from which the pauses stop growing.
+/// The number of applies in flight at which the pauses stop growing.
 const MAX_WAVE: u32 = 20;
 /// A batch of this many bytes starts no pause. New requests still start one.
 const LARGE_BATCH: usize = 32 << 10;

@@ -10,7 +10,7 @@ use bytes::{Buf as _, BytesMut};
 use hyper::rt::{Read, ReadBufCursor, Write};
 use hyper_util::client::legacy::connect::{Connected, Connection};
 
-/// The number of buffered bytes from which a write first empties the buffer. This is the size of a TLS record.
+/// The number of buffered bytes at which a write first empties the buffer. This is the size of a TLS record.
 const MAX_BUFFERED: usize = 16 << 10;
 
 /// A stream that defers each flush until its task runs again.
@@ -55,7 +55,7 @@ impl<S: Connection> CoalescingStream<S> {
 }
 
 impl<S: Write + Unpin> CoalescingStream<S> {
-    /// Writes the buffer to the inner stream, and flushes that.
+    /// Writes the buffer to the inner stream, and flushes the stream.
     fn poll_send(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.buffer.is_empty() {
             match ready!(Pin::new(&mut self.stream).poll_write(context, &self.buffer))? {
@@ -76,7 +76,7 @@ impl<S: Read + Write + Unpin> Read for CoalescingStream<S> {
         buffer: ReadBufCursor<'_>,
     ) -> Poll<io::Result<()>> {
         if self.state != FlushState::Flushed {
-            // Reading continues while the write waits, because the server may be waiting for that.
+            // Reading continues while the write waits, because the server may be waiting for the client to read.
             let _ = self.poll_send(context)?;
         }
         Pin::new(&mut self.stream).poll_read(context, buffer)

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_deregistered_socket_loses_neither_data_nor_its_end() {
+    async fn a_deregistered_socket_still_delivers_data_and_eof() {
         let (mut socket, mut peer) = connected().await;
         socket.deregister().unwrap();
         assert!(matches!(socket, Socket::Deregistered(_)));

@@ -15,7 +15,7 @@ pub(super) struct Target {
     /// The request to send after the attempt in flight.
     pub(super) next: Option<DeclarativeJob>,
     pub(super) owner: Option<String>,
-    pub(super) is_cancelled: bool,
+    pub(super) is_canceled: bool,
     pub(super) changed: Arc<Notify>,
 }
 

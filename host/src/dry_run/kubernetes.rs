@@ -412,7 +412,7 @@ fn objects_at<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a 
         .flatten()
 }
 
-/// Estimates the effect of a write without the server, so without defaults, validation or field ownership.
+/// Estimates the effect of a write without the server. The estimate ignores defaults, validation and field ownership.
 fn predict(call: &KubernetesCall, before: Option<Value>, approximation: Approximation) -> Effect {
     let after = (call.request().verb != KubernetesVerb::Delete).then(|| {
         let mut object = before

@@ -176,7 +176,7 @@ impl HostBuilder {
         self
     }
 
-    /// Skips the permission review of one Configurator, which takes up to 256 requests. Its status then lacks that condition.
+    /// Skips the permission review of one Configurator, which takes up to 256 requests. Its `Permitted` condition then stays `Unknown`.
     #[must_use]
     pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
         self.unreviewed = Some(configurator);
@@ -374,7 +374,7 @@ impl HostBuilder {
     /// Builds the host without starting it or contacting any server.
     ///
     /// # Errors
-    /// Fails if no client is set, the module engine cannot start, or for another reason in `BuildError`, such as a limited scope without
+    /// Fails if no client is set or the module engine cannot start. `BuildError` lists the other causes, such as a limited scope without
     /// sharding.
     pub fn build(self) -> Result<Host, BuildError> {
         let cluster = self.cluster.ok_or(BuildError::NoClient)?;

@@ -44,7 +44,7 @@ impl ModuleSource for ConfigMaps {
         let refused = |problem: String| {
             SourceError::Refused(format!("the ConfigMap {namespace}/{name} {problem}"))
         };
-        let found = found.ok_or_else(|| refused("is not there".to_owned()))?;
+        let found = found.ok_or_else(|| refused("does not exist".to_owned()))?;
         let mut data = found.binary_data.unwrap_or_default();
         match data.remove(key) {
             Some(bytes) => Ok(bytes.0.into()),

@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_is_used_stays() {
+    fn a_recently_used_record_is_not_evicted() {
         let folder = tempfile::tempdir().unwrap();
         let copies = ModuleCopies::open(folder.path(), 0).unwrap();
         for name in ["read", "written", "old"] {

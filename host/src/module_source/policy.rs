@@ -50,7 +50,7 @@ pub struct ModulePolicy {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
     /// The repository is not in the allowed list.
-    #[error("{policy} allows no modules of {repository}: modules.registries lists {listed}")]
+    #[error("{policy} allows no modules from {repository}: modules.registries lists {listed}")]
     Registry {
         /// The policy that was violated.
         policy: PolicyOwner,
@@ -238,7 +238,7 @@ mod tests {
             Some(&[]),
             "ghcr.io/team/greeter",
             expect![
-                "the host's policy allows no modules of ghcr.io/team/greeter: modules.registries lists none"
+                "the host's policy allows no modules from ghcr.io/team/greeter: modules.registries lists none"
             ],
         );
     }

@@ -49,7 +49,7 @@ pub(crate) struct ClientOptions {
     pub servers: usize,
     /// The maximum number of idle connections per server.
     pub idle_connections: usize,
-    /// How long an idle connection is kept.
+    /// The time for which an idle connection is kept.
     pub idle_timeout: Duration,
     /// Customizes each client's builder.
     pub customize: fn(ClientBuilder) -> ClientBuilder,
@@ -312,7 +312,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn clients_are_kept_for_the_last_servers_and_as_long_as_they_have_connections() {
+    async fn least_recently_used_clients_and_idle_domains_are_evicted() {
         let clients = Clients::new(ClientOptions::default());
         let pooled = || {
             let pools = clients.pools.lock().unwrap();

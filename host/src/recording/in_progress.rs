@@ -181,7 +181,7 @@ impl RecordingInProgress<Arc<Module>> {
             return;
         };
         while let Some(RepeatCall {
-            index: number,
+            index,
             handler,
             module,
             input,
@@ -193,7 +193,7 @@ impl RecordingInProgress<Arc<Module>> {
                     guest.call_blocking(&module, &handler, &input, &limits, no_log())
                 }
             };
-            ended.set_result(number, report.result);
+            ended.set_result(index, report.result);
         }
         ended.save().await;
     }

@@ -44,7 +44,7 @@ pub struct Recorder {
     /// The key from which stand-ins for secrets are derived.
     key: [u8; 32],
     sequence: AtomicU64,
-    /// True after a failed write, so that the log has one line for a series of them.
+    /// True after a failed write, so that the log has one line for a series of failures.
     is_failing: AtomicBool,
     dropped: Counter,
     backlog: Option<Weak<Backlog>>,
@@ -123,7 +123,7 @@ impl Recorder {
         self.run_or_defer(write.boxed(), Backlog::add_module).await;
     }
 
-    /// Removes old recordings, also while no new ones are written. Returns only if the recorder is [deferred](Self::deferred).
+    /// Removes old recordings, even while no new ones are written. Returns only if the recorder is [deferred](Self::deferred).
     pub(crate) async fn expire_periodically(self: Arc<Self>, clock: SharedClock) {
         while self.backlog.is_none() {
             clock.sleep(EXPIRY_INTERVAL).await;

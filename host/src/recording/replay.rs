@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
 
-/// How closely a replayed call must match the recording.
+/// The precision with which a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exactness {
     /// Byte for byte. Use this for the recorded module.
@@ -98,7 +98,7 @@ impl Recording {
             .map_err(|error| failed(format!("it is not a recording: {error}")))?;
         if recording.version != VERSION {
             return Err(failed(format!(
-                "it is of version {}, and this program reads version {VERSION}",
+                "it has version {}, but this program reads version {VERSION}",
                 recording.version
             )));
         }

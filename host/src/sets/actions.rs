@@ -194,7 +194,7 @@ impl MemberActions<'_> {
         start: impl Future<Output = ()>,
     ) -> Result<(MemberKey, ActionOutcome), Fault> {
         let key = &prepared.key;
-        // Creations come in the largest numbers. The other branches are boxed to keep this future small.
+        // Creations are the most frequent action. The other branches are boxed to keep this future small.
         let mut outcome = match (&prepared.step, &prepared.kind) {
             (PreparedStep::Create(entry), Some(kind)) => {
                 self.create_object((key, kind), entry, start).await
@@ -419,7 +419,7 @@ impl MemberActions<'_> {
         ))
     }
 
-    /// Reads a member with its `managedFields`. `None`: it does not exist.
+    /// Reads a member with its `managedFields`. Returns `None` if it does not exist.
     pub(super) async fn read(
         self,
         member: (&MemberKey, &ServedKind),

@@ -34,7 +34,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "the ConfigMap shop/greeter is not there",
+        "the ConfigMap shop/greeter does not exist",
     )
     .await?;
     world

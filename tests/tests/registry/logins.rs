@@ -63,7 +63,7 @@ async fn a_pull_secret_provides_the_login() -> Result<()> {
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "the pull secret shop/none is not there",
+        "the pull secret shop/none does not exist",
     )
     .await?;
     world

@@ -51,7 +51,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     until_module_condition(
         &world,
         denied,
-        "the ConfiguratorPolicy a allows no modules of",
+        "the ConfiguratorPolicy a allows no modules from",
     )
     .await?;
 
@@ -108,7 +108,7 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
     let world = world(plain_http_options(&[&address]), HostSettings::default()).await?;
     policy(&world, "a", json!({"registries": ["ghcr.io/team/*"]})).await?;
     world.apply(&configurator(&module_at("team/a"))).await?;
-    until_module_condition(&world, ("False", "PolicyDenied"), "allows no modules of").await?;
+    until_module_condition(&world, ("False", "PolicyDenied"), "allows no modules from").await?;
     assert!(!has_seen("team/a"));
 
     policy(&world, "a", json!({})).await?;

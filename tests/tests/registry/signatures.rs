@@ -255,7 +255,7 @@ async fn a_pulled_module_cannot_be_used_as_a_file_or_config_map_module() -> Resu
     let map =
         json!({"configMap": {"namespace": "shop", "name": "a"}, "digest": digest(&variant(1))});
     world.apply(&configurator(&map)).await?;
-    until_module_condition(&world, ("False", "ModuleNotFound"), "is not there").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "does not exist").await?;
     world.stop().await
 }
 
@@ -275,7 +275,7 @@ async fn a_registry_that_is_not_allowed_is_not_contacted() -> Result<()> {
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "the host's policy allows no modules of",
+        "the host's policy allows no modules from",
     )
     .await?;
     world

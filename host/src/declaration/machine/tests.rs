@@ -152,7 +152,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
     check(
         |machine| machine["phases"][0]["serial"][2]["flow"] = json!("none"),
         expect![[
-            r#"spec.machine.phases[0].serial[2].flow: there is no flow "none", neither in spec.machine.flows nor as a Flow"#
+            r#"spec.machine.phases[0].serial[2].flow: there is no flow "none" in spec.machine.flows or as a Flow"#
         ]],
     );
     check(
@@ -195,7 +195,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
             machine["phases"][0]["serial"] = many.collect();
         },
         expect![
-            "spec.machine.phases[0].serial[999]: a phase has at most 1000 nodes, those of its flows included"
+            "spec.machine.phases[0].serial[999]: a phase has at most 1000 nodes, including the nodes of its flows"
         ],
     );
 }

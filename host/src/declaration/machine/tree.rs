@@ -67,7 +67,7 @@ impl<'a> Trees<'a> {
         }
         if walk.nodes > MAX_NODES {
             let message =
-                format!("a phase has at most {MAX_NODES} nodes, those of its flows included");
+                format!("a phase has at most {MAX_NODES} nodes, including the nodes of its flows");
             return Err(invalid_field(path, &message));
         }
         let kinds = [
@@ -200,7 +200,7 @@ impl<'a> Trees<'a> {
         let inline = self.inline.get_key_value(name);
         let Some((key, spec)) = inline.or_else(|| self.shared.get_key_value(name)) else {
             let message =
-                format!("there is no flow {name:?}, neither in spec.machine.flows nor as a Flow");
+                format!("there is no flow {name:?} in spec.machine.flows or as a Flow");
             return Err(invalid_field(path, &message));
         };
         if walk.enclosing_flows.contains(key) {

@@ -407,9 +407,9 @@ impl Registry {
     pub async fn push(
         &self,
         component: Vec<u8>,
-        about: &ArtifactMetadata,
+        metadata: &ArtifactMetadata,
     ) -> Result<Artifact, RegistryError> {
-        let (artifact, config) = Artifact::of(&component, about);
+        let (artifact, config) = Artifact::of(&component, metadata);
         self.push_blob(config, RESPONSE_TIMEOUT).await?;
         self.push_blob(component, TRANSFER_TIMEOUT).await?;
         let text = artifact.text().to_vec();

@@ -192,22 +192,22 @@ mod tests {
         let actual = match Login::of(configuration.as_bytes(), registry, repository) {
             Ok(Some(Login(Credentials::User { name, password }))) => format!("{name} {password}"),
             Ok(Some(Login(Credentials::Identity(token)))) => format!("identity {token}"),
-            Ok(_) => "nobody".to_owned(),
+            Ok(_) => "no login".to_owned(),
             Err(error) => error.to_string(),
         };
         expected.assert_eq(&actual);
     }
 
     #[test]
-    fn a_login_is_for_one_registry() {
+    fn a_login_applies_only_to_its_registry() {
         let text = r#"{"auths": {"ghcr.io": {"auth": "bWU6YTpi"}}}"#;
         check(text, "ghcr.io/team/a", expect!["me a:b"]);
-        check(text, "ghcr.io.evil.com/team/a", expect!["nobody"]);
-        check(text, "evil.com/ghcr.io", expect!["nobody"]);
+        check(text, "ghcr.io.evil.com/team/a", expect!["no login"]);
+        check(text, "evil.com/ghcr.io", expect!["no login"]);
     }
 
     #[test]
-    fn the_longest_path_counts() {
+    fn the_login_with_the_longest_path_wins() {
         let text = r#"{"auths": {
             "https://example.com/v2/": {"username": "all", "password": "1"},
             "example.com/team": {"username": "team", "password": "2"}
@@ -232,7 +232,7 @@ mod tests {
                 "the login at example.com is kept by the program docker-credential-desktop, which is unsupported"
             ],
         );
-        check(text, "other.com/a", expect!["nobody"]);
+        check(text, "other.com/a", expect!["no login"]);
     }
 
     #[test]

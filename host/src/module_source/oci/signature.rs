@@ -410,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bundle_of_cosign_signs_its_manifest() {
+    fn a_cosign_bundle_is_valid_only_for_its_manifest() {
         let signatures = Signature::of_bundle(BUNDLE.as_bytes());
         assert!(is_signed(MANIFEST, &signatures, &signers()));
         assert!(!is_signed(OTHER, &signatures, &signers()));
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bundle_that_was_changed_signs_nothing() {
+    fn a_modified_bundle_fails_verification() {
         for (from, to) in [
             (
                 "application/vnd.in-toto+json",

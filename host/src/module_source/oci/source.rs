@@ -122,7 +122,7 @@ impl Registries {
                 "the pull secret {namespace}/{name} cannot be read: {error}"
             ))
         })?;
-        let found = found.ok_or_else(|| refused("is not there"))?;
+        let found = found.ok_or_else(|| refused("does not exist"))?;
         if found.type_.as_deref() != Some(LOGINS_SECRET_TYPE) {
             return Err(refused(&format!(
                 "does not have the type {LOGINS_SECRET_TYPE}: create it with `kubectl create secret docker-registry`"
