@@ -156,7 +156,7 @@ async fn verify(
         return Ok(());
     }
     let digest = artifact.digest();
-    let signatures = registry.signatures(artifact, signers).await?;
+    let signatures = registry.signatures(artifact, &[signers]).await?;
     match is_signed(&digest, &signatures, signers) {
         true => Ok(()),
         false => Err(RegistryError::Refused(format!(

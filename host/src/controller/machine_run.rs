@@ -197,14 +197,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         }
     };
     let attempts = match &end {
-        RunEnd::Paused(
-            Pause::Park {
-                attempts, ..
-            }
-            | Pause::Resend {
-                attempts, ..
-            },
-        ) => *attempts,
+        RunEnd::Paused(Pause::Park { attempts, .. } | Pause::Resend { attempts, .. }) => *attempts,
         RunEnd::Paused(Pause::Members { .. } | Pause::Unready { .. }) | RunEnd::Finished(_) => {
             start.attempts
         }

@@ -123,3 +123,24 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
     assert!(!has_seen("team/b"));
     world.stop().await
 }
+
+#[tokio::test]
+async fn a_module_runs_with_a_different_signature_for_each_policy() -> Result<()> {
+    let server = RegistryServer::start().await?;
+    let (host_key, host_public) = key();
+    let (team_key, team_public) = key();
+    let settings = HostSettings {
+        policy: json!({"signers": [host_public]}),
+        ..HostSettings::default()
+    };
+    let world = world(options(&server), settings).await?;
+    policy(&world, "team", json!({"signers": [team_public]})).await?;
+    let name = "team/scripted:1";
+    let pushed = push(&server, name, variant(1)).await?;
+    let registry = client_for(&server, name, Login::anonymous());
+    registry.sign(&pushed, &host_key).await?;
+    registry.sign(&pushed, &team_key).await?;
+    world.apply(&configurator(&oci(&server, name))).await?;
+    until_running(&world, &variant(1)).await?;
+    world.stop().await
+}

@@ -58,9 +58,7 @@ impl MachineRun {
         }
         let (uid, outcome) = match notice {
             MachineNotice::CommandDone { uid } => (uid, CommandOutcome::Done),
-            MachineNotice::CommandRefused { uid, reason } => {
-                (uid, CommandOutcome::Refused(reason))
-            }
+            MachineNotice::CommandRefused { uid, reason } => (uid, CommandOutcome::Refused(reason)),
             _ => return,
         };
         if let Some(resource) = self.memory.commands.remove(uid) {

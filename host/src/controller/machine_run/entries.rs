@@ -58,7 +58,8 @@ impl MachineRun {
             return Ok(self.context.rollout.choose(&self.start.members));
         };
         let module =
-            await_while_polling_leaves(leaves, ended, machine_context.pinned_modules.get(pinned)).await;
+            await_while_polling_leaves(leaves, ended, machine_context.pinned_modules.get(pinned))
+                .await;
         module.map_err(|reason| {
             format!(
                 "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"

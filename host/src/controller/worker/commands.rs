@@ -94,7 +94,9 @@ impl Worker {
                 order,
                 ..
             } = command;
-            return self.wake_machine(&target, Wake::Command(reference, order)).await;
+            return self
+                .wake_machine(&target, Wake::Command(reference, order))
+                .await;
         }
         match self.pending.enqueue(command.clone(), now) {
             EnqueueOutcome::Duplicate => {}

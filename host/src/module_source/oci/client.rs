@@ -250,20 +250,20 @@ impl Registry {
         Ok(bytes)
     }
 
-    /// Fetches the signatures that cosign stores next to the module. Looks for bundles only if none of the tagged signatures is from one of
-    /// `signers`. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
+    /// Fetches the signatures that cosign stores next to the module, until each group of signers has one. Tagged signatures come before
+    /// bundles. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
     ///
     /// # Errors
-    /// Fails with a [`RegistryError`] only if a fetch failed and no fetched signature is from one of the signers. A module without
-    /// signatures is not an error.
+    /// Fails with a [`RegistryError`] only if a fetch failed and a group still lacks a signature. A module without signatures yields an
+    /// empty list.
     pub async fn signatures(
         &self,
         artifact: &Artifact,
-        signers: &[Signer],
+        groups: &[&[Signer]],
     ) -> Result<Vec<Signature>, RegistryError> {
         let mut found = FetchedSignatures {
             manifest: artifact.digest(),
-            signers,
+            groups,
             signatures: Vec::new(),
             first_error: None,
         };
@@ -489,7 +489,8 @@ impl Registry {
 /// The signatures of a manifest that could be fetched.
 struct FetchedSignatures<'s> {
     manifest: String,
-    signers: &'s [Signer],
+    /// The signers. One of each group must have signed.
+    groups: &'s [&'s [Signer]],
     signatures: Vec<Signature>,
     /// The error that prevented fetching a signature that may exist.
     first_error: Option<RegistryError>,
@@ -497,7 +498,8 @@ struct FetchedSignatures<'s> {
 
 impl FetchedSignatures<'_> {
     fn is_signed(&self) -> bool {
-        is_signed(&self.manifest, &self.signatures, self.signers)
+        let mut groups = self.groups.iter();
+        groups.all(|signers| is_signed(&self.manifest, &self.signatures, signers))
     }
 
     /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, since that is permanent. An unavailable one

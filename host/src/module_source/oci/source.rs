@@ -166,11 +166,11 @@ impl Registries {
         policies: &ModulePolicies,
     ) -> Result<(Artifact, PullRecord, ModuleBytes), SourceError> {
         let artifact = registry.artifact().await?;
-        let signers = policies.iter().flat_map(|policy| policy.signers());
-        let signers: Vec<Signer> = signers.cloned().collect();
-        let signatures = match &*signers {
+        let groups = policies.iter().map(|policy| policy.signers());
+        let groups: Vec<&[Signer]> = groups.filter(|signers| !signers.is_empty()).collect();
+        let signatures = match &*groups {
             [] => Vec::new(),
-            signers => registry.signatures(&artifact, signers).await?,
+            groups => registry.signatures(&artifact, groups).await?,
         };
         // Verify first, so that a rejected module is never downloaded.
         self.check_signatures(policies, &artifact, &signatures)?;
