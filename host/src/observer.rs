@@ -101,8 +101,6 @@ pub enum Notice {
     Started {
         /// The module's digest.
         digest: String,
-        /// The number of objects.
-        objects: usize,
     },
     /// The module was swapped. New runs use the new module.
     Swapped {

@@ -173,7 +173,7 @@ impl RunObserver for Terminal {
         }
         let (style, mark, text) = match notice {
             Notice::Loading { module } => (FAINT, "…", format!("loads {module}")),
-            Notice::Started { digest, .. } => (GOOD, "▶", format!("runs {digest:.19}…")),
+            Notice::Started { digest } => (GOOD, "▶", format!("runs {digest:.19}…")),
             Notice::Swapped { digest, .. } => (GOOD, "▶", format!("now runs {digest:.19}…")),
             Notice::CanaryStarted { digest, percent } => {
                 let text = format!("runs {digest:.19}… as a canary on {percent} % of the objects");

@@ -48,7 +48,7 @@ impl RunObserver for Watcher {
     }
 
     fn on_notice(&self, _: &ObjectRef, notice: &Notice) {
-        if let Notice::Swapped { digest, .. } | Notice::Started { digest, .. } = notice {
+        if let Notice::Swapped { digest, .. } | Notice::Started { digest } = notice {
             self.swapped.send_replace(digest.clone());
         }
     }

@@ -163,6 +163,6 @@ impl Reconciler {
         }));
         self.host
             .observer
-            .on_notice(&key, &Notice::Started { digest, objects: 0 });
+            .on_notice(&key, &Notice::Started { digest });
     }
 }

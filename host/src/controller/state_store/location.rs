@@ -90,9 +90,7 @@ impl StateStore {
                     if parts.memento.as_deref() == Some(text) {
                         return Ok(SaveOutcome::Stored);
                     }
-                    let is_own =
-                        parts.memento == handle.stored || parts.memento == handle.attempted;
-                    if !is_own {
+                    if parts.memento != handle.stored {
                         return Ok(SaveOutcome::Conflict);
                     }
                 }
