@@ -57,7 +57,7 @@ spec:
                     message: {type: string}
                     observedGeneration: {type: integer, format: int64}
                     lastTransitionTime: {type: string, format: date-time}
-              # What kopf keeps: its progress, and the results of its handlers.
+              # kopf stores its progress and the results of its handlers here.
               kopf:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true

@@ -23,8 +23,22 @@ const ALLOWED: [&str; 2] = [
     "docs/conformance.md",
 ];
 
-/// Returns the Rust files and the pages below a folder, without hidden folders and build outputs.
+/// The extensions of the files whose prose the lint reads.
+const EXTENSIONS: [&str; 13] = [
+    "c", "go", "h", "js", "md", "mjs", "py", "rs", "sh", "toml", "ts", "wit", "yaml",
+];
+/// The starts of a doc comment, in all languages.
+const DOC_MARKERS: [&str; 4] = ["///", "//!", "/**", r#"""""#];
+/// The starts of other comment lines.
+const MARKERS: [&str; 4] = ["//", "/*", "* ", "# "];
+
+/// Returns the Rust files and the pages below a folder.
 pub fn files(folder: &Path) -> Vec<PathBuf> {
+    files_with(&["rs", "md"], folder)
+}
+
+/// Returns the files with these extensions below a folder, without hidden folders and build outputs.
+fn files_with(extensions: &[&str], folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path());
@@ -35,8 +49,8 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
             || ALLOWED.iter().any(|allowed| path.ends_with(allowed));
         match path.extension().and_then(|extension| extension.to_str()) {
             _ if is_skipped => Vec::new(),
-            _ if path.is_dir() => files(&path),
-            Some("rs" | "md") => vec![path],
+            _ if path.is_dir() => files_with(extensions, &path),
+            Some(extension) if extensions.contains(&extension) => vec![path],
             _ => Vec::new(),
         }
     };
@@ -47,7 +61,7 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
 fn prose(text: &str, is_page: bool) -> Vec<(&str, &str)> {
     let mut is_example = false;
     let lines = text.lines().map(str::trim).map(|line| {
-        let mut markers = ["///", "//!", "//"].into_iter();
+        let mut markers = DOC_MARKERS.into_iter().chain(MARKERS);
         let (marker, prose) = match markers.find(|marker| line.starts_with(marker)) {
             _ if is_page => ("", line),
             Some(marker) => (marker, line[marker.len()..].trim()),
@@ -72,7 +86,7 @@ pub fn violations(text: &str, is_page: bool) -> Vec<(usize, String)> {
         let paragraph = Vec::from_iter(lines.iter().map(|(_, prose)| *prose)).join(" ");
         let plain = code.replace_all(&paragraph, "``");
         let banned = words.find_iter(&plain).map(|found| found.as_str());
-        let is_doc = matches!(lines[0].0, "///" | "//!");
+        let is_doc = DOC_MARKERS.contains(&lines[0].0);
         let opener = plain
             .split(' ')
             .next()
@@ -89,7 +103,7 @@ pub fn violations(text: &str, is_page: bool) -> Vec<(usize, String)> {
 #[test]
 fn comments_and_pages_use_plain_words() {
     let mut report = String::new();
-    for file in files(&workspace()) {
+    for file in files_with(&EXTENSIONS, &workspace()) {
         let is_page = file.extension().is_some_and(|extension| extension == "md");
         for (line, words) in violations(&fs::read_to_string(&file).unwrap(), is_page) {
             report += &format!("{}:{line}: {words}\n", file.display());
@@ -145,5 +159,17 @@ fn the_lint_finds_words_across_lines_and_spares_code() {
         "// What nobody reads.",
     ];
     expect![[r#"[(1, "Whether"), (1, "given up"), (7, "nobody")]"#]]
+        .assert_eq(&format!("{:?}", violations(&source.join("\n"), false)));
+}
+
+#[test]
+fn the_lint_reads_the_comments_of_other_languages() {
+    let source = [
+        "/** What it returns.",
+        " * It starts anew. */",
+        r#""""Whether it ran.""""#,
+        "# Waits for ever.",
+    ];
+    expect![[r#"[(1, "What"), (2, "anew"), (3, "Whether"), (4, "for ever")]"#]]
         .assert_eq(&format!("{:?}", violations(&source.join("\n"), false)));
 }
