@@ -1,11 +1,11 @@
-//! The API server and its etcd, stopped and killed.
+//! The host converges after the API server or its etcd is paused or killed.
 
 use anyhow::Result;
 use configurator_tests::controlplane::ServerAction;
 
 use crate::scene::{Options, Scene};
 
-/// The maximum number of requests in flight, whose responses are lost.
+/// The maximum number of requests in flight. An outage can lose that many responses.
 const MAX_IN_FLIGHT: usize = 4;
 
 /// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.

@@ -1,4 +1,4 @@
-//! Servers that refuse a share of all requests.
+//! Servers that refuse a percentage of all requests.
 
 use std::time::Duration;
 

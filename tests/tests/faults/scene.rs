@@ -77,7 +77,7 @@ pub struct Options {
     pub auth: Option<VaultAuth>,
     /// The host's clock.
     pub clock: ShiftedClock,
-    /// The retries of the Configurator.
+    /// The Configurator's retry settings.
     pub retry: Value,
 }
 

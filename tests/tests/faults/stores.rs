@@ -1,14 +1,14 @@
-//! The config store and the secret store, stopped, killed, without a leader, sealed.
+//! The host converges after the config store or the secret store is paused, is killed, loses its leader or is sealed.
 
 use anyhow::Result;
 use configurator_tests::controlplane::{ControlPlane, ServerAction};
 
 use crate::scene::{Options, Scene, with_retries};
 
-/// The maximum number of requests in flight, whose responses are lost.
+/// The maximum number of requests in flight. An outage can lose that many responses.
 const MAX_IN_FLIGHT: usize = 4;
 
-/// Applies `disrupt` to the servers in the middle of the host's work, and `restore` after longer than all backoffs combined.
+/// Applies `disrupt` to the servers in the middle of the host's work. Applies `restore` when the outage has outlasted all backoffs.
 async fn outage(
     name: &str,
     sink: &str,

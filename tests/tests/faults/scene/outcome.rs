@@ -26,7 +26,7 @@ pub struct Outcome {
     config_maps: BTreeMap<String, String>,
     /// Every key of the config store with its value, excluding the host's ledger.
     keys: BTreeMap<String, String>,
-    /// The pods that have a secret.
+    /// The Pods that have a secret.
     secrets: Vec<String>,
 }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{BEYOND_ALL_BACKOFFS, CHANGED, DELETED, MID_WORK_PODS, PODS, Scene, pod};
 
 impl Scene {
-    /// Creates, changes and deletes pods, without waiting for anything.
+    /// Creates, changes and deletes Pods, without waiting for anything.
     pub async fn work(&self) -> Result<()> {
         self.create().await?;
         self.change_and_delete().await
@@ -37,7 +37,7 @@ impl Scene {
         self.until_configured(MID_WORK_PODS).await
     }
 
-    /// Changes pods, and deletes others.
+    /// Changes some Pods, and deletes others.
     pub async fn change_and_delete(&self) -> Result<()> {
         self.change().await?;
         self.delete().await
@@ -88,7 +88,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Creates the pods.
+    /// Creates the Pods.
     pub async fn create(&self) -> Result<()> {
         for number in 0..PODS {
             self.create_pod(number).await?;
