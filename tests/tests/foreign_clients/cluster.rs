@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-/// A Kubernetes API, and a namespace of the test's own.
+/// A Kubernetes API, with a separate namespace for the test.
 pub struct Cluster {
     pub namespace: String,
     pub kubeconfig: PathBuf,

@@ -19,7 +19,7 @@ fn transcript(program: &Program, informer: &str) -> String {
             lines.push(format!("synced: {}", document["objects"]));
         } else if is_event("added")(document) {
             let when = if document["initial"] == true {
-                ", at first"
+                ", initial"
             } else {
                 ""
             };
@@ -38,7 +38,7 @@ fn transcript(program: &Program, informer: &str) -> String {
     // A list has no order, and an informer reports that it is synced while it still delivers the listed objects.
     let first = lines
         .iter()
-        .filter(|line| line.ends_with("at first") || line.starts_with("synced"));
+        .filter(|line| line.ends_with("initial") || line.starts_with("synced"));
     let first = first.count();
     lines[..first].sort();
     lines.join("\n")
@@ -135,7 +135,7 @@ async fn check(mut cluster: Cluster) {
     assert_eq!(response["names"], json!(["third"]));
 
     expect![[r#"
-        added first: 1, at first
+        added first: 1, initial
         synced: 1
         added second: 1
         updated first: 1 -> 2
@@ -146,8 +146,8 @@ async fn check(mut cluster: Cluster) {
         deleted plain: 1"#]]
     .assert_eq(&transcript(&program, "configmaps"));
     expect![[r#"
-        added rose: red, at first
-        added sky: blue, at first
+        added rose: red, initial
+        added sky: blue, initial
         synced: 2
         updated sky: blue -> red
         updated rose: red -> green
@@ -155,7 +155,7 @@ async fn check(mut cluster: Cluster) {
         deleted sky: red"#]]
     .assert_eq(&transcript(&program, "widgets"));
     expect![[r#"
-        added rose: red, at first
+        added rose: red, initial
         synced: 1
         added sky: red
         deleted rose: red
@@ -227,9 +227,9 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
     let mut lines: Vec<&str> = actual.lines().collect();
     lines.sort_unstable();
     expect![[r#"
-        added changed: 1, at first
-        added gone: 1, at first
-        added kept: 1, at first
+        added changed: 1, initial
+        added gone: 1, initial
+        added kept: 1, initial
         added new: 1
         deleted gone: unknown
         synced: 3

@@ -1,4 +1,4 @@
-//! An operator on kopf, with the official client for Python.
+//! A kopf operator that uses the official Python client.
 
 use std::process::Command;
 

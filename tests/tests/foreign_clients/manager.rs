@@ -117,11 +117,11 @@ async fn check(cluster: Cluster) {
     let second = standby.end();
 
     expect![[r##"
-        Widget second: green of size 5, generation 2 of which 2 is seen, 2 alike, Ready True (it is green), held by ["clients.configurator.dev/manager"]
+        Widget second: green of size 5, generation 2 (observed 2), 2 alike, Ready True (it is green), held by ["clients.configurator.dev/manager"]
           Update by clients
           Update by clients of status
           Update by unknown
-        Widget third: green of size 3, generation 1 of which 1 is seen, 2 alike, Ready True (it is green), held by ["clients.configurator.dev/manager"]
+        Widget third: green of size 3, generation 1 (observed 1), 2 alike, Ready True (it is green), held by ["clients.configurator.dev/manager"]
           Update by clients
           Update by clients of status
           Update by unknown
@@ -184,7 +184,7 @@ async fn state(cluster: &Cluster) -> String {
         let (spec, status) = (&widget["spec"], &widget["status"]);
         let ready = &status["conditions"][0];
         lines.push(format!(
-            "Widget {}: {} of size {}, generation {} of which {} is seen, {} alike, {} {} ({}), held by {}",
+            "Widget {}: {} of size {}, generation {} (observed {}), {} alike, {} {} ({}), held by {}",
             name(&widget), text(&spec["color"]), spec["size"], widget["metadata"]["generation"],
             status["observedGeneration"], status["alike"], text(&ready["type"]), text(&ready["status"]),
             text(&ready["message"]), widget["metadata"]["finalizers"],
@@ -230,7 +230,7 @@ async fn state(cluster: &Cluster) -> String {
 /// Returns the deduplicated Events of an API.
 async fn events(cluster: &Cluster, api: &str, regarding: &str, note: &str) -> BTreeSet<String> {
     let events = cluster.list(api, "Event").await;
-    // A manager that stops reports that it stopped leading only if it has time.
+    // During shutdown, a manager does not always have time to report that it stopped leading.
     let is_shutdown_event = |event: &&Value| text(&event[note]).ends_with(" stopped leading");
     let summaries = events
         .iter()
