@@ -143,9 +143,9 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
             let line = fault.to_string().replace(&port, ":PORT");
             let reason = match fault.kind {
                 FaultKind::ResourcePermission => "not permitted",
-                FaultKind::ResourceGeneric if line.contains("is ambiguous") => "not plain",
+                FaultKind::ResourceGeneric if line.contains("is ambiguous") => "ambiguous",
                 FaultKind::ResourceGeneric if line.contains("credentials") => "credentials",
-                FaultKind::ResourceGeneric => "no URL",
+                FaultKind::ResourceGeneric => "invalid URL",
                 _ => panic!("{host}: {line}"),
             };
             if std::ptr::eq(sink, &raw const strict) {
@@ -158,77 +158,77 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         127.0.0.1: not permitted
         127.0.0.2: not permitted
         127.255.255.254: not permitted
-        127.1: not plain
-        127.0.1: not plain
-        2130706433: not plain
-        017700000001: not plain
-        0177.0.0.1: not plain
-        0177.0.0.01: not plain
-        00000177.0.0.1: not plain
-        0x7f.0.0.1: not plain
-        0x7f000001: not plain
-        0X7F000001: not plain
-        0x7f.1: not plain
-        0x7f.0x0.0x0.0x1: not plain
-        0177.0.0x0.1: not plain
-        127.0.0.1.: not plain
-        127.1.: not plain
-        0x7f000001.: not plain
-        %31%32%37.0.0.1: not plain
-        127%2e0%2e0%2e1: not plain
-        ①②⑦.⓪.⓪.①: not plain
-        １２７.０.０.１: not plain
-        127。0。0。1: not plain
-        127．0｡0.1: not plain
-        𝟏𝟐𝟕.𝟎.𝟎.𝟏: not plain
+        127.1: ambiguous
+        127.0.1: ambiguous
+        2130706433: ambiguous
+        017700000001: ambiguous
+        0177.0.0.1: ambiguous
+        0177.0.0.01: ambiguous
+        00000177.0.0.1: ambiguous
+        0x7f.0.0.1: ambiguous
+        0x7f000001: ambiguous
+        0X7F000001: ambiguous
+        0x7f.1: ambiguous
+        0x7f.0x0.0x0.0x1: ambiguous
+        0177.0.0x0.1: ambiguous
+        127.0.0.1.: ambiguous
+        127.1.: ambiguous
+        0x7f000001.: ambiguous
+        %31%32%37.0.0.1: ambiguous
+        127%2e0%2e0%2e1: ambiguous
+        ①②⑦.⓪.⓪.①: ambiguous
+        １２７.０.０.１: ambiguous
+        127。0。0。1: ambiguous
+        127．0｡0.1: ambiguous
+        𝟏𝟐𝟕.𝟎.𝟎.𝟏: ambiguous
         localhost: not permitted
         LOCALHOST: not permitted
         localhost.: not permitted
-        %6cocalhost: not plain
-        ⓛⓞⓒⓐⓛⓗⓞⓢⓣ: not plain
-        user@127.0.0.1: no URL
-        user:password@127.0.0.1: no URL
-        1.1.1.1@127.0.0.1: no URL
+        %6cocalhost: ambiguous
+        ⓛⓞⓒⓐⓛⓗⓞⓢⓣ: ambiguous
+        user@127.0.0.1: invalid URL
+        user:password@127.0.0.1: invalid URL
+        1.1.1.1@127.0.0.1: invalid URL
         127.0.0.1\@1.1.1.1: not permitted
         127.0.0.1#@1.1.1.1: not permitted
         127.0.0.1?@1.1.1.1: not permitted
         [::1]: not permitted
-        [0:0:0:0:0:0:0:1]: not plain
-        [0000:0000:0000:0000:0000:0000:0000:0001]: not plain
-        [::0001]: not plain
-        [::ffff:127.0.0.1]: not plain
+        [0:0:0:0:0:0:0:1]: ambiguous
+        [0000:0000:0000:0000:0000:0000:0000:0001]: ambiguous
+        [::0001]: ambiguous
+        [::ffff:127.0.0.1]: ambiguous
         [::ffff:7f00:1]: not permitted
-        [0:0:0:0:0:ffff:7f00:1]: not plain
-        [::127.0.0.1]: not plain
+        [0:0:0:0:0:ffff:7f00:1]: ambiguous
+        [::127.0.0.1]: ambiguous
         [::7f00:1]: not permitted
-        [::ffff:0:127.0.0.1]: not plain
+        [::ffff:0:127.0.0.1]: ambiguous
         [::ffff:0:7f00:1]: not permitted
-        [64:ff9b::127.0.0.1]: not plain
+        [64:ff9b::127.0.0.1]: ambiguous
         [64:ff9b::7f00:1]: not permitted
         [64:ff9b:1::7f00:1]: not permitted
         [2002:7f00:1::]: not permitted
         [2001:0:7f00:1::]: not permitted
         [2001::80ff:fffe]: not permitted
         [2606:4700::5efe:7f00:1]: not permitted
-        [::1%25lo]: no URL
-        [::1%lo]: no URL
+        [::1%25lo]: invalid URL
+        [::1%lo]: invalid URL
         0.0.0.0: not permitted
-        0: not plain
-        0x0: not plain
+        0: ambiguous
+        0x0: ambiguous
         0.1.2.3: not permitted
         [::]: not permitted
-        [::ffff:0.0.0.0]: not plain
+        [::ffff:0.0.0.0]: ambiguous
         169.254.169.254: not permitted
-        2852039166: not plain
-        0xa9fea9fe: not plain
-        0251.0376.0251.0376: not plain
-        169.254.43518: not plain
+        2852039166: ambiguous
+        0xa9fea9fe: ambiguous
+        0251.0376.0251.0376: ambiguous
+        169.254.43518: ambiguous
         169.254.170.2: not permitted
         [::ffff:a9fe:a9fe]: not permitted
         [64:ff9b::a9fe:a9fe]: not permitted
         [fe80::a9fe:a9fe]: not permitted
         168.63.129.16: not permitted
-        2822734096: not plain
+        2822734096: ambiguous
         [::ffff:a83f:8110]: not permitted
         100.100.100.200: not permitted
         192.0.0.192: not permitted
@@ -236,13 +236,13 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         [fd20:ce::254]: not permitted
         [fd00:c1::a9fe:a9fe]: not permitted
         10.0.0.1: not permitted
-        10.1: not plain
-        167772161: not plain
-        012.0.0.1: not plain
+        10.1: ambiguous
+        167772161: ambiguous
+        012.0.0.1: ambiguous
         172.16.0.1: not permitted
         172.31.255.255: not permitted
         192.168.1.1: not permitted
-        192.168.257: not plain
+        192.168.257: ambiguous
         100.64.0.1: not permitted
         [fc00::1]: not permitted
         [fd12:3456::1]: not permitted
@@ -256,7 +256,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
         224.0.0.1: not permitted
         240.0.0.1: not permitted
         255.255.255.255: not permitted
-        4294967295: not plain
+        4294967295: ambiguous
         [ff02::1]: not permitted
         [fe80::1]: not permitted
         [100::1]: not permitted
@@ -371,7 +371,7 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
     assert_eq!(server.connections(), reached);
 }
 
-/// The address that was checked is the one that is used; the name stays in the request.
+/// The host connects to the address that it checked. The name stays in the request.
 #[tokio::test]
 async fn a_name_is_resolved_by_the_host_and_stays_in_the_request() {
     let server = Server::ok().await;
@@ -394,7 +394,7 @@ async fn a_name_is_resolved_by_the_host_and_stays_in_the_request() {
 }
 
 #[tokio::test]
-async fn a_url_must_name_its_host_plainly() {
+async fn a_url_must_have_an_unambiguous_host() {
     let server = Server::ok().await;
     let port = server.port();
     let sink = sink(&["127.0.0.1:*", "localhost:* = 127.0.0.1 ::1", "[::1]:*"]);

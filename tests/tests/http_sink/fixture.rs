@@ -22,7 +22,7 @@ use tokio::net::{TcpListener, TcpStream};
 pub const SHORT_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The prefix that marks an incomplete request.
-const INCOMPLETE: &str = "(broken off) ";
+const INCOMPLETE: &str = "(incomplete) ";
 
 /// The behavior of a server after it has read a request.
 pub enum ServerBehavior {

@@ -1,4 +1,4 @@
-//! Requests, as they are sent or refused.
+//! How the sink sends requests, and which requests it refuses.
 
 use configurator_core::capability::{Capabilities, HttpRule};
 use configurator_core::ceiling::Ceiling;
