@@ -1,4 +1,4 @@
-//! Each HTTP request of a handler takes effect once at an endpoint that honors `Idempotency-Key`, and a later one takes effect again.
+//! Each HTTP request of a handler takes effect once at an endpoint that honors `Idempotency-Key`. A later request takes effect again.
 
 #![allow(
     clippy::unwrap_used,
@@ -198,7 +198,7 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
 
 /// Hangs at one write to a config store, like a process that is killed there.
 struct CrashAtWrite {
-    /// The number of writes left until then.
+    /// The number of writes left until the crash.
     remaining: AtomicUsize,
     /// True if the last write is executed.
     is_after_write: bool,
@@ -233,7 +233,7 @@ impl Interceptor for CrashAtWrite {
     }
 }
 
-/// Kills the host at each write of the config store, before it and after it, and starts another.
+/// Kills the host before or after each write to the config store, and starts another host.
 async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
     for writes in 1.. {
         let endpoint = Endpoint::start().await?;
