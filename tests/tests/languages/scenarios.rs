@@ -1,4 +1,4 @@
-//! The scenarios of modules that exist in every language: the same golden files for all of them.
+//! The scenarios of modules that exist in every language. All languages share the same golden files.
 
 use std::path::PathBuf;
 
