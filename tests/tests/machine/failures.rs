@@ -81,7 +81,7 @@ async fn an_error_code_has_a_remedy_or_guidance_for_the_user() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_step_that_lasts_too_long_has_failed() -> Result<()> {
+async fn a_step_fails_when_it_exceeds_its_timeout() -> Result<()> {
     let things = Things::with_machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "onError": "Interrupted", "serial": [{
             "name": "slow", "handler": "root", "timeout": "100ms",

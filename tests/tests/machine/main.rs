@@ -1,4 +1,4 @@
-//! Machines: phases, trees and flows on a host, with states that are stored.
+//! Machines: phases, trees and flows on a host, with persisted states.
 
 #![allow(
     clippy::unwrap_used,

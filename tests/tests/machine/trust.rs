@@ -69,7 +69,7 @@ async fn a_forged_node_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_of_another_form_is_noticed() -> Result<()> {
+async fn a_malformed_node_is_noticed() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"done": "yes", "more": [1]}}}),
         expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
