@@ -229,7 +229,7 @@ impl Scene {
         }
     }
 
-    /// Returns when all objects of a revision are ready. The generation of the Application is that of the revision.
+    /// Returns when all objects are ready for this generation of the Application.
     async fn until_ready(&self, generation: i64) -> Result<ObjectSetStatus> {
         self.until("the set is ready", || async {
             let status = self.status().await?;
