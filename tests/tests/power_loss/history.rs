@@ -11,7 +11,7 @@ use crate::linear::{Call, Model, is_linearizable};
 /// A history has at most 6 rounds of 4 calls, plus the final call.
 const ROUNDS: u64 = 6;
 const MAX_CONCURRENT_CALLS: u64 = 4;
-/// Rounds of a history in which one operation of the disk fails.
+/// The number of rounds in a history in which one disk operation fails.
 const ROUNDS_WITH_ONE_FAULT: u64 = 4;
 
 const FAULTS: [Fault; 5] = [

@@ -70,7 +70,7 @@ fn search<M: Model>(
 mod tests {
     use super::*;
 
-    /// One number: `Some` writes it, `None` reads it.
+    /// A register with one number. The operation `Some` writes it, and `None` reads it.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
     struct Number(u8);
 

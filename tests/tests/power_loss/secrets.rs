@@ -46,7 +46,7 @@ type Secret = (u64, u64);
 #[derive(Debug, Clone)]
 enum OperationResult {
     Created(Secret, bool),
-    /// `None`: another version was stored.
+    /// `None` means that another version was stored.
     Updated(Option<Secret>),
     Got(Option<Secret>),
     Deleted(bool),
