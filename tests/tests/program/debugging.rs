@@ -1,4 +1,4 @@
-//! The path of `docs/how-to/debug-a-handler.md`, from a status to a fix. `pod_logs.rs` covers the step that reads the logs of Pods.
+//! The steps of `docs/how-to/debug-a-handler.md`, from a status to a fix. `pod_logs.rs` covers the step that reads the logs of Pods.
 
 use std::fs;
 

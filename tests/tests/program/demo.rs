@@ -26,7 +26,7 @@ fn demo(location: &Path) -> String {
 }
 
 #[test]
-fn the_demo_ends_by_itself() {
+fn the_demo_runs_to_completion() {
     let folder = tempfile::tempdir().unwrap();
     let output = demo(folder.path());
     assert!(
@@ -47,7 +47,7 @@ fn the_demo_ends_by_itself() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_demo_ends_by_itself_on_real_servers() {
+async fn the_demo_runs_to_completion_on_real_servers() {
     let options = ControlPlaneOptions {
         audit: false,
         ..ControlPlaneOptions::default()

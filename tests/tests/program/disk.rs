@@ -98,7 +98,7 @@ fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -
     Ok(())
 }
 
-/// An in-memory disk, mounted in a shell that may mount one. It disappears when the shell exits.
+/// An in-memory disk, mounted by a shell in its own mount namespace. It disappears when the shell exits.
 struct Disk {
     shell: Running,
     commands: ChildStdin,

@@ -1,4 +1,4 @@
-//! kubectl against the API that the program serves. It needs `kubectl` on the PATH.
+//! Runs kubectl against the API that the program serves. The tests need `kubectl` on the PATH.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -17,7 +17,7 @@ use regex::Regex;
 
 use crate::sandbox::Sandbox;
 
-/// A host that serves its API, and kubectl with the output of `configurator kubeconfig`.
+/// A host that serves its API, and a kubectl that uses the output of `configurator kubeconfig`.
 pub struct Cluster {
     host: Running,
     pub sandbox: Sandbox,

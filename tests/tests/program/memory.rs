@@ -1,23 +1,23 @@
-//! The memory of the program while handlers allocate as much as they may.
+//! The program's memory use while handlers allocate up to their limit.
 
 use anyhow::{Context as _, Result};
 
 use crate::sandbox::Sandbox;
 
-/// Objects whose handlers allocate.
+/// The number of objects whose handlers allocate.
 const OBJECTS: usize = 8;
 
-/// A component whose one function is nested loops: 70 KB that take hours to compile.
+/// Returns a 70 KB component that takes hours to compile. Its only function consists of nested loops.
 fn nested_loops() -> Vec<u8> {
     const DEPTH: usize = 10_000;
     const LOCALS: u8 = 100;
-    let leb128 = |mut leb128: usize| {
+    let leb128 = |mut value: usize| {
         let mut bytes = Vec::new();
-        while leb128 > 0x7f {
-            bytes.push((leb128 & 0x7f) as u8 | 0x80);
-            leb128 >>= 7;
+        while value > 0x7f {
+            bytes.push((value & 0x7f) as u8 | 0x80);
+            value >>= 7;
         }
-        bytes.push(leb128 as u8);
+        bytes.push(value as u8);
         bytes
     };
     let section = |id: u8, content: Vec<u8>| [vec![id], leb128(content.len()), content].concat();
@@ -107,7 +107,7 @@ spec:
             .context("no VmHWM line")?;
         Ok(peak.trim().parse::<u64>()? >> 10)
     };
-    // Of eight calls of 200 MiB, one runs at a time.
+    // Each of the eight calls needs 200 MiB, so only one runs at a time.
     let bounded = peak("200Mi")?;
     assert!(bounded < 600, "{bounded} MiB");
     Ok(())

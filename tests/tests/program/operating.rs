@@ -340,7 +340,7 @@ fn bash_completes_commands_and_each_command_has_a_manual_page() -> Result<()> {
 }
 
 #[test]
-fn flows_are_listed_with_rights_in_one_namespace_only() -> Result<()> {
+fn flows_are_listed_with_permissions_in_only_one_namespace() -> Result<()> {
     let server = endpoint::serve_raw(|url| {
         let (status, body) = match url.contains("/namespaces/shop/") {
             true => (200, json!({"metadata": {}, "items": []})),

@@ -74,7 +74,7 @@ fn a_change_of_a_cluster_is_planned_applied_and_undone() -> Result<()> {
         exit status: 0"#]],
     )?;
 
-    // A field that the manifest drops is removed, as by kubectl.
+    // The plan removes a field that the manifest drops, as kubectl does.
     let changed = manifest.replace("shards: 3", "shards: 4");
     sandbox.write("shop.yaml", changed.split("  backup:").next().unwrap())?;
     check(

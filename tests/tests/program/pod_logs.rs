@@ -138,7 +138,7 @@ fn missing_pods_and_unreadable_logs_are_reported() -> Result<()> {
 }
 
 #[test]
-fn the_log_of_a_real_host_is_understood() -> Result<()> {
+fn the_log_of_a_real_host_is_parsed() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write("reader.yaml", READER)?;
     let host = sandbox.host("-f shop.yaml -f reader.yaml");

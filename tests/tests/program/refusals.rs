@@ -53,7 +53,7 @@ fn a_port_in_use_is_reported_and_the_data_is_unchanged() -> Result<()> {
 }
 
 #[test]
-fn an_address_that_other_machines_reach_is_refused() -> Result<()> {
+fn a_non_loopback_address_is_refused() -> Result<()> {
     let sandbox = Sandbox::new()?;
     check_refused(
         sandbox.host("--listen 0.0.0.0:0"),

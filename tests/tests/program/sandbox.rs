@@ -1,4 +1,4 @@
-//! A folder with everything that a run of the program needs, so that its messages name no path of this machine.
+//! A folder with everything that a run of the program needs, so that its messages contain no machine-specific paths.
 
 use std::path::{Path, PathBuf};
 

@@ -57,7 +57,7 @@ fn until_settled_waits_for_a_long_run() -> Result<()> {
 }
 
 #[test]
-fn a_signal_lets_runs_end() -> Result<()> {
+fn a_signal_lets_runs_in_progress_finish() -> Result<()> {
     let mut outputs = Vec::new();
     for name in ["TERM", "INT"] {
         let sandbox = Sandbox::new()?;
