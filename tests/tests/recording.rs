@@ -305,7 +305,8 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     Ok(())
 }
 
-/// If the recorded module also hit a limit, the limit depends on the machine. If only the new module hits it, it counts as a difference.
+/// Exceeding a limit counts as a difference if only the new module exceeds it. If the recorded module exceeded a limit, the result depends
+/// on the machine.
 #[tokio::test]
 async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
