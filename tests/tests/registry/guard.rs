@@ -276,7 +276,7 @@ async fn an_internal_token_server_needs_the_operators_permission() {
 }
 
 #[tokio::test]
-async fn a_token_server_sends_a_login_to_no_other_server() {
+async fn a_token_server_cannot_redirect_a_login_to_another_server() {
     let (other, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let location = format!("http://{other}/token");
     let (tokens, ..) = server(move |_: &MockRequest| redirect(&location)).await;

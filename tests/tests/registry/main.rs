@@ -1,4 +1,4 @@
-//! Modules from registries of OCI artifacts and from ConfigMaps. The registry is a real one.
+//! Modules from OCI registries and from ConfigMaps. The tests use a real registry and a mock.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -280,7 +280,7 @@ enum Failure {
     TokenServerDown,
     /// The tag has moved, and the module is unavailable.
     BlobUnavailable,
-    /// The tag has moved to a module to which access is denied.
+    /// The token server denies access.
     Denied,
 }
 

@@ -90,7 +90,7 @@ async fn a_pushed_module_can_be_pulled() -> Result<()> {
     Ok(())
 }
 
-/// The format: <https://tag-runtime.cncf.io/wgs/wasm/deliverables/wasm-oci-artifact/>.
+/// The format is specified at <https://tag-runtime.cncf.io/wgs/wasm/deliverables/wasm-oci-artifact/>.
 #[tokio::test]
 async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
     let server = RegistryServer::start().await?;
