@@ -326,7 +326,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
+async fn a_canary_with_few_objects_is_promoted_after_one_run_of_each() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (module_source, recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "0s", "minRuns": 1000});

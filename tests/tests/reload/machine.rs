@@ -94,16 +94,16 @@ impl Fixture {
     }
 
     async fn signal_go(&self) -> Result<()> {
-        let signal_go = json!({"signal": {"name": "go"}});
+        let go = json!({"signal": {"name": "go"}});
         assert_eq!(
-            self.machine.command("one", "Signal", signal_go).await?,
+            self.machine.command("one", "Signal", go).await?,
             "done"
         );
         Ok(())
     }
 }
 
-/// Returns the handlers that were called, each with its module.
+/// Returns the phase and the module of each call.
 fn call_log(run_recorder: &RunRecorder) -> String {
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let mut text = String::new();

@@ -1,4 +1,4 @@
-//! Which modules are swapped in and which are refused.
+//! The host swaps in usable modules, and refuses the others.
 
 use std::time::Duration;
 
@@ -219,7 +219,7 @@ async fn a_module_whose_handler_takes_batches_keeps_the_last_good_one() -> Resul
 }
 
 #[tokio::test]
-async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
+async fn an_unavailable_source_keeps_the_last_good_module() -> Result<()> {
     check_refused(
         Err("no response".to_owned()),
         "ModuleNotFound",
@@ -229,7 +229,7 @@ async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
+async fn a_digest_mismatch_keeps_the_last_good_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (fake_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&fake_source, &recorder).await?;
