@@ -121,7 +121,7 @@ fn check(change: impl FnOnce(String) -> String, expected: Expect) {
 }
 
 #[test]
-fn another_request_shows_as_a_difference() {
+fn a_changed_request_is_reported_as_a_difference() {
     check(
         |text| text.replace("value: \"1\"", "value: \"2\""),
         expect![[r#"
@@ -286,7 +286,7 @@ fn faults_of_one_request_count_occurrences_independently() -> Result<()> {
 }
 
 #[test]
-fn too_many_calls_at_one_instant_are_named() {
+fn too_many_calls_at_one_instant_are_reported() {
     let phases = "{name: root}, {name: second, handler: root}";
     check(
         |text| text.replace("{name: root}", phases) + "maxCallsPerInstant: 1",
