@@ -166,7 +166,7 @@ on_both!(
 );
 
 on_both!(
-    /// The first set owns an object, and the second set fails with the names of both.
+    /// The first set owns an object, and the failure of the second set names the object and the first set.
     sets_of_two_owners_are_isolated_and_a_conflict_names_the_other_set,
     async |scene: Scene| {
         scene.owner("first", json!([entry("a", "1")])).await?;

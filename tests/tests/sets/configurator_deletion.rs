@@ -1,4 +1,4 @@
-//! A Configurator is deleted, and its sets with it.
+//! Deleting a Configurator that has sets.
 
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;
@@ -69,7 +69,7 @@ async fn assert_released(scene: &Scene, owner: &str) -> Result<()> {
 }
 
 on_both!(
-    /// With `Delete`, the members of each set are deleted in reverse order, also after a restart, and the owners stay.
+    /// With `Delete`, the members of each set are deleted in reverse order, even after a restart. The owners remain.
     members_are_deleted_in_order,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;

@@ -22,7 +22,7 @@ use crate::scene::{entry, entry_after};
 
 const NAMESPACE: &str = "kills";
 const ENTRIES: usize = 40;
-/// The entries that are left after the prune.
+/// The number of entries that are left after the prune.
 const KEPT: usize = 10;
 /// Each entry depends on the entry this many positions earlier.
 const CHAINS: usize = 8;

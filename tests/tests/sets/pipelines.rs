@@ -137,7 +137,7 @@ on_both!(
             script_with_entry(entry("c", "1")),
         ]);
         steps[1]["module"] = json!("extra");
-        // This module ignores its script, so `c` appears only if the host calls another one.
+        // This module ignores its script, so `c` appears only if the host calls the wrong module.
         steps[2]["module"] = json!("idle");
         let creating = json!({"name": "Creating", "serial": [{"name": "build", "pipeline": steps}], "onDone": "Running"});
         let running = json!({"name": "Running", "stable": true, "upkeepPipeline": steps});

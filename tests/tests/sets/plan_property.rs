@@ -1,4 +1,4 @@
-//! Preview equals execution: plans generated changes, executes them, and compares.
+//! A preview matches its execution. The tests generate changes, plan and execute them, and compare the results.
 
 use std::collections::BTreeMap;
 
@@ -142,7 +142,7 @@ fn contents(snapshot: &Snapshot) -> BTreeMap<String, BTreeMap<String, Value>> {
     snapshot.clone().into_iter().map(content).collect()
 }
 
-/// Applies the preview to the state before, which must give the state after.
+/// Checks that applying the preview to `before` gives `after`.
 fn compare(preview: &Preview, before: &Snapshot, after: &Snapshot) -> Result<()> {
     let mut expected = contents(before);
     for change in preview.writes() {

@@ -13,7 +13,7 @@ fn apply(scene: &Scene, name: &str) -> Value {
 }
 
 on_both!(
-    /// The members stay until each request has succeeded and its object is ready, also across a restart of the host.
+    /// The members stay until each request has succeeded and its object is ready, even across a restart of the host.
     a_deletion_waits_for_pre_terminate_requests,
     async |scene: Scene| {
         let mut backup = apply(&scene, "backup");
@@ -39,7 +39,7 @@ on_both!(
         let scene = scene.restart().await?;
         assert_eq!(scene.members().await?, ["a"]);
         assert!(scene.config_map("farewell").await?.is_none());
-        // It was not sent again.
+        // The host did not send the request again.
         let backup = scene.config_map("backup").await?.unwrap();
         assert_eq!(backup["metadata"]["resourceVersion"], sent["metadata"]["resourceVersion"]);
 

@@ -19,7 +19,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-/// The lease of a host. A write may take half of it, and a stall of the whole lease aborts the host's runs.
+/// The lease duration of a host. A write may take half of it, and a stall of the whole lease aborts the host's runs.
 const LEASE: Duration = Duration::from_secs(30);
 
 /// The API version and kind of ConfigMaps.
@@ -192,7 +192,7 @@ impl Scene {
         })
     }
 
-    /// Defines the kind `Thing`, which no controller knows.
+    /// Defines the kind `Thing`, which no controller handles.
     pub async fn define_things(&self) -> Result<()> {
         let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
         let definition = json!({
@@ -417,7 +417,7 @@ impl Scene {
         found().await?.context("the owner has no failure")
     }
 
-    /// Returns the names of the ConfigMaps that are members of any set, in order of creation.
+    /// Returns the names of the ConfigMaps that are members of any set, in the order of their last writes.
     pub async fn members(&self) -> Result<Vec<String>> {
         let api = self.api("v1", "ConfigMap").await?;
         let selector = ListParams::default().labels("applyset.kubernetes.io/part-of");

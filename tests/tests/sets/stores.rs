@@ -252,7 +252,7 @@ on_both!(
         scene.world.secrets.delete(&name).await?;
         scene
             .world
-            .until("the secret is there again", || async { Ok(scene.secret("password").await?.is_some()) })
+            .until("the secret is recreated", || async { Ok(scene.secret("password").await?.is_some()) })
             .await?;
         assert_ne!(scene.secret("password").await?, Some(json!("rotated")));
         scene.world.stop().await

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// Declares the Configurator with these options of sets.
+/// Declares the Configurator with these options in `spec.sets`.
 async fn configure_sets(scene: &Scene, options: Value) -> Result<()> {
     let change = |object: &mut Value| object["spec"]["sets"] = options;
     scene.configure(change).await
