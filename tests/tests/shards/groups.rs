@@ -83,7 +83,7 @@ async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
             for host in hosts {
                 fleet.disconnect(host);
             }
-            // Keep runs in progress, whenever the leases expire.
+            // Keep changing objects, so that runs are in progress when the leases expire.
             for _ in 0..6 {
                 fleet.change_all().await?;
                 tokio::time::sleep(Duration::from_secs(3)).await;

@@ -88,7 +88,7 @@ async fn an_object_deleted_while_its_shard_has_no_host_is_cleaned_up() -> Result
     fleet.stop().await
 }
 
-/// Hosts are killed, disconnected from the API, lose their Leases, or stop, while objects change.
+/// While objects change, hosts are killed, are disconnected from the API, lose their Leases, or stop.
 #[tokio::test(start_paused = true)]
 async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> {
     let mut fleet = Fleet::open(4).await?;
@@ -108,7 +108,7 @@ async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> 
             }
             1 => {
                 fleet.disconnect(victim);
-                // Keep runs in progress, whenever the leases expire.
+                // Keep changing objects, so that runs are in progress when the leases expire.
                 for _ in 0..6 {
                     fleet.change_all().await?;
                     tokio::time::sleep(Duration::from_secs(3)).await;
