@@ -1,4 +1,4 @@
-//! One suite for every implementation of a store: what holds for the embedded ones must hold for real servers.
+//! One suite for every implementation of a store. The embedded stores and the real servers must behave the same.
 
 #![allow(
     clippy::unwrap_used,

@@ -261,7 +261,7 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
             let put = Write::Put("ledger/a/1".into(), value.into());
             let written = store.write(vec![put], fences).await;
             match (transacted, written) {
-                (Ok(()), Ok(())) => "through".to_owned(),
+                (Ok(()), Ok(())) => "written".to_owned(),
                 (Err(one), Err(other)) if one == other => one.to_string(),
                 (one, other) => panic!("{name}: {one:?} {other:?}"),
             }
@@ -288,9 +288,9 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
         let second = write(&later, "3").await;
         expect![[r#"
             ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 names "nobody": another host has taken over
-            through
+            written
             ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 names "2 two 5": another host has taken over
-            through"#]]
+            written"#]]
         .assert_eq(&[unraised, first, late, second].join("\n"));
         let mut keys = store.scan("").await?;
         keys.retain(|(key, _)| key != "two/index");
