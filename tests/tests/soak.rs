@@ -51,7 +51,7 @@ use tokio::sync::watch;
 use tower::ServiceExt as _;
 
 const DAYS: usize = 30;
-/// Days until everything that is bounded has reached its bound.
+/// The number of days after which every bounded size has reached its limit.
 const FIRST_DAYS: usize = 15;
 const OBJECTS: usize = 1_000;
 /// The number of objects deleted each day. The same number is created, with new names.
@@ -210,8 +210,8 @@ fn module_of_day(module: &[u8], day: usize) -> Vec<u8> {
     [module, &[0, 2, 1, b'A' + u8::try_from(day).unwrap()]].concat()
 }
 
-/// Puts all modules of the month into the cache on disk. An engine keeps about 50 MB of buffers once it has compiled, so the first
-/// module that an earlier run has not left in the cache would look like a leak.
+/// Puts all modules of the month into the cache on disk. An engine keeps about 50 MB of buffers after its first compilation, so a cache
+/// miss during the month would look like a leak.
 fn precompile(module: &[u8]) -> Result<()> {
     let engine = new_guest()?;
     let days = (0..DAYS).map(|day| module_of_day(module, day));
