@@ -1,8 +1,8 @@
 //! Attempts by team-b to reach resources of team-a or of the cluster. Each attempt is a test on the embedded API. `on_real_servers` runs all
 //! of them on a real control plane, with the same outcomes.
 //!
-//! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all permissions in its namespace. So only the boundary
-//! between the teams refuses an attempt.
+//! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all permissions in its namespace. Therefore, only
+//! the boundary between the teams refuses an attempt.
 
 use std::sync::OnceLock;
 
@@ -67,7 +67,7 @@ impl Attempt {
         })
     }
 
-    /// Returns why the Configurator does not run, or why its object failed, or that neither is the case.
+    /// Returns why the Configurator does not run, or why its object failed. Otherwise returns `done`.
     async fn outcome(&self, world: &World) -> Result<String> {
         world.apply(&self.configurator).await?;
         world.apply(&self.object).await?;

@@ -172,7 +172,7 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
         .await?;
     // The host retries the failed objects.
     world
-        .until("no object is failed", || async {
+        .until("the failures are cleared", || async {
             Ok(status(&world).await?.failures.is_empty())
         })
         .await?;
