@@ -30,7 +30,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the servers. The host runs the scheduler and the controllers of tests, has the key of the cloud, and may reach these inner hosts.
+    /// Starts the servers. The host runs the scheduler and the test controllers. It has the cloud's access key, and may reach these inner
+    /// hosts.
     pub async fn start(inner_hosts: &[&str]) -> Result<Self> {
         let (plane, world) = workloads::real().await?;
         let (client, folder) = (world.client.clone(), Folder::new());
@@ -76,7 +77,7 @@ impl Cluster {
             .arg(&self.plane.info().kubernetes.kubeconfig)
     }
 
-    /// Replays the first run that the host has recorded of a test, and the first of the subject.
+    /// Replays the first recorded run of a test, and the first recorded run of the subject.
     fn check_recordings_of(&self, test: &str) -> Result<()> {
         let runs = self.folder.path().join("runs");
         let entries = Index::read(&runs)?.entries;

@@ -29,7 +29,7 @@ fn suite() -> Folder {
 }
 
 #[test]
-fn each_verdict_has_its_mark_and_is_in_the_reports() {
+fn each_verdict_has_a_symbol_and_appears_in_the_reports() {
     let folder = suite();
     check(
         folder.test("suite.yaml --no-workloads --timeout 60 --junit junit.xml --json report.json --html report.html"),
@@ -147,7 +147,7 @@ fn first_example(page: &str) -> String {
 }
 
 #[test]
-fn the_examples_of_faults_and_of_a_load_pass() {
+fn the_documented_fault_and_load_examples_pass() {
     let folder = Folder::new();
     folder.write("lost.yaml", &first_example("faults.md"));
     folder.write("rollouts.yaml", &first_example("load-testing.md"));

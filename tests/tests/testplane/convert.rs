@@ -1,4 +1,4 @@
-//! Converts the examples of chainsaw, which this project has not written, and runs them.
+//! Converts and runs Chainsaw's own examples.
 
 use anyhow::Result;
 use configurator_tests::guests;

@@ -1,4 +1,4 @@
-//! The errors and outages that an IntegrationTest meets.
+//! The errors and outages that an IntegrationTest encounters.
 
 use std::sync::{Arc, Mutex};
 
@@ -81,7 +81,8 @@ async fn an_event_follows_its_status_once_even_if_the_first_write_fails() {
     assert_eq!(*log.lock().unwrap(), ["refused", "status", "event"]);
 }
 
-/// Returns a client that refuses the first status with a start time. It logs that status, its repetition, and each Event of the start.
+/// Returns a client that refuses the first status with a start time. It logs that status, its retry, and each `IntegrationTestStarted`
+/// Event.
 fn refusing_first_start(client: Client, log: Arc<Mutex<Vec<&'static str>>>) -> Client {
     let send = move |request: Request<Body>| {
         let (client, log) = (client.clone(), log.clone());
@@ -163,7 +164,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectation
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_has_its_event_and_a_message_of_bounded_length() {
+async fn a_failure_emits_an_event_and_has_a_message_of_bounded_length() {
     let spec = r#"
 steps:
   - name: a

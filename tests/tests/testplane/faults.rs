@@ -1,4 +1,4 @@
-//! Faults as steps, and the search over them.
+//! Steps that inject faults, and the search for faults that fail a test.
 
 use std::sync::{Arc, OnceLock};
 
@@ -473,7 +473,7 @@ copies:
     subject["spec"]["chain"]["phases"] =
         json!([{"name": "root"}, {"name": "copy", "handler": "root"}]);
     let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", specs);
-    // The four single faults that are tried are harmless, so the search must reduce a longer list.
+    // The search first tries four single faults. They are harmless, so it must reduce a longer list.
     let printed = masked_output(folder.test(&format!("{arguments} 8")));
     expect![[r#"
         ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them
@@ -502,7 +502,7 @@ copies:
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fault_ends_by_its_lease_when_its_test_stops_without_a_teardown() {
+async fn a_fault_expires_when_its_test_stops_without_a_teardown() {
     let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
     let scene = scene(FaultMode::Embedded).await.start(spec).await;
     scene.sleep_until(10).await;

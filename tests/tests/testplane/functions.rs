@@ -26,7 +26,7 @@ async fn check(scene: Scene, manifest: &str, functions: &str, expected: Expect) 
 }
 
 #[tokio::test(start_paused = true)]
-async fn functions_of_phases_pass_without_a_transition() {
+async fn phase_functions_pass_when_no_transition_is_in_progress() {
     let manifest = "[{$Widget, metadata: {name: c}, status: {phase: active}}, {$Widget, metadata: {name: i}, status: {phase: running}}]";
     let functions = r#"
 [{function: ClusterReady, resource: {$Widget, name: c}},
@@ -101,7 +101,7 @@ async fn generic_functions_evaluate_any_object() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn functions_of_workloads_pass_only_when_their_controllers_have_run() {
+async fn workload_functions_pass_only_after_the_controllers_have_run() {
     let manifest = r#"
 [{$Deployment, metadata: {name: d}, spec: {$Web}},
  {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: s}, spec: {$Web}},

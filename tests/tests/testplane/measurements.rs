@@ -1,4 +1,4 @@
-//! Loads that are measured. In virtual time their numbers are exact.
+//! The measurements of a load. They are exact in virtual time.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ fn folder(subject: &str, loads: &str) -> Folder {
 const ARGUMENTS: &str = "subject.yaml suite.yaml --no-workloads --json report.json";
 
 #[test]
-fn latency_throughput_and_requests_are_those_of_the_controller() {
+fn the_latency_throughput_and_requests_of_the_controller_are_measured() {
     let loads = r#"
 steps:
   readyWhen: object.status.ready

@@ -66,7 +66,7 @@ steps: [{name: other, resource: {manifest: {$Map, metadata: {name: a, namespace:
 }
 
 #[tokio::test(start_paused = true)]
-async fn holds_and_never_notice_a_change_that_does_not_last() {
+async fn a_brief_change_fails_a_hold_and_a_never_expectation() {
     for (expectations, expected) in [
         (
             "allOf: [{function: FieldAbsent, params: {path: data.broken}}]",
@@ -346,7 +346,7 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_http_step_sends_its_body_and_fails_without_a_status_of_success() {
+async fn an_http_step_sends_its_body_and_fails_on_an_error_status() {
     let spec = "steps: [{name: a, http: {method: POST, url: 'https://example.org/', headers: {a: b}, body: text}}]";
     let scene = Scene::integration().await.with_responses(&[(500, "")]);
     scene
@@ -426,7 +426,7 @@ async fn a_test_whose_output_the_host_refuses_is_an_error() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_end_of_a_test_has_its_events_and_conditions() {
+async fn a_finished_test_reports_events_and_conditions() {
     let mut lines = String::new();
     for function in ["ResourceNotExists", "ResourceExists"] {
         let spec = format!(

@@ -1,4 +1,4 @@
-//! Kills, outages, jumps of the clock, bad endpoints and long tests.
+//! Kills, outages, clock jumps, bad endpoints and long tests.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -207,7 +207,7 @@ impl Clock for JumpingClock {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_jump_of_the_clock_neither_ends_a_hold_nor_a_deadline() {
+async fn a_clock_jump_ends_neither_a_hold_nor_a_deadline() {
     for hours in [1, -1] {
         let steady = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse().unwrap());
         let clock = JumpingClock {

@@ -27,7 +27,7 @@ const LATENCY: Duration = Duration::from_millis(20);
 const MUTATIONS: usize = 200;
 const MUTATION_SEED: u64 = 1;
 
-/// The tests move the instances 10 to 12, and 99.
+/// Starts a cloud with 99 instances. The tests move the instances 10 to 12, and 99.
 async fn cloud(latency: Duration) -> Result<Cloud> {
     let options = CloudOptions {
         quota: 200,

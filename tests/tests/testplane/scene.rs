@@ -246,7 +246,7 @@ impl Scene {
             .unwrap();
     }
 
-    /// Returns the objects of a kind, as `{$Map}` names it.
+    /// Returns the objects of a kind, such as `{$Map}`.
     pub async fn list(&self, kind: &str) -> Vec<Value> {
         let list = self
             .api(&parse(kind))
@@ -383,7 +383,7 @@ async fn start_host(
     host.await.unwrap()
 }
 
-/// Runs an IntegrationTest to its end, and compares it.
+/// Runs an IntegrationTest to completion, and checks its outcome.
 pub async fn check(spec: &str, expected: Expect) -> Value {
     Scene::integration()
         .await

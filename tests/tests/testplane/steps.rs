@@ -354,7 +354,7 @@ repeat: {untilFailure: true}
 }
 
 #[tokio::test(start_paused = true)]
-async fn objects_are_applied_by_a_manager_of_their_own_and_owned_only_in_the_namespace_of_the_test()
+async fn objects_have_a_separate_field_manager_and_are_owned_only_in_the_test_namespace()
 {
     let spec = r#"
 steps:
