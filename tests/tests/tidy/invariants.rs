@@ -60,7 +60,7 @@ fn the_core_has_no_io_clock_or_global_state() {
 
 #[test]
 fn the_host_spawns_its_tasks_in_one_place() {
-    // A task of `cluster.rs` ends with its request, and that of an executor with its client.
+    // A task of `cluster.rs` ends with its request. An executor's task ends with its client.
     // A watch of a load test outlives its host on purpose.
     check(
         "host/src",
@@ -197,7 +197,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
 }
 
 #[test]
-fn only_tables_exceed_the_limit_of_lines() {
+fn only_tables_exceed_the_line_limit() {
     let is_long = |file: &PathBuf| {
         file.extension().is_some_and(|extension| extension == "rs")
             && fs::read_to_string(file).unwrap().lines().count() > MAX_LINES
