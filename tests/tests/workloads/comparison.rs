@@ -1,8 +1,8 @@
 //! Runs each case on both clusters. Both must reach the states in `tests/workloads/states.json` and follow the declared orders.
 //!
 //! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too.
-//! The simulation must also keep the precedences in `tests/workloads/precedences.json`. `RECORD_PRECEDENCES=1` plays each case 20 times on the
-//! real cluster, and writes those that all runs show.
+//! The simulation must also keep the precedences in `tests/workloads/precedences.json`. `RECORD_PRECEDENCES=1` runs each case 20 times on
+//! the real cluster, and writes those that all runs show.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,13 +19,13 @@ use crate::case::Step;
 use crate::mirror::{self, Mirror, Namespace};
 use crate::precedence::{self, Precedences};
 
-/// The time for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
+/// The timeout for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
 const STEP_TIMEOUT: Duration = Duration::from_secs(100);
 /// The time for which the real disruption controller may count the replacement of an evicted Pod as evicted.
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(120);
-/// The cases that run at the same time on the real cluster.
+/// The number of cases that run concurrently on the real cluster.
 const CONCURRENCY: usize = 16;
-/// The runs of each case when precedences are recorded.
+/// The number of runs of each case when precedences are recorded.
 const ROUNDS: usize = 20;
 const PRECEDENCES: &str = "tests/workloads/precedences.json";
 

@@ -1,4 +1,4 @@
-//! Behavior that depends on time or on annotations, for which the real cluster of the tests has no counterpart.
+//! Behavior that depends on time or on annotations. The real test cluster has no counterpart for it.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::{mirror, summary};
 
 const SCHEDULED: &str = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
-/// Creates an object, and shows the objects of one kind at these seconds.
+/// Creates an object, and checks the objects of one kind at each of these times, in seconds.
 async fn check(step: Value, kind: &str, seconds: &[u64], expected: Expect) -> Result<()> {
     let world = workloads::simulated().await?;
     let mirror = mirror::start(&world.client).await?;
@@ -48,7 +48,7 @@ async fn check(step: Value, kind: &str, seconds: &[u64], expected: Expect) -> Re
     Ok(())
 }
 
-/// Performs each step, lets its seconds of virtual time pass, and shows the Pod `web`.
+/// Performs each step, advances virtual time by the step's number of seconds, and checks the Pod `web`.
 async fn check_steps(
     steps: &[(Value, u64)],
     render: fn(&Value) -> String,
@@ -68,7 +68,7 @@ async fn check_steps(
     Ok(())
 }
 
-/// Shows the restarts of the first container, and why it waits.
+/// Renders the restarts of the first container, and why it waits.
 fn restarts(pod: &Value) -> String {
     let status = &pod["status"]["containerStatuses"][0];
     let (line, reason) = (
@@ -80,7 +80,7 @@ fn restarts(pod: &Value) -> String {
         .to_owned()
 }
 
-/// Shows the phase of a Pod, and its Node or whether the scheduler found none.
+/// Renders the phase of a Pod, and its Node or whether the scheduler found none.
 fn placement(pod: &Value) -> String {
     let is_unschedulable =
         summary::conditions(pod).contains(&"PodScheduled=False/Unschedulable".to_owned());

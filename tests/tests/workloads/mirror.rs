@@ -21,7 +21,7 @@ pub type Mirror = watch::Receiver<BTreeMap<String, Namespace>>;
 pub struct Namespace {
     /// The objects by kind and name.
     pub objects: BTreeMap<(&'static str, String), Value>,
-    /// The changes of Pods and ReplicaSets, such as `web-0 ready`. Within a kind, they are in the order of the API.
+    /// The changes of Pods and ReplicaSets, such as `web-0 ready`. Within a kind, they are in the order in which the API reported them.
     pub changes: Vec<String>,
 }
 

@@ -7,7 +7,7 @@ pub type Precedences = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the precedences of one run. Only changes of the same kind are comparable, because each kind has its own watch.
 pub fn of(changes: &[String]) -> Precedences {
-    let is_of_replica_set = |change: &str| change.contains('=');
+    let is_replica_set_change = |change: &str| change.contains('=');
     let mut precedences = Precedences::new();
     for (index, change) in changes.iter().enumerate() {
         let name = match changes[..=index]
@@ -19,7 +19,7 @@ pub fn of(changes: &[String]) -> Precedences {
             number => format!("{change} #{number}"),
         };
         for (earlier, later) in &mut precedences {
-            if is_of_replica_set(earlier) == is_of_replica_set(change) {
+            if is_replica_set_change(earlier) == is_replica_set_change(change) {
                 later.insert(name.clone());
             }
         }

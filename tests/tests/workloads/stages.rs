@@ -24,7 +24,7 @@ spec:
 {apiVersion: example.com/v1, kind: Index, metadata: {name: books}}
 ";
 
-/// Creates a Stage for each spec, and shows the object and the failures of all controllers at these seconds.
+/// Creates a Stage for each spec, and checks the object at each of these times, in seconds. Then checks the failures of all controllers.
 async fn check(specs: &str, seconds: &[u64], expected: Expect) -> Result<World> {
     let world = workloads::simulated().await?;
     world.apply_yaml(OBJECTS).await?;

@@ -1,4 +1,4 @@
-//! One line for an object, without the names, addresses and times that differ between clusters.
+//! Summarizes an object in one line, without the names, addresses and times that differ between clusters.
 
 use configurator_host::objects::text;
 use serde_json::Value;

@@ -13,9 +13,9 @@ macro_rules! scenarios {
 }
 
 pub const SCENARIOS: &[(&str, Scenario)] = scenarios![
-    a_replicated_database_is_wiped_out_but_for_a_retained_backup,
+    a_wipe_out_of_a_replicated_database_leaves_only_a_retained_backup,
     shards_share_an_account_and_scale_out_and_in,
-    a_rolling_update_fails_half_way_and_is_corrected,
+    a_rolling_update_fails_halfway_and_is_corrected,
     a_backup_is_restored,
     do_not_terminate_is_lifted,
     the_policy_changes_during_a_deletion,
@@ -43,7 +43,7 @@ async fn backup(scene: &Scene, name: &str, policy: &str) -> Result<()> {
     scene.create("Backup", name, &backup.to_string()).await
 }
 
-async fn a_replicated_database_is_wiped_out_but_for_a_retained_backup(scene: &Scene) -> Result<()> {
+async fn a_wipe_out_of_a_replicated_database_leaves_only_a_retained_backup(scene: &Scene) -> Result<()> {
     scene.create("Cluster", "db", "spec: {clusterDef: store, terminationPolicy: WipeOut, componentSpecs: [{name: data, replicas: 2}]}").await?;
     scene.until_phase("Running").await?;
     scene.until_names("BackupSchedule", "db-data-store").await?;
@@ -129,7 +129,7 @@ async fn shards_share_an_account_and_scale_out_and_in(scene: &Scene) -> Result<(
     Ok(())
 }
 
-async fn a_rolling_update_fails_half_way_and_is_corrected(scene: &Scene) -> Result<()> {
+async fn a_rolling_update_fails_halfway_and_is_corrected(scene: &Scene) -> Result<()> {
     let stuck = "spec: {serviceVersion: 8.0.0, systemAccounts: [admin], runtime: {nodeSelector: {disk: none}, containers: [{name: store, image: stuck}]}}";
     scene.create("ComponentDefinition", "stuck", stuck).await?;
     let declare = async |definition: &str, version: &str, proxies: u32| {
@@ -189,7 +189,7 @@ async fn a_backup_is_restored(scene: &Scene) -> Result<()> {
     scene
         .until_field("Component", "db-proxy", target, "")
         .await?;
-    // An undo brings the annotation back. It must start no second restore, even after the Component has left the phase Running.
+    // An undo brings the annotation back. It must not start a second restore, even after the Component has left the phase Running.
     scene
         .patch(
             "Component",

@@ -31,10 +31,10 @@ use super::kills::{HostLifetime, KillingSink, Kills};
 
 pub const VERSION: &str = "clusters.configurator.dev/v1alpha1";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// One wait may span a hundred starts of a host, in each of the scenarios.
+/// The timeout for one wait, which may span a hundred host restarts in each scenario.
 const TIMEOUT: Duration = Duration::from_secs(400);
 
-/// The modules stay compiled between two hosts.
+/// The compiled modules, which are kept across host restarts.
 static MODULES: LazyLock<BTreeMap<&str, (ModuleBytes, Arc<Module>)>> = LazyLock::new(|| {
     BTreeMap::from(
         ["cluster.wasm", "component.wasm", "scripted.wasm"].map(|file| {
@@ -241,7 +241,7 @@ impl Scene {
             .unwrap_or_default())
     }
 
-    /// Returns the names of a kind, without those that Kubernetes adds to a namespace.
+    /// Returns the names of the objects of a kind, without those that Kubernetes adds to a namespace.
     pub async fn names(&self, kind: &str) -> Result<String> {
         let all = self
             .api(kind)
