@@ -50,7 +50,7 @@ pub fn run(arguments: &[&str]) -> Result<()> {
     run_with(arguments, &[])
 }
 
-/// As [`run`], with these variables in its environment.
+/// Like [`run`], with these variables in its environment.
 pub fn run_with(arguments: &[&str], variables: &[(&str, &str)]) -> Result<()> {
     let line = format!("cargo {}", arguments.join(" "));
     eprintln!("xtask: {line}");

@@ -1,4 +1,4 @@
-//! Chainsaw: its examples for a test, and its program for a benchmark.
+//! Provides Chainsaw's examples for a test, and its program for a benchmark.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -24,7 +24,7 @@ struct Download {
     sum: String,
 }
 
-/// Downloads the module unless Go has it, and returns the link `chainsaw/source` in the cache folder.
+/// Downloads the module unless Go has cached it, and returns the link `chainsaw/source` in the cache folder.
 pub fn source() -> Result<PathBuf> {
     let folder = cache::dir()?.join("chainsaw");
     std::fs::create_dir_all(&folder)?;

@@ -159,7 +159,7 @@ struct Vault {
     token: String,
 }
 
-/// Builds the servers in the cache folder, unless they are there already.
+/// Builds the servers in the cache folder, unless they are already built.
 ///
 /// # Errors
 /// Fails if Go is not installed, or the build fails.
@@ -189,7 +189,7 @@ pub fn build() -> Result<Servers> {
 /// manager, Helm, a registry, and the Kubernetes conformance tests.
 ///
 /// # Errors
-/// As [`build`].
+/// Fails in the same cases as [`build`].
 pub fn clients() -> Result<()> {
     let sources = cargo::workspace().join(SOURCES);
     let folder = folder()?;
@@ -199,19 +199,19 @@ pub fn clients() -> Result<()> {
     Ok(())
 }
 
-/// Builds Helm, unless it is there already.
+/// Builds Helm, unless it is already built.
 ///
 /// # Errors
-/// As [`build`].
+/// Fails in the same cases as [`build`].
 pub fn helm() -> Result<PathBuf> {
     let source = cargo::workspace().join(SOURCES).join("helm");
     program(&source, &folder()?, "-s -w")
 }
 
-/// Builds the Temporal server of a benchmark, unless it is there already.
+/// Builds the Temporal server of a benchmark, unless it is already built.
 ///
 /// # Errors
-/// As [`build`].
+/// Fails in the same cases as [`build`].
 pub fn temporal() -> Result<PathBuf> {
     let source = cargo::workspace().join(SOURCES).join("temporal");
     program(&source, &folder()?, "-s -w")
@@ -228,7 +228,7 @@ fn folder() -> Result<PathBuf> {
 fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     let name = source
         .file_name()
-        .context("a Go module has a folder")?
+        .context("the path of a Go module must end in a folder name")?
         .to_string_lossy();
     let path = folder.join(&*name);
     let stamp = folder.join(format!("{name}.digest"));

@@ -45,7 +45,7 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
 /// Installs the packages unless this program can be run.
 ///
 /// # Errors
-/// As [`install`].
+/// Fails in the same cases as [`install`].
 pub fn ensure_installed(
     program: &str,
     arguments: &[&str],
@@ -74,7 +74,7 @@ pub fn ensure_installed(
 /// Installs protoc and its include files if they are missing. The build of the host needs them to generate the etcd client.
 ///
 /// # Errors
-/// As [`install`].
+/// Fails in the same cases as [`install`].
 pub fn protoc() -> Result<()> {
     let includes = Path::new("/usr/include/google/protobuf/descriptor.proto");
     if std::env::var_os("PROTOC").is_some() {

@@ -11,7 +11,7 @@ use crate::{cache, cargo, debian};
 /// The list of packages to install, relative to the workspace.
 const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
 
-/// Installs kopf into the cache folder, for `PYTHONPATH`, unless it is there already.
+/// Installs kopf into the cache folder, for `PYTHONPATH`, unless it is already installed.
 ///
 /// # Errors
 /// Fails if Python with pip is unavailable, or if pip fails.

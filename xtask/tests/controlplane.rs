@@ -40,7 +40,7 @@ fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
 fn the_servers_run_until_an_interrupt() -> Result<()> {
     let home = tempfile::tempdir()?;
     let mut command = Command::new(env!("CARGO_BIN_EXE_xtask"));
-    // A terminal gives each command a process group, and sends an interrupt to all of it.
+    // A terminal gives each command a process group, and sends an interrupt to the whole group.
     command
         .arg("controlplane")
         .stdin(Stdio::null())

@@ -18,7 +18,7 @@ pub fn build(staging: &Staging) -> Result<()> {
         .run()?;
     let chart = output.join(format!("configurator-{VERSION}.tgz"));
     let mismatch = format!(
-        "the chart has another version than the program; set version and appVersion to {VERSION} in {SOURCES}/Chart.yaml"
+        "the chart's version differs from the program's; set version and appVersion to {VERSION} in {SOURCES}/Chart.yaml"
     );
     ensure!(chart.is_file(), mismatch);
     // A single replica needs no external stores.
