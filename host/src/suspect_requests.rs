@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn suspects_share_a_few_requests_of_each_sink_beyond_the_first_of_each_plan() {
+    async fn suspects_share_a_limit_per_sink_that_exempts_the_first_requests_of_a_plan() {
         let limit = SuspectRequests::new(16);
         let responses = ResponseBudget::new(0).run();
         let acquire = |index, sink| limit.acquire(index, sink, &responses).now_or_never();

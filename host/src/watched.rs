@@ -188,9 +188,9 @@ impl LazyObject {
             .get("deletionTimestamp")
             .and_then(Value::as_str)
             .and_then(|at| at.parse().ok());
-        // When a Configurator ends, each owner's set ends as if the owner were deleted.
+        // During the teardown of a Configurator, each owner's set is handled as if the owner were deleted.
         let deleting_since = deleting_since
-            .or(configurator.teardown().map(|ending| ending.started_at))
+            .or(configurator.teardown().map(|teardown| teardown.started_at))
             .filter(|_| self.has_finalizer(finalizer));
         let is_cancelled = configurator.machine.is_some() && self.is_cancelled();
         let mut metadata = self.metadata.take().unwrap_or_default();

@@ -1,6 +1,6 @@
-//! Simulated workloads for the embedded API: Deployments, Jobs and their relatives get Pods that become ready.
+//! Simulated workloads for the embedded API: Deployments, Jobs and similar kinds get Pods that become ready.
 //!
-//! The controllers are ordinary ClusterConfigurators, with the module of `configurators/workloads`.
+//! The controllers are ordinary ClusterConfigurators, with the module in `configurators/workloads`.
 
 use configurator_core::request::ObjectRef;
 use kube::Client;
@@ -10,9 +10,9 @@ use serde_json::Value;
 use crate::objects::{self, ObjectError, text};
 use crate::resource;
 
-/// The file name of the module. A module folder of the host must have it.
+/// The file name of the module. The file must be in one of the host's module folders.
 pub const MODULE: &str = "workloads.wasm";
-/// The file name of the module that plays KWOK's Stages. The host loads it only when a Stage exists.
+/// The file name of the module that runs KWOK's Stages. The host loads it only when a Stage exists.
 pub const STAGES_MODULE: &str = "stages.wasm";
 /// The reserved name suffix of the ClusterConfigurators.
 const SUFFIX: &str = ".workloads.configurator.dev";

@@ -372,8 +372,8 @@ impl LiveSet {
         }
     }
 
-    /// Forgets the causes of failure whose end no watch reports: final rejections, and objects of others, which lack the set's label. The
-    /// next run then sends the write or reads the object again.
+    /// Forgets permanent rejections, and foreign objects, which lack the set's label. No watch reports when these causes of failure end.
+    /// The next run then sends the write or reads the object again.
     pub(super) fn forget_failures(&mut self) {
         let keys = Vec::from_iter(self.members.iter().map(|(key, _)| key.clone()));
         for key in keys {

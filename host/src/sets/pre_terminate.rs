@@ -128,7 +128,7 @@ impl PreTerminate {
         Ok(())
     }
 
-    /// Returns the encrypted requests and the succeeded ones, in the form that the `ObjectSet` stores.
+    /// Returns the encrypted requests and those that have succeeded, in the form that the `ObjectSet` stores.
     pub(super) fn stored(&self) -> (String, Vec<SentRequest>) {
         let sent = self.sent.iter().map(|(name, sent)| SentRequest {
             name: name.clone(),
@@ -383,8 +383,8 @@ fn read_operation(request: &Request, name: &str) -> Option<Operation> {
 
 fn plan_of(run: &Run, requests: Vec<Request>) -> Result<Plan, Fault> {
     let planned = run.plan_pre_terminate(requests);
-    planned.map_err(|InvalidRequest { name, reason: why }| {
-        invalid(format!("request {name:?} of `pre-terminate`: {why}"))
+    planned.map_err(|InvalidRequest { name, reason }| {
+        invalid(format!("request {name:?} of `pre-terminate`: {reason}"))
     })
 }
 
@@ -411,7 +411,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stored_requests_are_read_with_their_key_for_their_owner() {
+    fn stored_requests_open_only_with_the_same_key_and_owner() {
         let request = |name: &str| {
             let secret = SecretRequest {
                 name: "db".to_owned(),

@@ -63,7 +63,7 @@ pub(crate) struct SetRun<'a> {
     pub(crate) clock: &'a SharedClock,
     pub(crate) publisher: &'a Publisher,
     pub(crate) redactor: &'a Arc<Redactor>,
-    /// The same flag as in [`Sending`](crate::executor::Sending).
+    /// The same flag as in [`SendContext`](crate::executor::SendContext).
     pub(crate) yields: bool,
     /// Reads the owner.
     pub(crate) client: &'a Client,
@@ -90,8 +90,8 @@ impl<'a> SetRun<'a> {
         }
     }
 
-    /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` for a known owner, and
-    /// for an invalid set, whose fault [`reconcile`](Self::reconcile) reports.
+    /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` for a known
+    /// owner, and for an invalid set, whose fault [`reconcile`](Self::reconcile) reports.
     pub(crate) async fn check_if_new(self, request: &SetRequest) -> Option<CompiledSet> {
         let member = self.run.members().first()?;
         if !self.yields || self.sets.contains(&member.uid) {
@@ -448,7 +448,7 @@ pub(super) fn change_of(desired: &CompiledSet) -> String {
     digest.chars().take(CHANGE_NAME_DIGITS).collect()
 }
 
-/// Returns how many members the change of this name may delete.
+/// Returns how many members the change with this name may delete.
 fn pruning_of(owner: &Value, change: &str, options: &SetOptions) -> Pruning {
     match marks::annotation(owner, marks::CONFIRM_PRUNE) {
         Some(confirmed) if confirmed == change => Pruning::Confirmed,

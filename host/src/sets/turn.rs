@@ -363,8 +363,8 @@ impl SetRun<'_> {
         self.sets.inventories.publish(&mut set.stored, status).await
     }
 
-    /// Watches the kinds of all members, unless they are watched. First looks up the kinds that the API did not serve before, because the set
-    /// may have defined them since.
+    /// Watches the kinds of all members, unless they are already watched. First looks up the kinds that the API did not serve before,
+    /// because the set may have defined them since.
     async fn watch(self, set: &mut LiveSet) -> Result<(), Fault> {
         if set.is_watched {
             return Ok(());

@@ -25,7 +25,7 @@ use crate::kubernetes_faults::watch_status;
 use crate::objects;
 use crate::watched::LazyObject;
 
-/// The number of namespaces from which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
+/// The number of namespaces at which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
 const CLUSTER_WIDE_THRESHOLD: usize = 8;
 /// The page size of a listing.
 const PAGE_SIZE: u32 = 500;

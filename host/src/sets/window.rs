@@ -7,7 +7,7 @@ use tokio::sync::Semaphore;
 /// The number of client queues that a request passes before it reaches the server.
 const CLIENT_QUEUES: usize = 2;
 
-/// Admits actions to send their requests. An action prepares its requests first, while earlier actions wait for the server.
+/// Permits actions to send their requests. An action prepares its requests first, while earlier actions wait for the server.
 pub(super) struct StartPermits(Semaphore);
 
 impl StartPermits {
@@ -27,7 +27,8 @@ impl StartPermits {
 
 /// Runs at most `parallel` actions at a time. Each must [wait](StartPermits::wait) once.
 ///
-/// While the window is full, further actions start only when a quarter has ended. Their requests then share system calls, and one plan covers them.
+/// While the window is full, further actions start only when a quarter of the running ones have ended. Their requests then share system
+/// calls, and one plan covers them.
 pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
     starts: &'a StartPermits,

@@ -1,4 +1,4 @@
-//! Claims Configurators for a group of hosts, by Leases.
+//! Claims Configurators for a group of hosts, using Leases.
 //!
 //! Hosts with the same `sharding.name` are a group and share the objects of their Configurators. The scopes of groups can overlap, so a Lease
 //! for each Configurator names the group that runs it. An annotation of the Lease lists the hosts of the group that run it. A host adds itself
@@ -35,7 +35,7 @@ const LABEL: &str = "configurator.dev/claimed-by";
 const HOSTS: &str = "configurator.dev/hosts";
 /// The informational annotation with the kind, namespace and name of the Configurator.
 const CONFIGURATOR: &str = "configurator.dev/configurator";
-/// The time after which a seen version of a Lease is forgotten. It is longer than one and a half times any duration of a Lease.
+/// The time after which a seen version of a Lease is forgotten. It is longer than 1.5 times the duration of any Lease.
 const SEEN_VERSION_TTL: Duration = Duration::from_secs(24 * 3600);
 /// The maximum number of attempts to change a Lease that other hosts change at the same time.
 const MAX_ATTEMPTS: u32 = 5;

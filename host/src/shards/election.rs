@@ -43,7 +43,7 @@ pub(crate) struct Election {
     started: Instant,
     in_flight: FuturesUnordered<BoxFuture<'static, Completion>>,
     listing: Vec<(LeaseId, Lease)>,
-    /// The shards whose end the ring awaits. The ring is notified once each is quiet.
+    /// The shards that are draining or lost. The ring is notified once each has no work in progress.
     ending: BTreeSet<u16>,
     listing_marker: QueryMarker,
     /// The fence of each shard, as it was read before the shard was claimed.
@@ -276,13 +276,13 @@ impl Election {
             },
             Completion::Fetched {
                 lease,
-                marker: asked,
+                marker,
                 found,
             } => {
                 match found {
                     Ok(Some(found)) => {
                         if let Some((id, found)) = self.read(&found) {
-                            self.ring.on_read(id, found, asked, now);
+                            self.ring.on_read(id, found, marker, now);
                         }
                     }
                     Ok(None) => self.ring.gone(&lease),

@@ -50,7 +50,7 @@ pub struct Sharding {
 }
 
 impl Sharding {
-    /// Creates the default settings: 16 shards, with Leases of 15 s in this namespace whose names start with `configurator`.
+    /// Creates the default settings: 16 shards, and Leases of 15 s in this namespace. The Lease names start with `configurator`.
     #[must_use]
     pub fn new(namespace: &str, host: &str) -> Self {
         Self {
@@ -149,8 +149,8 @@ pub(crate) struct Shards {
     shards: Mutex<Vec<Shard>>,
     /// The live hosts, as far as this host knows.
     members: Mutex<BTreeSet<String>>,
-    /// The number of times that this host gained a shard while it had none. Before each, another group may have considered this host dead and
-    /// claimed its Configurators. Changes only while `shards` is locked.
+    /// The number of times that this host gained a shard while it had none. Before each gain, another group may have considered this host
+    /// dead and claimed its Configurators. Changes only while `shards` is locked.
     tenure: AtomicU64,
     /// Signals that a shard was gained or lost, or that a host joined or left.
     changed: watch::Sender<()>,

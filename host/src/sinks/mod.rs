@@ -52,7 +52,7 @@ pub struct Scope {
     pub partition: Partition,
     /// The ServiceAccount to impersonate in Kubernetes. `None` acts as the host.
     pub service_account: Option<ServiceAccount>,
-    /// The Configurator as the owner of work in the background: the `owner` of its calls.
+    /// Identifies the Configurator as the owner of background work. Its handler calls have the same `owner`.
     pub owner: Owner,
     /// The request's name.
     pub request_name: String,
@@ -141,7 +141,7 @@ pub fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,
         format!(
-            "a request for the {} sink came to the {sink} sink",
+            "a request for the {} sink was routed to the {sink} sink",
             operation.sink()
         ),
     )

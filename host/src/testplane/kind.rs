@@ -29,7 +29,7 @@ pub const LOAD_TEST: TestKind = TestKind {
 pub struct TestKind {
     /// The kind.
     pub kind: &'static str,
-    /// The file name of the module. A module folder of the host must have it.
+    /// The file name of the module. The file must be in one of the host's module folders.
     pub module: &'static str,
     definition: &'static str,
     configurator: &'static str,

@@ -285,7 +285,7 @@ async fn an_operation_for_another_sink_is_refused_and_a_probe_asks_for_the_versi
         .await
         .unwrap_err();
     expect![[r#"
-        UnsupportedResourceOperation: a request for the http sink came to the kubernetes sink
+        UnsupportedResourceOperation: a request for the http sink was routed to the kubernetes sink
     "#]]
     .assert_eq(&render_fault(&fault));
     cluster.sink.probe().await.unwrap();

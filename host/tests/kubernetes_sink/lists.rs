@@ -92,7 +92,7 @@ async fn selectors_filter_a_list() {
 
 #[tokio::test]
 async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
-    const NUMBER: usize = 2 * PAGE_SIZE + 200;
+    const OBJECT_COUNT: usize = 2 * PAGE_SIZE + 200;
     let server = server().await;
     let pages: Arc<Mutex<Vec<String>>> = Arc::default();
     let recorded = pages.clone();
@@ -102,7 +102,7 @@ async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
         }
         std::future::ready(request)
     });
-    for number in 0..NUMBER {
+    for number in 0..OBJECT_COUNT {
         let create = KubernetesRequest {
             precheck_exist: false,
             ..config_map(Create, &format!("map-{number:04}"))
@@ -117,8 +117,8 @@ async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
         assert_eq!(text(&object, "/kind"), "ConfigMap");
         names.insert(text(&object, "/metadata/name").to_owned());
     }
-    assert_eq!(response.query_objects.len(), NUMBER);
-    assert_eq!(names.len(), NUMBER);
+    assert_eq!(response.query_objects.len(), OBJECT_COUNT);
+    assert_eq!(names.len(), OBJECT_COUNT);
     let pages = pages.lock().unwrap();
     assert_eq!(pages.len(), 3, "{pages:?}");
     assert!(pages.iter().all(|page| page.contains("limit=500")));
@@ -131,13 +131,13 @@ async fn items_of_a_list_get_their_type_from_the_request() {
             r#"{"kind": "ThingList", "items": [{}, { "metadata": {"name": "a"}}, {"kind": "Other", "apiVersion": "v9"}]}"#,
         ))
     });
-    let nameless = KubernetesRequest {
+    let without_kind = KubernetesRequest {
         kind: String::new(),
         ..deployment(List, "")
     };
     api.cluster
         .check(
-            [deployment(List, ""), nameless],
+            [deployment(List, ""), without_kind],
             expect![[r#"
                 {"apiVersion":"apps/v1","kind":"Deployment"}
                 {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"}}

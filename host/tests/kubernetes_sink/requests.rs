@@ -81,7 +81,7 @@ impl RequestSetters for KubernetesRequest {
     }
 }
 
-/// Returns the spec of a Deployment that runs nowhere.
+/// Returns the spec of a minimal Deployment.
 pub fn spec(replicas: i64) -> Value {
     json!({"spec": {
         "replicas": replicas,

@@ -132,7 +132,7 @@ async fn each_patch_type_has_its_own_rules() {
 }
 
 #[tokio::test]
-async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
+async fn an_apply_removes_omitted_fields_and_takes_over_foreign_fields_only_if_forced() {
     let cluster = Cluster::new().await;
     let apply = |data: Value| config_map(Apply, "a").body(json!({"data": data}));
     let forced = |data: Value| KubernetesRequest {
@@ -248,7 +248,7 @@ async fn a_write_that_changes_nothing_is_reported_as_unchanged() {
 }
 
 #[tokio::test]
-async fn status_and_scale_are_read_and_written_apart_from_their_object() {
+async fn status_and_scale_are_read_and_written_separately_from_their_object() {
     let cluster = Cluster::new().await;
     let seen = |verb, seen: bool| {
         widget(verb, "a")

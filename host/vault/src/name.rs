@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mount_is_a_path() {
+    fn mount_paths_are_validated() {
         for path in ["secret", "teams/a/kv", "kv-v2"] {
             assert!(is_path(path), "{path}");
         }

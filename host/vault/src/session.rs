@@ -1,4 +1,4 @@
-//! The Vault session: one login that all requests share. The host renews it before it expires, and logs in again afterward.
+//! The Vault session: one login that all requests share. The host renews it before it expires, and logs in again once it has expired.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -336,7 +336,7 @@ async fn an_operation_for_another_sink_is_refused_and_a_probe_sends_no_request()
     });
     let fault = execute(&sink, &operation, &scope()).await.unwrap_err();
     expect![
-        "UnsupportedResourceOperation: a request for the secretstore sink came to the http sink"
+        "UnsupportedResourceOperation: a request for the secretstore sink was routed to the http sink"
     ]
     .assert_eq(&fault.to_string());
     sink.probe().await.unwrap();

@@ -82,15 +82,15 @@ async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
             update(0, r#""d""#).await,
         ];
         expect![[r#"
-            ResourceConflict: the secret "u" was to be updated from version 1, and the secret store has no such secret
+            ResourceConflict: the secret "u" cannot be updated from version 1, because the secret store has no such secret
             {"name":"u","version":1,"value":"a"} (changed)
-            ResourceConflict: the secret "u" was to be updated from version 0, and the secret store has version 1
+            ResourceConflict: the secret "u" cannot be updated from version 0, because the secret store has version 1
             {"name":"u","version":1,"value":"a"}
             {"name":"u","version":2,"value":"b"} (changed)
-            ResourceConflict: the secret "u" was to be updated from version 1, and the secret store has version 2
+            ResourceConflict: the secret "u" cannot be updated from version 1, because the secret store has version 2
             {"name":"u","version":2,"value":"b"}
              (changed)
-            ResourceConflict: the secret "u" was to be updated from version 2, and the secret store has no such secret
+            ResourceConflict: the secret "u" cannot be updated from version 2, because the secret store has no such secret
             {"name":"u","version":3,"value":"d"} (changed)"#]]
         .assert_eq(&found.join("\n"));
         let generated = send_secret(&sink, "u", SecretVerb::Update, None, Some(3)).await;

@@ -7,7 +7,7 @@ use configurator_core::graph::member::MemberKey;
 /// The maximum number of members per page.
 pub(super) const PAGE_SIZE: usize = 500;
 
-/// The page of each member. A member stays on its page, so that a change of one member writes one page.
+/// The page of each member. A member stays on its page, so that a change to one member writes one page.
 ///
 /// While one page suffices, the mapping is not tracked.
 #[derive(Debug, Clone, Default)]

@@ -31,7 +31,7 @@ pub struct CurrentFence {
 }
 
 impl CurrentFence {
-    /// Reads the fence of this name.
+    /// Reads the fence with this name.
     ///
     /// # Errors
     /// Fails if the store cannot be read.

@@ -170,8 +170,8 @@ impl Sender<'_> {
         let request = self.request();
         let non_empty = |text: &str| (!text.is_empty()).then(|| Value::from(text));
         let fields = |pairs: [(&str, Option<Value>); 2]| -> Map<String, Value> {
-            let non_empty = pairs.into_iter();
-            non_empty
+            let pairs = pairs.into_iter();
+            pairs
                 .filter_map(|(name, value)| Some((name.to_owned(), value?)))
                 .collect()
         };

@@ -296,7 +296,7 @@ pub fn version_conflict(name: &str, expected: u64, stored: u64) -> Fault {
     };
     Fault::new(
         FaultKind::ResourceConflict,
-        format!("the secret {name:?} was to be updated from version {expected}, and {stored}"),
+        format!("the secret {name:?} cannot be updated from version {expected}, because {stored}"),
     )
 }
 

@@ -225,7 +225,7 @@ async fn an_outcome_that_was_unknown_is_published_later() {
     assert!(unknown > 0);
 }
 
-/// A file of 20 MB in which all but 50 of 200 values have been deleted in one transaction, and nothing else written since.
+/// Returns a store with a 20 MB file, whose last transaction deleted 150 of its 200 values.
 fn sparse_store(disk: &Disk) -> Store {
     let store = disk.store().unwrap();
     for key in 0..200 {

@@ -17,7 +17,7 @@ use serde_json::json;
 use crate::tenant::{Tenant, check_use, document, render, until};
 
 #[tokio::test]
-async fn a_token_of_the_documented_policy_suffices() -> Result<()> {
+async fn a_token_with_the_documented_policy_is_sufficient() -> Result<()> {
     let vault = Tenant::on_shared("by-token").await?;
     let token = vault.token(json!({})).await?;
     check_use(&*vault.store(VaultAuth::token(&token))?).await?;

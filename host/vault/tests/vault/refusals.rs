@@ -116,7 +116,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
         cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
     "#]].assert_eq(&actual);
-    // In version 1 nothing was written.
+    // Nothing was written to the version 1 mount.
     let (status, _) = vault
         .operator
         .request_at(
@@ -202,9 +202,9 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
 #[tokio::test]
 async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()> {
     let vault = Tenant::on_shared("authority").await?;
-    let key = rcgen_ca()?;
+    let certificate = unused_ca_certificate()?;
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
-    options.ca = Some(vault.file("other.pem", &key)?);
+    options.ca = Some(vault.file("other.pem", &certificate)?);
     let store = VaultSecretStore::new(options)?;
     let names = [(vault.info.vault.url.as_str(), "URL")];
     let mut actual = render(&store.get("a").await.unwrap_err(), &names);
@@ -225,7 +225,7 @@ async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()>
 }
 
 /// Returns the certificate of a new CA that no server uses.
-fn rcgen_ca() -> Result<String> {
+fn unused_ca_certificate() -> Result<String> {
     let key = rcgen::KeyPair::generate()?;
     let mut params = rcgen::CertificateParams::new(Vec::new())?;
     params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);

@@ -190,7 +190,7 @@ pub async fn check_use(store: &VaultSecretStore) -> Result<()> {
     assert_eq!(store.get("a").await?, Some(secret));
     assert!(store.delete("a").await?);
     assert_eq!(store.get("a").await?, None);
-    // As when a namespace is deleted.
+    // Delete a folder, as the host does when a namespace is deleted.
     let secret = "namespaces/team/uid/a";
     store.create(secret, document("{\"n\":1}")).await?;
     let folders: Vec<String> = store.folders("namespaces/").await?.into_iter().collect();
