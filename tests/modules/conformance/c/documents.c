@@ -2,7 +2,7 @@
 #include "conformance.h"
 
 /* Rebuilds the value from its contents. A number keeps its digits. */
-static cfgr_json made_anew(cfgr_json value) {
+static cfgr_json rebuild(cfgr_json value) {
     cfgr_items items = {0};
     cfgr_members members = {0};
     switch (value.type) {
@@ -10,13 +10,13 @@ static cfgr_json made_anew(cfgr_json value) {
         return cfgr_string(cfgr_as_string(value));
     case CFGR_TYPE_ARRAY:
         for (size_t i = 0; i < value.count; i++) {
-            cfgr_items_add(&items, made_anew(cfgr_item(value, i)));
+            cfgr_items_add(&items, rebuild(cfgr_item(value, i)));
         }
         return cfgr_array(&items);
     case CFGR_TYPE_OBJECT:
         for (size_t i = 0; i < value.count; i++) {
             cfgr_member member = cfgr_member_at(value, i);
-            cfgr_members_add(&members, member.key, made_anew(member.value));
+            cfgr_members_add(&members, member.key, rebuild(member.value));
         }
         return cfgr_object(&members);
     default:
@@ -25,7 +25,7 @@ static cfgr_json made_anew(cfgr_json value) {
 }
 
 const cfgr_error *object(const cfgr_input *input, cfgr_output *output) {
-    cfgr_output_pass(output, "read", made_anew(cfgr_input_object(input)));
+    cfgr_output_pass(output, "read", rebuild(cfgr_input_object(input)));
     cfgr_output_pass(output, "untouched", cfgr_raw(input->objects[0].object));
     return NULL;
 }

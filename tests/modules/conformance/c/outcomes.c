@@ -74,7 +74,7 @@ const cfgr_error *log_lines(const cfgr_input *input, cfgr_output *output) {
     return NULL;
 }
 
-const cfgr_error *clock_of_language(const cfgr_input *input, cfgr_output *output) {
+const cfgr_error *language_clock(const cfgr_input *input, cfgr_output *output) {
     (void)input;
     struct timespec now;
     timespec_get(&now, TIME_UTC);
@@ -104,7 +104,7 @@ const cfgr_error *random_number(const cfgr_input *input, cfgr_output *output) {
     (void)input;
     uint64_t number;
     if (getentropy(&number, sizeof number) != 0) {
-        return cfgr_fatal("there is no chance");
+        return cfgr_fatal("cannot get random bytes");
     }
     cfgr_output_pass(output, "number", cfgr_string(cfgr_decimal_unsigned(number)));
     return NULL;

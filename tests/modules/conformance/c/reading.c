@@ -36,7 +36,7 @@ static const char *kind_of(cfgr_error_kind kind) {
     return "";
 }
 
-static cfgr_json told_error(const cfgr_request_error *error) {
+static cfgr_json summarize_error(const cfgr_request_error *error) {
     if (error == NULL) {
         return cfgr_null();
     }
@@ -47,7 +47,7 @@ static cfgr_json told_error(const cfgr_request_error *error) {
         {"status", error->status == 0 ? cfgr_null() : cfgr_integer(error->status)});
 }
 
-static cfgr_json told_response(const cfgr_http_response *response) {
+static cfgr_json summarize_response(const cfgr_http_response *response) {
     if (response == NULL) {
         return cfgr_null();
     }
@@ -58,7 +58,7 @@ static cfgr_json told_response(const cfgr_http_response *response) {
 }
 
 /* Summarizes a result. */
-static cfgr_json told(const cfgr_result *result) {
+static cfgr_json summarize(const cfgr_result *result) {
     cfgr_json objects;
     if (cfgr_result_objects(result, &objects) != NULL) {
         objects = CFGR_ARRAY();
@@ -67,8 +67,8 @@ static cfgr_json told(const cfgr_result *result) {
         {"name", cfgr_string(result->request_name)},
         {"declarative", cfgr_bool(result->is_declarative)},
         {"objects", objects},
-        {"error", told_error(result->error)},
-        {"response", told_response(result->response)},
+        {"error", summarize_error(result->error)},
+        {"response", summarize_response(result->response)},
         {"created", cfgr_string(result->created_timestamp)},
         {"finished", cfgr_string(result->finished_timestamp)});
 }
@@ -78,7 +78,7 @@ const cfgr_error *results(const cfgr_input *input, cfgr_output *output) {
     for (size_t i = 0; i < input->results.count; i++) {
         cfgr_results group = input->results.items[i].results;
         for (size_t j = 0; j < group.count; j++) {
-            cfgr_items_add(&all, told(&group.items[j]));
+            cfgr_items_add(&all, summarize(&group.items[j]));
         }
     }
     const cfgr_result *wanted;
@@ -112,7 +112,7 @@ const cfgr_error *groups(const cfgr_input *input, cfgr_output *output) {
     return NULL;
 }
 
-/* Reads the result `asked`, as `how` says. */
+/* Reads the result `asked` in the way that `how` selects. */
 static const cfgr_error *read_result(const cfgr_input *input, const char *how, cfgr_json *read) {
     const cfgr_result *asked;
     CFGR_TRY(cfgr_input_result(input, "asked", &asked));
@@ -131,7 +131,7 @@ static const cfgr_error *read_result(const cfgr_input *input, const char *how, c
     return cfgr_response_json(response, read);
 }
 
-/* Reads the result or the group `asked`, or why the object is in the run, as the parameter `read` says. */
+/* Reads the result `asked`, the group `asked`, or the watch event, depending on the parameter `read`. */
 const cfgr_error *reads(const cfgr_input *input, cfgr_output *output) {
     static const char *const events[] = {"added", "modified", "deleted", "resync"};
     const char *how;

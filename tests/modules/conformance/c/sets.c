@@ -1,4 +1,4 @@
-/* Sets of an owner, and the plan of a pipeline. */
+/* Desired sets, and the plan of a pipeline. */
 #include "conformance.h"
 
 static cfgr_json map(const char *name) {
@@ -46,7 +46,7 @@ static void config(cfgr_output *output) {
     cfgr_output_desired_entry(output, "two-layers", cfgr_two_layers_content("teams", "red", ""));
 }
 
-static void contents_of_secrets(cfgr_output *output) {
+static void secret_contents(cfgr_output *output) {
     cfgr_json user = CFGR_OBJECT({"user", cfgr_string("a")});
     cfgr_output_desired_entry(output, "generated", cfgr_secret_content("db"));
     cfgr_output_desired_entry(output, "given", cfgr_secret_content_with("api", user));
@@ -89,7 +89,7 @@ const cfgr_error *desired(const cfgr_input *input, cfgr_output *output) {
         void (*fill)(cfgr_output *output);
     } sets[] = {
         {"dependencies", dependencies}, {"readiness", readiness}, {"policies", policies}, {"config", config},
-        {"secrets", contents_of_secrets}, {"empty", empty}, {"orders", orders}, {"policy", policy},
+        {"secrets", secret_contents}, {"empty", empty}, {"orders", orders}, {"policy", policy},
         {"policy-path", policy_path}, {"pre-terminate", pre_terminate},
     };
     const char *wanted;
@@ -103,7 +103,7 @@ const cfgr_error *desired(const cfgr_input *input, cfgr_output *output) {
     return cfgr_fatal(cfgr_concat("there is no set ", wanted));
 }
 
-/* The object with this member. */
+/* Returns a copy of the object with this member. */
 static cfgr_json with_member(cfgr_json object, const char *key, cfgr_json value) {
     cfgr_members members = {0};
     for (size_t i = 0; i < object.count; i++) {
@@ -114,7 +114,7 @@ static cfgr_json with_member(cfgr_json object, const char *key, cfgr_json value)
     return cfgr_object(&members);
 }
 
-/* The object with a label. */
+/* Returns a copy of the object with the label `planned`. */
 static cfgr_json labelled(cfgr_json object) {
     cfgr_json metadata = cfgr_get(object, "metadata");
     cfgr_json labels = with_member(cfgr_get(metadata, "labels"), "planned", cfgr_string("yes"));
@@ -129,7 +129,7 @@ static void plan_set(const cfgr_desired_set *set, cfgr_output *output) {
     }
 }
 
-/* Copies an entry, and gives an object a label. */
+/* Copies an entry, and labels its object if it has one. */
 static const cfgr_error *plan_entry(cfgr_desired_entry entry, cfgr_output *output) {
     if (entry.content.kind == CFGR_CONTENT_KUBERNETES) {
         cfgr_json object = cfgr_parse(entry.content.kubernetes);

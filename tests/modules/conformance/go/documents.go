@@ -7,7 +7,7 @@ import (
 	"configurator.dev/sdk/kubernetes"
 )
 
-func handOn(input *configurator.Input) (*configurator.Output, error) {
+func passObject(input *configurator.Input) (*configurator.Output, error) {
 	var read any
 	if err := input.Object(&read); err != nil {
 		return nil, err
@@ -15,15 +15,15 @@ func handOn(input *configurator.Input) (*configurator.Output, error) {
 	return configurator.NewOutput().Pass("read", read).Pass("untouched", input.ObjectJSON()), nil
 }
 
-// Integers of at most 53 bits and fractions, which every language has.
+// Handles integers of at most 53 bits and fractions, which every language supports.
 func numbers(input *configurator.Input) (*configurator.Output, error) {
-	of := func(name string) configurator.Value { return input.ObjectJSON().At("numbers", name) }
-	integer := of("integer").Int()
+	number := func(name string) configurator.Value { return input.ObjectJSON().At("numbers", name) }
+	integer := number("integer").Int()
 	return &configurator.Output{Data: object{
 		"doubled":  integer * 2,
-		"halved":   of("fraction").Float() / 2,
+		"halved":   number("fraction").Float() / 2,
 		"negative": -integer,
-		"list":     list{of("zero"), of("integer"), of("fraction")},
+		"list":     list{number("zero"), number("integer"), number("fraction")},
 	}}, nil
 }
 

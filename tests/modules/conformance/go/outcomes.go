@@ -36,7 +36,7 @@ func fail(input *configurator.Input) (*configurator.Output, error) {
 	}
 }
 
-func mistake(*configurator.Input) (*configurator.Output, error) { panic("the sky is falling") }
+func panicOnPurpose(*configurator.Input) (*configurator.Output, error) { panic("the sky is falling") }
 
 func outcome(input *configurator.Input) (*configurator.Output, error) {
 	outcome, err := parameter(input, "outcome")

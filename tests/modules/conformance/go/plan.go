@@ -30,7 +30,7 @@ func plan(input *configurator.Input) (*configurator.Output, error) {
 				output.RemoveFromPlan("old")
 				continue
 			}
-			if content, is := entry.Content.(configurator.KubernetesContent); is {
+			if content, ok := entry.Content.(configurator.KubernetesContent); ok {
 				labelled, err := labelled(content.Object)
 				if err != nil {
 					return nil, err
@@ -44,7 +44,7 @@ func plan(input *configurator.Input) (*configurator.Output, error) {
 	return output.Pass("seen", seen), nil
 }
 
-// The object with the label `planned`.
+// Returns the object with the label `planned`.
 func labelled(document any) (object, error) {
 	text, err := configurator.JSONOf(document)
 	if err != nil {
@@ -54,12 +54,12 @@ func labelled(document any) (object, error) {
 	if err := text.Read(&read); err != nil {
 		return nil, err
 	}
-	metadata, is := read["metadata"].(object)
-	if !is {
+	metadata, ok := read["metadata"].(object)
+	if !ok {
 		return nil, configurator.Fatal("the object has no metadata")
 	}
-	labels, is := metadata["labels"].(object)
-	if !is {
+	labels, ok := metadata["labels"].(object)
+	if !ok {
 		labels = object{}
 		metadata["labels"] = labels
 	}

@@ -7,12 +7,12 @@ import (
 )
 
 // Summarizes a result.
-func told(result *configurator.RequestResult) object {
+func summarize(result *configurator.RequestResult) object {
 	objects := []configurator.JSON{}
-	if answered, err := result.Objects(); err == nil {
-		objects = answered
+	if returned, err := result.Objects(); err == nil {
+		objects = returned
 	}
-	told := object{
+	summary := object{
 		"name":        result.RequestName,
 		"declarative": result.Declarative,
 		"objects":     objects,
@@ -22,10 +22,10 @@ func told(result *configurator.RequestResult) object {
 		"finished":    nil,
 	}
 	if result.Finished != "" {
-		told["finished"] = string(result.Finished)
+		summary["finished"] = string(result.Finished)
 	}
 	if failure := result.Error; failure != nil {
-		told["error"] = object{
+		summary["error"] = object{
 			"kind":      failure.Kind.String(),
 			"message":   failure.Message,
 			"retryable": failure.Retryable,
@@ -38,9 +38,9 @@ func told(result *configurator.RequestResult) object {
 		if found := response.Header("Content-Type"); found != "" {
 			kind = found
 		}
-		told["response"] = object{"status": response.Status, "type": kind, "body": string(response.Body)}
+		summary["response"] = object{"status": response.Status, "type": kind, "body": string(response.Body)}
 	}
-	return told
+	return summary
 }
 
 // Reports each result in order, whether the required result `wanted` was found, and that `absent` is missing.
@@ -48,7 +48,7 @@ func results(input *configurator.Input) (*configurator.Output, error) {
 	all := list{}
 	for _, entry := range input.Results {
 		for i := range entry.Results {
-			all = append(all, told(&entry.Results[i]))
+			all = append(all, summarize(&entry.Results[i]))
 		}
 	}
 	wanted, err := input.Result("wanted")
@@ -90,7 +90,7 @@ func groups(input *configurator.Input) (*configurator.Output, error) {
 		Pass("none", names(input.GroupOpt("none"))), nil
 }
 
-// Reads the result or the group `asked`, or why the object is in the run, as the parameter `read` says.
+// Reads the result `asked`, the group `asked`, or the watch event, depending on the parameter `read`.
 func reads(input *configurator.Input) (*configurator.Output, error) {
 	how, err := parameter(input, "read")
 	if err != nil {
@@ -178,11 +178,11 @@ func state(input *configurator.Input) (*configurator.Output, error) {
 	if _, err := input.Notes(&notes); err != nil {
 		return nil, err
 	}
-	told := object{}
+	summary := object{}
 	if last := input.Last; last != nil {
-		told["failed"], told["fatal"], told["error"] = last.Failed, last.Fatal, nil
+		summary["failed"], summary["fatal"], summary["error"] = last.Failed, last.Fatal, nil
 		if last.Error != nil {
-			told["error"] = last.Error.Message
+			summary["error"] = last.Error.Message
 		}
 	}
 	var answer any
@@ -202,7 +202,7 @@ func state(input *configurator.Input) (*configurator.Output, error) {
 	return &configurator.Output{
 		Data:     object{"count": notes.Count + 1},
 		Output:   object{"answer": answer, "step": step},
-		Details:  told,
+		Details:  summary,
 		Progress: &configurator.Progress{Percent: 50, Message: "half"},
 		Outcome:  configurator.Again{},
 	}, nil

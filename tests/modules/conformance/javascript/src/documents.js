@@ -7,7 +7,7 @@ export function object(input) {
   return new Output().pass('read', input.object).pass('untouched', input.objectJson);
 }
 
-/** Integers of at most 53 bits and fractions, which every language has. */
+/** Handles integers of at most 53 bits and fractions, which every language supports. */
 export function numbers(input) {
   const { integer, fraction, zero } = input.object.numbers;
   return new Output().data({

@@ -5,7 +5,7 @@ import { Output } from 'configurator-sdk';
 import { parameter } from './parameter.js';
 
 /** Summarizes a result. */
-function told(result) {
+function summarize(result) {
   const { name, isDeclarative, error, created, finished } = result;
   const response = result.sink === 'http' ? result.response : undefined;
   return {
@@ -27,7 +27,7 @@ function told(result) {
 export function results(input) {
   const all = input.results.all().flatMap(([, entry]) => entry);
   return new Output()
-    .pass('all', all.map(told))
+    .pass('all', all.map(summarize))
     .pass('found', input.result('wanted').found !== undefined)
     .pass('absent', input.resultOpt('absent') !== undefined);
 }
@@ -44,9 +44,9 @@ export function groups(input) {
     .pass('none', names(input.groupOpt('none')));
 }
 
-/** Reads the result or the group `asked`, or why the object is in the run, as the parameter `read` says. */
+/** Reads the result `asked`, the group `asked`, or the watch event, depending on the parameter `read`. */
 export function read(input) {
-  const ways = {
+  const readers = {
     succeeded: () => input.result('asked').succeeded() !== undefined,
     object: () => input.result('asked').object,
     objects: () => input.result('asked').objects,
@@ -55,7 +55,7 @@ export function read(input) {
     answers: () => names(input.answers('asked')),
     event: () => input.event,
   };
-  return new Output().pass('read', ways[parameter(input, 'read')]());
+  return new Output().pass('read', readers[parameter(input, 'read')]());
 }
 
 /** Reads one argument, and passes on another unchanged. */

@@ -1,4 +1,4 @@
-// Sets of an owner, and the plan of a pipeline.
+// Desired sets, and the plan of a pipeline.
 
 import { desiredEntry, desiredSet, HandlerError, Json, Output, request } from 'configurator-sdk';
 import { AppConf, Basic, Entry, TwoLayers } from 'configurator-sdk/configstore';
@@ -12,7 +12,7 @@ export function desired(input) {
   return new Output().desired(members(parameter(input, 'set')));
 }
 
-/** The set of this name. */
+/** Returns the set with this name. */
 function members(name) {
   switch (name) {
     case 'dependencies':
@@ -87,7 +87,7 @@ function map(name, options) {
   return desiredEntry(name, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name } }, options);
 }
 
-/** Passes on the names of the plan, labels each object, and removes everything named `old`. */
+/** Passes on the names in the plan, labels each object, and removes everything named `old`. */
 export function plan({ plan: planned }) {
   const output = new Output();
   if (!planned) {

@@ -4,7 +4,7 @@ from configurator_sdk import Accepts, Input, ObjectRef, Output, handler, request
 from configurator_sdk.configstore import Entry
 
 
-@handler("batch", accepts=Accepts.BATCH, description="Something for each object.")
+@handler("batch", accepts=Accepts.BATCH, description="Output for each object.")
 def batch(input: Input) -> Output:
     """Returns a request, a status and an Event for each object."""
     output = Output()

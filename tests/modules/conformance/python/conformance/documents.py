@@ -6,27 +6,27 @@ from configurator_sdk import Input, Output, handler, request
 from configurator_sdk.kubernetes import CONFIG_MAP
 
 
-@handler("object", description="Hands the object on, read and untouched.")
+@handler("object", description="Passes on the object, parsed and raw.")
 def object(input: Input) -> Output:
     return Output().pass_on("read", input.object).pass_on("untouched", input.object_json)
 
 
 @handler("numbers", description="Reads numbers.")
 def numbers(input: Input) -> Output:
-    """Integers of at most 53 bits and fractions, which every language has."""
-    of = input.object["numbers"]
-    integer, fraction = of["integer"], of["fraction"]
+    """Handles integers of at most 53 bits and fractions, which every language supports."""
+    values = input.object["numbers"]
+    integer, fraction = values["integer"], values["fraction"]
     return Output().data(
         {
             "doubled": integer * 2,
             "halved": fraction / 2,
             "negative": -integer,
-            "list": [of["zero"], integer, fraction],
+            "list": [values["zero"], integer, fraction],
         }
     )
 
 
-@handler("unicode", description="Texts of all kinds.")
+@handler("unicode", description="Unicode strings.")
 def unicode(input: Input) -> Output:
     text = input.object["text"]
     body = {

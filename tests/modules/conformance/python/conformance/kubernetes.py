@@ -89,7 +89,7 @@ def patches(input: Input) -> Output:
     )
 
 
-@handler("kubernetes-deletes", description="Deletes of every policy.")
+@handler("kubernetes-deletes", description="Deletes with every policy.")
 def deletes(input: Input) -> Output:
     foreground = DEPLOYMENT.delete("shop", "web", propagation=PropagationPolicy.FOREGROUND)
     orphan = DEPLOYMENT.delete("shop", "old", propagation=PropagationPolicy.ORPHAN, uid="4a0f")

@@ -32,12 +32,12 @@ def error(input: Input) -> Output:
     raise HandlerError("no quota")
 
 
-@handler("panic", description="Fails as no handler should.")
+@handler("panic", description="Panics on purpose.")
 def panic(input: Input) -> Output:
     raise RuntimeError("the sky is falling")
 
 
-@handler("outcome", description="Every way to end.", view=View.OBJECT_DETAIL)
+@handler("outcome", description="Every outcome.", view=View.OBJECT_DETAIL)
 def outcome(input: Input) -> Output:
     output = Output()
     match parameter(input, "outcome"):

@@ -13,7 +13,7 @@ def kind(error: RequestError) -> str:
     return error.kind.name.lower().replace("_", "-")
 
 
-def told(result: Result) -> dict[str, Any]:
+def summarize(result: Result) -> dict[str, Any]:
     """Summarizes a result."""
     error = result.error
     return {
@@ -27,13 +27,13 @@ def told(result: Result) -> dict[str, Any]:
             "retryable": error.retryable,
             "status": error.status,
         },
-        "response": answer(result),
+        "response": summarize_response(result),
         "created": result.created,
         "finished": result.finished,
     }
 
 
-def answer(result: Result) -> dict[str, Any] | None:
+def summarize_response(result: Result) -> dict[str, Any] | None:
     try:
         response = result.response
     except HandlerError:
@@ -48,12 +48,12 @@ def answer(result: Result) -> dict[str, Any] | None:
 @handler("results", description="Reads results.")
 def results(input: Input) -> Output:
     """Reports each result in order, whether the required result `wanted` was found, and that `absent` is missing."""
-    every: list[dict[str, Any]] = []
+    summaries: list[dict[str, Any]] = []
     for _, entry in input.results.all():
-        every += [told(one) for one in (entry if isinstance(entry, list) else [entry])]
+        summaries += [summarize(one) for one in (entry if isinstance(entry, list) else [entry])]
     return (
         Output()
-        .pass_on("all", every)
+        .pass_on("all", summaries)
         .pass_on("found", input.result("wanted").found is not None)
         .pass_on("absent", input.result_opt("absent") is not None)
     )
@@ -72,8 +72,8 @@ def groups(input: Input) -> Output:
 
 @handler("reads", description="Reads in one of several ways.", accepts=Accepts.EITHER)
 def reads(input: Input) -> Output:
-    """Reads the result or the group `asked`, or why the object is in the run, as the parameter `read` says."""
-    ways: dict[str, Callable[[], Any]] = {
+    """Reads the result `asked`, the group `asked`, or the watch event, depending on the parameter `read`."""
+    readers: dict[str, Callable[[], Any]] = {
         "succeeded": lambda: input.result("asked").succeeded() is not None,
         "object": lambda: input.result("asked").object,
         "objects": lambda: input.result("asked").objects,
@@ -82,7 +82,7 @@ def reads(input: Input) -> Output:
         "answers": lambda: [one.name for one in input.answers("asked")],
         "event": lambda: input.event.name.lower(),
     }
-    return Output().pass_on("read", ways[parameter(input, "read")]())
+    return Output().pass_on("read", readers[parameter(input, "read")]())
 
 
 @handler("nested-json", description="Puts a document into another.")
@@ -92,16 +92,16 @@ def nested_json(input: Input) -> Output:
     return Output().pass_on("object", {"a": raw}).pass_on("list", [1, (raw, raw), "é"])
 
 
-@handler("arguments", description="Reads and hands on arguments.")
+@handler("arguments", description="Reads and passes on arguments.")
 def arguments(input: Input) -> Output:
     """Reads one argument, and passes on another unchanged."""
     return Output().pass_on("count", input.arg("count") + 1).pass_on("raw", input.arg_json("raw"))
 
 
-@handler("context", description="Reads the facts of the call.")
+@handler("context", description="Reads the call context.")
 def context(input: Input) -> Output:
-    facts = input.context
-    cause = facts.cause
+    call_context = input.context
+    cause = call_context.cause
     detail: Any = None
     if cause.signal is not None:
         detail = {"name": cause.signal.name, "data": cause.signal.data}
@@ -110,22 +110,22 @@ def context(input: Input) -> Output:
         detail = [key.group, key.version, key.plural, key.namespace, key.name]
     return Output().data(
         {
-            "configurator": facts.configurator,
-            "phase": facts.phase,
-            "node": facts.node,
-            "entry": facts.entry,
-            "attempt": facts.attempt,
+            "configurator": call_context.configurator,
+            "phase": call_context.phase,
+            "node": call_context.node,
+            "entry": call_context.entry,
+            "attempt": call_context.attempt,
             "cause": cause.kind,
             "detail": detail,
-            "now": facts.now,
-            "seed": str(facts.seed),
-            "runId": facts.run_id,
+            "now": call_context.now,
+            "seed": str(call_context.seed),
+            "runId": call_context.run_id,
             "parameters": input.parameters,
         }
     )
 
 
-@handler("state", description="Reads what it left behind.", view=View.CHECK_LIST)
+@handler("state", description="Reads its stored state.", view=View.CHECK_LIST)
 def state(input: Input) -> Output:
     """Increments its counter. Reports its last failure, the result of `ask`, and the step that the parameter `step` names."""
     count = (input.notes or {}).get("count", 0)

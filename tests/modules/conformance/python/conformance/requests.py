@@ -29,7 +29,7 @@ def endpoints(input: Input) -> Output:
     )
 
 
-@handler("options", description="What every request can have.")
+@handler("options", description="Options of every request.")
 def options(input: Input) -> Output:
     ask = Basic("key").get()
     return Output(
@@ -47,7 +47,7 @@ def options(input: Input) -> Output:
     )
 
 
-@handler("strategy", description="Orders of execution.")
+@handler("strategy", description="Execution strategies.")
 def strategy(input: Input) -> Output:
     output = Output(request("one", Basic("key").get(), group_by="all"))
     match parameter(input, "strategy"):

@@ -23,14 +23,14 @@ def clock(input: Input) -> Output:
     return Output().pass_on("milliseconds", time.time_ns() // 1_000_000)
 
 
-@handler("chance", description="Numbers made of the seed.")
+@handler("chance", description="Numbers derived from the seed.")
 def chance(input: Input) -> Output:
     """Returns three numbers that splitmix64 derives from the seed, as strings."""
     numbers = splitmix(input.context.seed)
     return Output().pass_on("numbers", [str(next(numbers)) for _ in range(3)])
 
 
-@handler("random", description="A number by the language's generator.")
+@handler("random", description="A number from the language's generator.")
 def generator(input: Input) -> Output:
     return Output().pass_on("number", str(random.getrandbits(64)))
 

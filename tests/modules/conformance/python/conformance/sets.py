@@ -1,4 +1,4 @@
-"""Sets of an owner, and the plan of a pipeline."""
+"""Desired sets, and the plan of a pipeline."""
 
 from dataclasses import replace
 from datetime import timedelta
@@ -31,13 +31,13 @@ from configurator_sdk.secretstore import Secret
 from .parameter import parameter
 
 
-@handler("desired", description="All that an owner is to have.")
+@handler("desired", description="Returns a desired set.")
 def desired(input: Input) -> Output:
     return Output().desired(members(parameter(input, "set")))
 
 
 def members(name: str) -> wire.DesiredSet:
-    """The set of this name."""
+    """Returns the set with this name."""
     match name:
         case "dependencies":
             return desired_set(
@@ -131,7 +131,7 @@ def map(name: str, **options: Any) -> wire.DesiredEntry:
 
 @handler("plan", description="Changes the plan of a pipeline.")
 def plan(input: Input) -> Output:
-    """Passes on the names of the plan, labels each object, and removes everything named `old`."""
+    """Passes on the names in the plan, labels each object, and removes everything named `old`."""
     planned = input.plan
     if planned is None:
         return Output().pass_on("is-planned", False)
