@@ -1,4 +1,4 @@
-//! Real applications come up, roll out, roll back and survive a drain, in virtual or in real time.
+//! Checks that real applications start, roll out, roll back and survive a drain, in virtual or real time.
 
 #![allow(
     clippy::unwrap_used,
@@ -26,7 +26,7 @@ use crate::{guests, workloads};
 /// The virtual time within which any rollout of these applications completes.
 const SETTLE: Duration = Duration::from_secs(20);
 
-/// An application of the shared data.
+/// An application whose manifests are in the shared data.
 pub struct Application {
     /// The name of the application.
     pub name: &'static str,
@@ -55,7 +55,7 @@ pub const KUBE_PROMETHEUS: Application = Application {
 pub enum Time {
     /// Virtual time. The clock of the runtime must be paused.
     Virtual,
-    /// The time of the machine.
+    /// Wall-clock time.
     Real,
 }
 

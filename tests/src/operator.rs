@@ -62,12 +62,16 @@ impl Operator {
         Ok((status, serde_json::from_str(&text).unwrap_or(Value::Null)))
     }
 
+    /// Posts a body to a path, and returns the response.
+    ///
     /// # Errors
     /// Fails if Vault does not respond or refuses the request.
     pub async fn write(&self, path: &str, body: Value) -> Result<Value> {
         self.request(Method::POST, path, body).await
     }
 
+    /// Reads a path, and returns the response.
+    ///
     /// # Errors
     /// Fails if Vault does not respond or refuses the request.
     pub async fn read(&self, path: &str) -> Result<Value> {

@@ -125,13 +125,13 @@ fn annotate_script(name: &str) -> Value {
     json!({"requests": [{"name": "answer", "apply": body}]})
 }
 
-fn pod(name: &str, namespace: &str, labels: Option<&str>) -> Value {
+fn pod(name: &str, namespace: &str, handled_by: Option<&str>) -> Value {
     let mut pod = json!({
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": name, "namespace": namespace},
         "spec": {"containers": [{"name": "main", "image": "main"}]},
     });
-    if let Some(handled_by) = labels {
+    if let Some(handled_by) = handled_by {
         pod["metadata"]["labels"] = json!({"handled-by": handled_by});
     }
     pod
@@ -208,7 +208,7 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
 /// Creates `healthy` objects of each Configurator of [`CONFIGURATORS`] beside `poisoned` ones, on a new host with its stores at `location`.
 /// Returns the milliseconds that each healthy object waited until it was handled, in creation order.
 ///
-/// The poisoned objects exist for the duration `head_start` ahead of the first healthy one, because the host treats an object's first two runs
+/// The poisoned objects are created `head_start` before the first healthy one, because the host treats an object's first two runs
 /// like any others.
 ///
 /// # Errors

@@ -432,8 +432,8 @@ async fn handle_request(
                 return refusal(status, retry_after);
             }
         }
-        Rule::BreakWatches { max_frames: parts } => {
-            frames_left = is_watch.then(|| shared.draw(parts));
+        Rule::BreakWatches { max_frames } => {
+            frames_left = is_watch.then(|| shared.draw(max_frames));
         }
     }
     locked(&shared.seen).push(seen);

@@ -150,7 +150,7 @@ impl RunRecorder {
         self.notices.borrow().clone()
     }
 
-    /// Skips the first `after` notices and waits for the next one that matches `matches`.
+    /// Skips the first `after` notices and waits for the next one that satisfies `matches`.
     pub async fn next(&self, after: usize, matches: impl Fn(&Notice) -> bool) -> Notice {
         let found = |notices: &[Notice]| {
             notices

@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 use crate::polling::Polling;
 use crate::program::SECRET_KEY;
 
-/// The label of the Configurators that the host of a scene runs. A scene is one test's share of a cluster.
+/// The label of the Configurators that the host of a scene runs. A scene is one test's part of a cluster.
 pub const SCENE: &str = "scene";
 
 /// The timeout for any wait in a test.

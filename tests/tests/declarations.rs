@@ -176,7 +176,7 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_broken_change_keeps_the_last_good_one_running() -> Result<()> {
+async fn the_last_good_generation_keeps_running_after_a_broken_change() -> Result<()> {
     let world = World::start().await?;
     world.apply(&hello()).await?;
     until_reason(&world, "Ready", "Running").await?;
@@ -217,7 +217,7 @@ async fn a_broken_change_keeps_the_last_good_one_running() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_kind_that_does_not_exist_yet_is_waited_for() -> Result<()> {
+async fn the_host_waits_for_a_kind_that_does_not_exist_yet() -> Result<()> {
     let world = World::start().await?;
     let mut early = hello();
     early["spec"]["watch"] = json!({"apiVersion": "example.com/v1", "kind": "Widget"});

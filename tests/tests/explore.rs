@@ -119,9 +119,9 @@ fn check_convergence(name: &str, more_faults_than: usize) {
     let explored = simulator().unwrap().explore(&scenario, &exploration);
     let explored = explored.unwrap();
     assert_eq!(findings_text(&explored), "", "seed {}", exploration.seed);
-    let Coverage { worlds, total: of } = explored.singles;
+    let Coverage { worlds, total } = explored.singles;
     assert!(
-        worlds == of && of > more_faults_than,
+        worlds == total && total > more_faults_than,
         "{:?}",
         explored.singles
     );
@@ -191,7 +191,7 @@ parameters:
 }
 
 #[test]
-fn a_handler_that_leaves_leftovers_of_earlier_attempts_never_converges() {
+fn a_handler_that_leaves_keys_from_earlier_attempts_never_converges() {
     check(
         "chain: {phases: [{name: root}]}
 parameters:

@@ -44,7 +44,7 @@ const CALL_DURATION: Duration = Duration::from_millis(2);
 /// The maximum factor by which poison may increase the 99th percentile wait of healthy objects.
 const MAX_RATIO: f64 = 2.0;
 
-/// Returns how long a call takes. A poisoned object that computes or allocates goes on until its deadline.
+/// Returns how long a call takes. A poisoned object that computes or allocates runs until its deadline.
 fn duration(kind: Poison, call: &Call) -> Duration {
     let objects = match &call.input.resource_object {
         ResourceObject::One(object) => std::slice::from_ref(object),
@@ -113,7 +113,7 @@ kinds! {
     traps_delay_no_others: Trap,
     loops_delay_no_others: Loop,
     allocations_delay_no_others: Allocation,
-    floods_of_the_log_delay_no_others: LogFlood,
+    log_floods_delay_no_others: LogFlood,
     a_thousand_requests_delay_no_others: ManyRequests,
     large_responses_delay_no_others: LargeResponse,
     throttled_requests_delay_no_others: Throttled,
@@ -121,7 +121,7 @@ kinds! {
     large_statuses_delay_no_others: LargeStatus,
     hot_loops_delay_no_others: HotLoop,
     failing_members_delay_no_others: FailingMember,
-    floods_of_commands_delay_no_others: CommandFlood,
+    command_floods_delay_no_others: CommandFlood,
 }
 
 /// The concurrency of the suspects' Configurator.

@@ -1,4 +1,4 @@
-//! The latency of healthy objects beside poisoned ones, on durable embedded stores.
+//! The latency of healthy objects alongside poisoned ones, on durable embedded stores.
 
 use std::time::Duration;
 

@@ -48,8 +48,8 @@ pub fn measure(figures: &mut Vec<(String, f64)>) {
     figures.push((format!("plan of {MANY} objects to {FEW}"), many / few));
 }
 
-/// Plans each set once, and returns the mean time. The sets of each size have [`MANY`] entries together, so no size fits better into the caches
-/// of the CPU.
+/// Plans each set once, and returns the mean time. The sets of each size have [`MANY`] entries together, so both sizes fit equally well
+/// into the CPU caches.
 fn plan_ms(sets: &mut [(Vec<Entry>, Members)]) -> f64 {
     let entries: Vec<Vec<Entry>> = sets.iter().map(|(entries, _)| entries.clone()).collect();
     let mut elapsed = Duration::ZERO;

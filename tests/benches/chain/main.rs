@@ -376,7 +376,7 @@ async fn fill_history(world: &World) -> Result<()> {
     Ok(())
 }
 
-/// Creates ten Nodes, twenty Namespaces with one Deployment each, and their Pods.
+/// Creates ten Nodes, twenty Namespaces with one StatefulSet each, and their Pods.
 async fn create_objects(world: &World) -> Result<()> {
     let pod: Value = serde_json::from_str(&std::fs::read_to_string(
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),

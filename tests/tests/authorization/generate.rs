@@ -1,4 +1,4 @@
-//! Requests and rules, half of them ordinary and half of them odd.
+//! Generates requests and rules, with both ordinary and unusual values.
 
 use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::document::Document;

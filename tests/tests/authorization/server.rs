@@ -91,7 +91,7 @@ impl Server {
             Some(&"api") => segments.len() == 2,
             _ => segments.len() == 3,
         };
-        let (status, respond) = match (received.method.as_str(), is_discovery) {
+        let (status, response) = match (received.method.as_str(), is_discovery) {
             ("GET", true) => (200, discovery()),
             (method, _) => self.object(method, &received),
         };
@@ -100,7 +100,7 @@ impl Server {
         }
         Response::builder()
             .status(status)
-            .body(Full::new(respond.to_string().into()))
+            .body(Full::new(response.to_string().into()))
             .unwrap()
     }
 

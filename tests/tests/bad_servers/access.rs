@@ -109,7 +109,7 @@ fn write_file(folder: &Path, name: &str, text: &str) -> Result<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
+async fn the_host_waits_for_an_unreachable_api() -> Result<()> {
     let cluster = Cluster::new().await?;
     let port = closed_port().await?;
     let url = format!("https://{port}");

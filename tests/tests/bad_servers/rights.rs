@@ -1,4 +1,4 @@
-//! The host reports permissions that the cluster denies before an object fails because of them, and until they are granted.
+//! The host reports missing permissions before they cause an object to fail. It reports them until they are granted.
 
 use std::convert::Infallible;
 

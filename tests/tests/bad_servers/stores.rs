@@ -35,7 +35,7 @@ fn object() -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<()> {
+async fn a_prefix_claimed_by_another_cluster_is_not_written_until_it_is_released() -> Result<()> {
     let cluster = Cluster::new().await?;
     let options = cluster.info.etcd_options("tests/claimed/");
     let store = Arc::new(EtcdConfigStore::new(options));
@@ -68,7 +68,7 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_missing_or_kv_v1_mount_is_waited_for() -> Result<()> {
+async fn a_missing_or_kv_v1_mount_parks_runs_until_it_is_fixed() -> Result<()> {
     let cluster = Cluster::new().await?;
     let vault = Operator::new(&cluster.info)?;
     let secrets = Arc::new(VaultSecretStore::new(VaultOptions {

@@ -20,7 +20,7 @@ use serde_json::json;
 use crate::fixture::{has_key, object, put, scripted, until_reason};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
+async fn an_outage_parks_runs_without_failing_them() -> Result<()> {
     let gate = Gate::new(GateMode::Unavailable);
     let host_gate = gate.clone();
     let world = World::start_at(&StoreLocation::default(), |builder| {

@@ -120,7 +120,7 @@ async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up() ->
 }
 
 #[tokio::test]
-async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
+async fn a_finalizer_placed_during_its_release_is_kept() -> Result<()> {
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let service_server = server.clone();

@@ -20,11 +20,11 @@ async fn check_with_clock_offset(name: &str, seconds: i64) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_host_is_an_hour_ahead() -> Result<()> {
+async fn the_host_tolerates_a_clock_that_is_an_hour_ahead() -> Result<()> {
     check_with_clock_offset("ahead", 3600).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_host_is_an_hour_behind() -> Result<()> {
+async fn the_host_tolerates_a_clock_that_is_an_hour_behind() -> Result<()> {
     check_with_clock_offset("behind", -3600).await
 }
