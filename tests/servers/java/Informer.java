@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports each event of the ConfigMaps of a namespace, with an informer of the official client for Java.
+ * Reports each event of the ConfigMaps in a namespace, with an informer of the official Java client.
  *
- * <p>It prints one JSON document a line, and ends when its standard input does. Arguments: the kubeconfig, the namespace.
+ * <p>It prints one JSON document per line, and exits when its standard input closes. Arguments: the kubeconfig, the namespace.
  */
 public class Informer {
   public static void main(String[] arguments) throws Exception {
@@ -23,7 +23,7 @@ public class Informer {
     try (FileReader kubeconfig = new FileReader(arguments[0])) {
       client = ClientBuilder.kubeconfig(KubeConfig.loadKubeConfig(kubeconfig)).build();
     }
-    // A watch is silent for as long as nothing happens.
+    // Disables the read timeout, because an idle watch sends nothing.
     client.setHttpClient(client.getHttpClient().newBuilder().readTimeout(0, TimeUnit.SECONDS).build());
     CoreV1Api core = new CoreV1Api(client);
     SharedInformerFactory informers = new SharedInformerFactory(client);
@@ -42,17 +42,17 @@ public class Informer {
         new ResourceEventHandler<V1ConfigMap>() {
           @Override
           public void onAdd(V1ConfigMap map) {
-            say("ADDED", map);
+            emit("ADDED", map);
           }
 
           @Override
           public void onUpdate(V1ConfigMap before, V1ConfigMap map) {
-            say("MODIFIED", map);
+            emit("MODIFIED", map);
           }
 
           @Override
           public void onDelete(V1ConfigMap map, boolean isStale) {
-            say("DELETED", map);
+            emit("DELETED", map);
           }
         });
     informers.startAllRegisteredInformers();
@@ -60,7 +60,7 @@ public class Informer {
     System.exit(0);
   }
 
-  private static synchronized void say(String event, V1ConfigMap map) {
+  private static synchronized void emit(String event, V1ConfigMap map) {
     JsonObject data = new JsonObject();
     if (map.getData() != null) {
       new TreeMap<>(map.getData()).forEach(data::addProperty);

@@ -1,6 +1,6 @@
-"""An operator for tests, on kopf: each Widget gets a ConfigMap of its colour.
+"""A kopf operator for tests. Each Widget gets a ConfigMap with its color.
 
-It prints one JSON document a line for what it has done. What kopf logs goes to standard error.
+It prints one line of JSON for each action. The logs of kopf go to standard error.
 """
 
 import json
@@ -13,13 +13,13 @@ import kubernetes
 LABEL = "clients.configurator.dev/made-by"
 
 
-# Handlers run in threads, and a line must stay whole.
-speaking = threading.Lock()
+# Handlers run in threads, and lines must not interleave.
+output_lock = threading.Lock()
 
 
-def say(**what):
-    with speaking:
-        sys.stdout.write(json.dumps(what, sort_keys=True) + "\n")
+def emit(**fields):
+    with output_lock:
+        sys.stdout.write(json.dumps(fields, sort_keys=True) + "\n")
         sys.stdout.flush()
 
 
@@ -27,12 +27,12 @@ def say(**what):
 def settings(settings: kopf.OperatorSettings, **_):
     settings.persistence.finalizer = "clients.configurator.dev/kopf"
     settings.posting.enabled = True
-    say(did="start")
+    emit(did="start")
 
 
 @kopf.on.cleanup()
 def cleanup(**_):
-    say(did="stop")
+    emit(did="stop")
 
 
 @kopf.index("widgets")
@@ -42,13 +42,13 @@ def colors(name, spec, **_):
 
 @kopf.on.create("widgets")
 def create(name, namespace, spec, body, retry, **_):
-    """Fails at first, so that kopf keeps its progress in the object and tries once more."""
+    """Fails on the first attempt, so that kopf stores its progress in the object and retries."""
     if retry == 0:
         raise kopf.TemporaryError("not yet", delay=0.1)
     wanted = config_map(name, spec, body)
     made = kubernetes.client.CoreV1Api().create_namespaced_config_map(namespace, wanted)
     kopf.event(body, type="Normal", reason="Made", message=f"ConfigMap {made.metadata.name} is made")
-    say(did="create", widget=name, color=spec["color"])
+    emit(did="create", widget=name, color=spec["color"])
     return {"made": made.metadata.name}
 
 
@@ -58,30 +58,30 @@ def update(name, namespace, spec, body, old, new, **_):
     live = core.read_namespaced_config_map(name, namespace)
     live.data = {"color": new, "before": old}
     core.replace_namespaced_config_map(name, namespace, live)
-    say(did="update", widget=name, old=old, new=new)
+    emit(did="update", widget=name, old=old, new=new)
 
 
 @kopf.on.field("widgets", field="metadata.labels")
 def labelled(name, diff, **_):
-    say(did="label", widget=name, diff=[[op, list(field), old, new] for op, field, old, new in diff])
+    emit(did="label", widget=name, diff=[[op, list(field), old, new] for op, field, old, new in diff])
 
 
 @kopf.on.delete("widgets")
 def delete(name, namespace, colors: kopf.Index, spec, **_):
-    say(did="delete", widget=name, alike=sorted(colors.get(spec["color"], [])))
+    emit(did="delete", widget=name, alike=sorted(colors.get(spec["color"], [])))
 
 
 @kopf.on.event("configmaps", labels={LABEL: "kopf"})
 def seen(event, name, body, **_):
-    say(did="see", type=event["type"], config_map=name, color=body.get("data", {}).get("color"))
+    emit(did="see", type=event["type"], config_map=name, color=body.get("data", {}).get("color"))
 
 
 @kopf.daemon("widgets", field="spec.size", value=7)
 async def watchful(name, stopped, patch, **_):
-    """Runs beside a Widget of this size for as long as there is one."""
-    say(did="begin", widget=name)
+    """Runs while the Widget exists and has this size."""
+    emit(did="begin", widget=name)
     await stopped.wait()
-    say(did="end", widget=name)
+    emit(did="end", widget=name)
 
 
 def config_map(name, spec, body):

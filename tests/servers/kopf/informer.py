@@ -1,6 +1,6 @@
-"""Reports each event of the ConfigMaps of a namespace, with an informer of the official client for Python.
+"""Reports each event of the ConfigMaps in a namespace, with an informer of the official Python client.
 
-It prints one JSON document a line, and ends when its standard input does.
+It prints one JSON document per line, and exits when its standard input closes.
 """
 
 import json
@@ -10,21 +10,21 @@ import threading
 import kubernetes
 from kubernetes.informer import ADDED, DELETED, MODIFIED, SharedInformer
 
-# Events come from a thread, and a line must stay whole.
-speaking = threading.Lock()
+# Events come from a thread, and lines must not interleave.
+output_lock = threading.Lock()
 
 
-def say(**what):
-    with speaking:
-        sys.stdout.write(json.dumps(what, sort_keys=True) + "\n")
+def emit(**fields):
+    with output_lock:
+        sys.stdout.write(json.dumps(fields, sort_keys=True) + "\n")
         sys.stdout.flush()
 
 
-def teller(event):
-    def tell(found):
-        say(did=event, name=found.metadata.name, data=found.data or {})
+def handler_for(event):
+    def handle(found):
+        emit(did=event, name=found.metadata.name, data=found.data or {})
 
-    return tell
+    return handle
 
 
 def main(namespace):
@@ -32,7 +32,7 @@ def main(namespace):
     core = kubernetes.client.CoreV1Api()
     informer = SharedInformer(core.list_namespaced_config_map, namespace=namespace, label_selector="watched=yes")
     for event in (ADDED, MODIFIED, DELETED):
-        informer.add_event_handler(event, teller(event))
+        informer.add_event_handler(event, handler_for(event))
     informer.start()
     sys.stdin.read()
 
