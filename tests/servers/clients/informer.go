@@ -67,7 +67,7 @@ func inform(ctx context.Context) error {
 		}
 	}
 
-	onQuestion("configmaps", func(selector string) line {
+	onQuery("configmaps", func(selector string) line {
 		wanted, err := labels.Parse(selector)
 		if err != nil {
 			return line{"error": err.Error()}
@@ -75,7 +75,7 @@ func inform(ctx context.Context) error {
 		found, err := maps.Lister().ConfigMaps(*namespace).List(wanted)
 		return listed("configmaps", found, err)
 	})
-	onQuestion("widgets", func(color string) line {
+	onQuery("widgets", func(color string) line {
 		found, err := all.Informer().GetIndexer().ByIndex(byColor, color)
 		return listed("widgets", found, err)
 	})
@@ -85,9 +85,9 @@ func inform(ctx context.Context) error {
 	onlyRed.Start(ctx.Done())
 	for _, one := range followed {
 		if !cache.WaitForCacheSync(ctx.Done(), one.informer.HasSynced) {
-			return errors.New("ended before everything was listed")
+			return errors.New("stopped before the caches were synced")
 		}
-		say(line{"synced": one.name, "objects": len(one.informer.GetStore().ListKeys())})
+		emit(line{"synced": one.name, "objects": len(one.informer.GetStore().ListKeys())})
 	}
 	<-ctx.Done()
 	core.Shutdown()
@@ -99,7 +99,7 @@ func inform(ctx context.Context) error {
 // follow prints an informer's events and watch errors.
 func follow(name string, informer cache.SharedIndexInformer) error {
 	err := informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, reflector *cache.Reflector, err error) {
-		say(line{"broken": name, "error": err.Error()})
+		emit(line{"broken": name, "error": err.Error()})
 		cache.DefaultWatchErrorHandler(ctx, reflector, err)
 	})
 	if err != nil {
@@ -107,22 +107,22 @@ func follow(name string, informer cache.SharedIndexInformer) error {
 	}
 	_, err = informer.AddEventHandler(cache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(object any, initial bool) {
-			say(line{"added": name, "name": key(object), "value": value(object), "initial": initial})
+			emit(line{"added": name, "name": key(object), "value": value(object), "initial": initial})
 		},
 		UpdateFunc: func(before, object any) {
 			// A resync delivers the cached objects again. A relist does the same for unchanged objects.
 			if version(before) == version(object) {
-				say(line{"again": name, "name": key(object), "value": value(object)})
+				emit(line{"again": name, "name": key(object), "value": value(object)})
 				return
 			}
-			say(line{"updated": name, "name": key(object), "before": value(before), "value": value(object)})
+			emit(line{"updated": name, "name": key(object), "before": value(before), "value": value(object)})
 		},
 		DeleteFunc: func(object any) {
 			if last, missed := object.(cache.DeletedFinalStateUnknown); missed {
-				say(line{"deleted": name, "name": last.Key, "missed": true})
+				emit(line{"deleted": name, "name": last.Key, "missed": true})
 				return
 			}
-			say(line{"deleted": name, "name": key(object), "value": value(object)})
+			emit(line{"deleted": name, "name": key(object), "value": value(object)})
 		},
 	})
 	return err

@@ -30,13 +30,13 @@ import (
 var flags = flag.NewFlagSet("clients", flag.ExitOnError)
 
 var (
-	kubeconfig = flags.String("kubeconfig", "", "file that says where the server is")
-	namespace  = flags.String("namespace", "default", "namespace of everything")
-	resync     = flags.Duration("resync", 0, "how often informers hand out what they have once more; 0: never")
+	kubeconfig = flags.String("kubeconfig", "", "path of the kubeconfig file")
+	namespace  = flags.String("namespace", "default", "namespace of all objects")
+	resync     = flags.Duration("resync", 0, "resync interval of the informers; 0 disables it")
 )
 
 func main() {
-	clients := map[string]func(context.Context) error{"informer": inform, "manager": manage, "sets": keepSets, "typed": useTyped}
+	clients := map[string]func(context.Context) error{"informer": inform, "manager": manage, "sets": reconcileSets, "typed": useTyped}
 	if len(os.Args) < 2 || clients[os.Args[1]] == nil {
 		fmt.Fprintln(os.Stderr, "usage: clients informer|manager|sets|typed [FLAGS]")
 		os.Exit(2)
@@ -48,7 +48,7 @@ func main() {
 	ctrl.SetLogger(zap.New())
 	klog.SetLogger(ctrl.Log)
 	ctx, cancel := context.WithCancel(context.Background())
-	go answer(cancel)
+	go serveQueries(cancel)
 	if err := clients[name](ctx); err != nil {
 		fmt.Fprintf(os.Stderr, "clients: %s: %v\n", name, err)
 		os.Exit(1)
@@ -60,12 +60,12 @@ type line map[string]any
 
 var output sync.Mutex
 
-func say(what line) {
+func emit(fields line) {
 	output.Lock()
 	defer output.Unlock()
 	// A map of plain values always encodes as JSON, with sorted keys.
-	_ = json.NewEncoder(os.Stdout).Encode(what)
+	_ = json.NewEncoder(os.Stdout).Encode(fields)
 }
 
-// impatient is the leader election lease duration. It is short, so that tests need not wait the usual fifteen seconds.
-const impatient = 4 * time.Second
+// leaseDuration is the leader election lease duration. It is short, so that tests need not wait the usual fifteen seconds.
+const leaseDuration = 4 * time.Second

@@ -34,8 +34,8 @@ const (
 	managerName = "widget-manager"
 	finalizer   = "clients.configurator.dev/manager"
 	managedBy   = "app.kubernetes.io/managed-by"
-	// behind is how long a cache may lag.
-	behind = 50 * time.Millisecond
+	// cacheLag is how long a cache may lag.
+	cacheLag = 50 * time.Millisecond
 )
 
 // manage reconciles Widgets while it is the leader. Each Widget gets a finalizer, a ConfigMap, a ServiceAccount, a status
@@ -50,8 +50,8 @@ func manage(ctx context.Context) error {
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
 		return err
 	}
-	lease, renewal, retry := impatient, impatient*3/4, impatient/8
-	here := map[string]cache.Config{*namespace: {}}
+	lease, renewal, retry := leaseDuration, leaseDuration*3/4, leaseDuration/8
+	namespaces := map[string]cache.Config{*namespace: {}}
 	manager, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme:                        scheme,
 		Metrics:                       server.Options{BindAddress: "0"},
@@ -63,7 +63,7 @@ func manage(ctx context.Context) error {
 		RenewDeadline:                 &renewal,
 		RetryPeriod:                   &retry,
 		Cache: cache.Options{
-			DefaultNamespaces: here,
+			DefaultNamespaces: namespaces,
 			ByObject: map[client.Object]cache.ByObject{
 				&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{managedBy: managerName})},
 				&corev1.Secret{}:    {Field: fields.OneTermEqualSelector("metadata.name", "palette")},
@@ -89,13 +89,13 @@ func manage(ctx context.Context) error {
 	}
 	// A change to one Widget affects the status of all Widgets of its color.
 	alike := handler.EnqueueRequestsFromMapFunc(reconciler.alike)
-	everything := handler.EnqueueRequestsFromMapFunc(reconciler.everything)
+	allWidgets := handler.EnqueueRequestsFromMapFunc(reconciler.allWidgets)
 	err = ctrl.NewControllerManagedBy(manager).
 		For(&Widget{}).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).
 		Watches(&Widget{}, alike).
-		Watches(&corev1.Secret{}, everything).
+		Watches(&corev1.Secret{}, allWidgets).
 		Complete(reconciler)
 	if err != nil {
 		return err
@@ -105,12 +105,12 @@ func manage(ctx context.Context) error {
 		var held coordinationv1.Lease
 		name := types.NamespacedName{Namespace: *namespace, Name: managerName}
 		if err := reconciler.direct.Get(ctx, name, &held); err != nil {
-			say(line{"error": err.Error()})
+			emit(line{"error": err.Error()})
 			return
 		}
-		say(line{"did": "lead", "transitions": *held.Spec.LeaseTransitions})
+		emit(line{"did": "lead", "transitions": *held.Spec.LeaseTransitions})
 	}()
-	say(line{"did": "start"})
+	emit(line{"did": "start"})
 	return manager.Start(ctx)
 }
 
@@ -126,7 +126,7 @@ type reconciler struct {
 func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	result, err := r.reconcile(ctx, request)
 	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
-		return reconcile.Result{RequeueAfter: behind}, nil
+		return reconcile.Result{RequeueAfter: cacheLag}, nil
 	}
 	// An interruption by shutdown is not a failure.
 	if ctx.Err() != nil {
@@ -147,7 +147,7 @@ func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (
 		if err := r.cached.Update(ctx, &widget); err != nil {
 			return reconcile.Result{}, err
 		}
-		say(line{"did": "hold", "widget": widget.Name})
+		emit(line{"did": "hold", "widget": widget.Name})
 	}
 	if err := r.configMap(ctx, &widget); err != nil {
 		return reconcile.Result{}, err
@@ -165,22 +165,22 @@ func (r *reconciler) configMap(ctx context.Context, widget *Widget) error {
 	if err := r.cached.Get(ctx, name, &palette); client.IgnoreNotFound(err) != nil {
 		return err
 	}
-	kept := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: widget.Namespace, Name: widget.Name}}
-	done, err := controllerutil.CreateOrUpdate(ctx, r.cached, kept, func() error {
-		kept.Labels = map[string]string{managedBy: managerName}
-		kept.Data = map[string]string{
+	configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: widget.Namespace, Name: widget.Name}}
+	done, err := controllerutil.CreateOrUpdate(ctx, r.cached, configMap, func() error {
+		configMap.Labels = map[string]string{managedBy: managerName}
+		configMap.Data = map[string]string{
 			"color": widget.Spec.Color,
 			"rgb":   string(palette.Data[widget.Spec.Color]),
 			"size":  fmt.Sprint(widget.Spec.Size),
 		}
-		return controllerutil.SetControllerReference(widget, kept, r.scheme)
+		return controllerutil.SetControllerReference(widget, configMap, r.scheme)
 	})
 	if err != nil {
 		return err
 	}
 	if done != controllerutil.OperationResultNone {
-		say(line{"did": "write", "widget": widget.Name, "result": done, "data": kept.Data})
-		r.events.Eventf(widget, kept, corev1.EventTypeNormal, "Written", "Write", "ConfigMap %s is %s", kept.Name, done)
+		emit(line{"did": "write", "widget": widget.Name, "result": done, "data": configMap.Data})
+		r.events.Eventf(widget, configMap, corev1.EventTypeNormal, "Written", "Write", "ConfigMap %s is %s", configMap.Name, done)
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (r *reconciler) status(ctx context.Context, widget *Widget) error {
 	if err := r.cached.Status().Patch(ctx, widget, patch); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	say(line{"did": "status", "widget": widget.Name, "alike": widget.Status.Alike, "direct": len(direct.Items) > 0,
+	emit(line{"did": "status", "widget": widget.Name, "alike": widget.Status.Alike, "direct": len(direct.Items) > 0,
 		"generation": widget.Generation})
 	r.old.Eventf(widget, corev1.EventTypeNormal, "Ready", "it is %s", widget.Spec.Color)
 	return nil
@@ -239,7 +239,7 @@ func (r *reconciler) release(ctx context.Context, widget *Widget) error {
 	if err := r.cached.Patch(ctx, widget, patch); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	say(line{"did": "release", "widget": widget.Name})
+	emit(line{"did": "release", "widget": widget.Name})
 	return nil
 }
 
@@ -248,15 +248,15 @@ func (r *reconciler) alike(ctx context.Context, object client.Object) []reconcil
 	var found WidgetList
 	color := client.MatchingFields{"spec.color": object.(*Widget).Spec.Color}
 	if err := r.cached.List(ctx, &found, client.InNamespace(object.GetNamespace()), color); err != nil {
-		say(line{"error": err.Error()})
+		emit(line{"error": err.Error()})
 	}
 	return requests(found.Items)
 }
 
-func (r *reconciler) everything(ctx context.Context, object client.Object) []reconcile.Request {
+func (r *reconciler) allWidgets(ctx context.Context, object client.Object) []reconcile.Request {
 	var found WidgetList
 	if err := r.cached.List(ctx, &found, client.InNamespace(object.GetNamespace())); err != nil {
-		say(line{"error": err.Error()})
+		emit(line{"error": err.Error()})
 	}
 	return requests(found.Items)
 }

@@ -8,32 +8,32 @@ import (
 	"sync"
 )
 
-// questions holds the handlers for a test's queries on standard input, keyed by the first word.
-var questions = struct {
+// queries holds the handlers for a test's queries on standard input, keyed by the first word.
+var queries = struct {
 	sync.Mutex
 	known map[string]func(argument string) line
 }{known: map[string]func(string) line{}}
 
-// onQuestion registers a handler for lines that begin with this word.
-func onQuestion(word string, answer func(argument string) line) {
-	questions.Lock()
-	defer questions.Unlock()
-	questions.known[word] = answer
+// onQuery registers a handler for lines that begin with this word.
+func onQuery(word string, handle func(argument string) line) {
+	queries.Lock()
+	defer queries.Unlock()
+	queries.known[word] = handle
 }
 
-// answer handles queries until standard input closes, and then ends the program.
-func answer(end context.CancelFunc) {
+// serveQueries handles queries until standard input closes, and then ends the program.
+func serveQueries(end context.CancelFunc) {
 	defer end()
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
 		word, argument, _ := strings.Cut(lines.Text(), " ")
-		questions.Lock()
-		known := questions.known[word]
-		questions.Unlock()
+		queries.Lock()
+		known := queries.known[word]
+		queries.Unlock()
 		if known == nil {
-			say(line{"unknown": word})
+			emit(line{"unknown": word})
 			continue
 		}
-		say(known(argument))
+		emit(known(argument))
 	}
 }

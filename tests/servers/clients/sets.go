@@ -29,9 +29,9 @@ const (
 	parallel = 32
 )
 
-// keepSets reconciles sets of ConfigMaps as an operator does. A ConfigMap with the label `app: set-owner` lists the
+// reconcileSets reconciles sets of ConfigMaps as an operator does. A ConfigMap with the label `app: set-owner` lists the
 // desired ConfigMaps in `data.set`, and owns them. The controller watches them, and applies any that differ.
-func keepSets(ctx context.Context) error {
+func reconcileSets(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func keepSets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say(line{"did": "start"})
+	emit(line{"did": "start"})
 	return manager.Start(ctx)
 }
 
@@ -87,7 +87,7 @@ func (s *sets) Reconcile(ctx context.Context, request reconcile.Request) (reconc
 		WithController(true).WithBlockOwnerDeletion(true)
 	failures := make([]error, len(wanted.Entries))
 	applied := 0
-	places := make(chan struct{}, parallel)
+	slots := make(chan struct{}, parallel)
 	var applying sync.WaitGroup
 	for index := range wanted.Entries {
 		object := &wanted.Entries[index].Object
@@ -101,11 +101,11 @@ func (s *sets) Reconcile(ctx context.Context, request reconcile.Request) (reconc
 			return reconcile.Result{}, err
 		}
 		applied++
-		places <- struct{}{}
+		slots <- struct{}{}
 		applying.Go(func() {
 			object.WithOwnerReferences(reference)
 			failures[index] = s.client.Apply(ctx, object, client.FieldOwner(setManager), client.ForceOwnership)
-			<-places
+			<-slots
 		})
 	}
 	applying.Wait()
@@ -114,6 +114,6 @@ func (s *sets) Reconcile(ctx context.Context, request reconcile.Request) (reconc
 			return reconcile.Result{}, err
 		}
 	}
-	say(line{"did": "apply", "owner": owner.Name, "applied": applied})
+	emit(line{"did": "apply", "owner": owner.Name, "applied": applied})
 	return reconcile.Result{}, nil
 }

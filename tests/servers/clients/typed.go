@@ -71,7 +71,7 @@ func useTyped(ctx context.Context) error {
 		return fmt.Errorf("discovery: %w", err)
 	}
 	hasApps := slices.ContainsFunc(groups.Groups, func(group metav1.APIGroup) bool { return group.Name == "apps" })
-	say(line{"did": "discovery", "apps": hasApps})
+	emit(line{"did": "discovery", "apps": hasApps})
 	if err := useSchemas(ctx, typed.Discovery()); err != nil {
 		return fmt.Errorf("schemas: %w", err)
 	}
@@ -79,8 +79,8 @@ func useTyped(ctx context.Context) error {
 	return nil
 }
 
-// shown returns the object without the fields that differ between servers.
-func shown[T metav1.Object](object T) T {
+// normalized returns the object without the fields that differ between servers.
+func normalized[T metav1.Object](object T) T {
 	object.SetUID("")
 	object.SetResourceVersion("")
 	object.SetCreationTimestamp(metav1.Time{})
@@ -122,10 +122,10 @@ func useDeployment(ctx context.Context, typed kubernetes.Interface) error {
 	if err != nil {
 		return err
 	}
-	say(line{"did": "create", "object": shown(created)})
+	emit(line{"did": "create", "object": normalized(created)})
 	event := <-events.ResultChan()
 	if deployment, ok := event.Object.(*appsv1.Deployment); ok {
-		say(line{"did": "watch", "type": event.Type, "name": deployment.Name})
+		emit(line{"did": "watch", "type": event.Type, "name": deployment.Name})
 	} else {
 		return fmt.Errorf("the watch sent %T", event.Object)
 	}
@@ -134,21 +134,21 @@ func useDeployment(ctx context.Context, typed kubernetes.Interface) error {
 		return err
 	}
 	for index := range list.Items {
-		say(line{"did": "list", "name": list.Items[index].Name, "replicas": list.Items[index].Spec.Replicas, "versioned": list.ResourceVersion != ""})
+		emit(line{"did": "list", "name": list.Items[index].Name, "replicas": list.Items[index].Spec.Replicas, "versioned": list.ResourceVersion != ""})
 	}
 	patch := []byte(`{"metadata": {"labels": {"patched": "yes"}}}`)
 	patched, err := deployments.Patch(ctx, "typed", types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil {
 		return err
 	}
-	say(line{"did": "patch", "labels": patched.Labels, "generation": patched.Generation})
+	emit(line{"did": "patch", "labels": patched.Labels, "generation": patched.Generation})
 	_, err = deployments.Get(ctx, "absent", metav1.GetOptions{})
-	say(line{"did": "fail", "reason": apierrors.ReasonForError(err), "message": err.Error()})
+	emit(line{"did": "fail", "reason": apierrors.ReasonForError(err), "message": err.Error()})
 	invalid := created.DeepCopy()
 	invalid.Name = "Not A Name"
 	invalid.Spec.Template.Spec.Containers = nil
 	_, err = deployments.Create(ctx, invalid, metav1.CreateOptions{})
-	say(line{"did": "fail", "reason": apierrors.ReasonForError(err)})
+	emit(line{"did": "fail", "reason": apierrors.ReasonForError(err)})
 	return deployments.Delete(ctx, "typed", metav1.DeleteOptions{})
 }
 
@@ -177,7 +177,7 @@ func usePod(ctx context.Context, typed kubernetes.Interface) error {
 	if err != nil {
 		return err
 	}
-	say(line{"did": "status", "status": updated.Status})
+	emit(line{"did": "status", "status": updated.Status})
 	return pods.Delete(ctx, "typed", metav1.DeleteOptions{GracePeriodSeconds: ptr.To[int64](0)})
 }
 
@@ -199,7 +199,7 @@ func useDefinition(ctx context.Context, client apiextensions.Interface) error {
 	if err != nil {
 		return err
 	}
-	say(line{"did": "define", "versions": created.Spec.Versions, "names": created.Spec.Names.Kind})
+	emit(line{"did": "define", "versions": created.Spec.Versions, "names": created.Spec.Names.Kind})
 	return nil
 }
 
@@ -232,7 +232,7 @@ func useMetadata(ctx context.Context, client metadata.Interface) error {
 			names = append(names, list.Items[index].Name)
 		}
 		slices.Sort(names)
-		say(line{"did": "metadata", "resource": resource.Resource, "names": names})
+		emit(line{"did": "metadata", "resource": resource.Resource, "names": names})
 	}
 	return nil
 }
@@ -252,11 +252,11 @@ func watchAllKinds(ctx context.Context, client discovery.DiscoveryInterface, nam
 	for resource := range resources {
 		informers.ForResource(resource).Informer()
 	}
-	within, cancel := context.WithTimeout(ctx, time.Minute)
+	syncCtx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	informers.Start(within.Done())
+	informers.Start(syncCtx.Done())
 	failed := []string{}
-	for resource, hasSynced := range informers.WaitForCacheSync(within.Done()) {
+	for resource, hasSynced := range informers.WaitForCacheSync(syncCtx.Done()) {
 		if !hasSynced {
 			failed = append(failed, resource.String())
 		}
@@ -266,7 +266,7 @@ func watchAllKinds(ctx context.Context, client discovery.DiscoveryInterface, nam
 	if err != nil {
 		return err
 	}
-	say(line{"did": "watch all kinds", "many": len(resources) > 30, "failed": failed, "found": objects != nil})
+	emit(line{"did": "watch all kinds", "many": len(resources) > 30, "failed": failed, "found": objects != nil})
 	return nil
 }
 
@@ -297,7 +297,7 @@ func useSchemas(ctx context.Context, client discovery.DiscoveryInterface) error 
 	if !ok {
 		return fmt.Errorf("there is no model of a PodSpec")
 	}
-	say(line{
+	emit(line{
 		"did": "schemas", "same": proto.Equal(document, fromText), "containers": pods.Fields["containers"].GetExtensions(),
 		"widget": models.LookupModel("dev.configurator.clients.v1.Widget") != nil,
 	})
