@@ -28,10 +28,10 @@ import (
 
 var (
 	listen   = flag.String("listen", "127.0.0.1:0", "address")
-	data     = flag.String("data", "", "folder of what is pushed")
+	data     = flag.String("data", "", "folder for the pushed artifacts")
 	cert     = flag.String("cert", "", "file with the certificate")
 	key      = flag.String("key", "", "file with the key of the certificate")
-	user     = flag.String("user", "", "who may log in; default: everybody may do everything")
+	user     = flag.String("user", "", "the only user who may log in; default: no authentication")
 	password = flag.String("password", "", "the password of this user")
 )
 

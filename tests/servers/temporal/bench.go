@@ -50,7 +50,7 @@ func startBench(ctx context.Context, address string) (*bench, error) {
 		Logger:    log.NewStructuredLogger(logger),
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the server is up, but no client reaches it at %s: %w", address, err)
+		return nil, fmt.Errorf("the server is up, but the client cannot reach it at %s: %w", address, err)
 	}
 	scaled := worker.NewPollerBehaviorAutoscaling(worker.PollerBehaviorAutoscalingOptions{})
 	worker := worker.New(connection, queue, worker.Options{
@@ -65,7 +65,7 @@ func startBench(ctx context.Context, address string) (*bench, error) {
 	worker.RegisterActivity(step)
 	if err := worker.Start(); err != nil {
 		connection.Close()
-		return nil, fmt.Errorf("the worker does not start: %w", err)
+		return nil, fmt.Errorf("cannot start the worker: %w", err)
 	}
 	return &bench{connection, worker}, nil
 }
@@ -93,10 +93,10 @@ func (b *bench) one(ctx context.Context) error {
 	options := client.StartWorkflowOptions{TaskQueue: queue, EnableEagerStart: true}
 	run, err := b.client.ExecuteWorkflow(ctx, options, walk)
 	if err != nil {
-		return fmt.Errorf("a workflow does not start: %w", err)
+		return fmt.Errorf("cannot start a workflow: %w", err)
 	}
 	if err := run.Get(ctx, nil); err != nil {
-		return fmt.Errorf("workflow %s is not completed: %w", run.GetID(), err)
+		return fmt.Errorf("workflow %s did not complete: %w", run.GetID(), err)
 	}
 	return nil
 }

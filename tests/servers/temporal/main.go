@@ -24,9 +24,9 @@ import (
 )
 
 var (
-	workflows = flag.Int("workflows", 200, "how many workflows are measured")
-	parallel  = flag.Int("parallel", 64, "how many of them are under way at once")
-	warmup    = flag.Int("warmup", 20, "how many workflows come before those, and do not count")
+	workflows = flag.Int("workflows", 200, "number of workflows to measure")
+	parallel  = flag.Int("parallel", 64, "number of concurrent workflows")
+	warmup    = flag.Int("warmup", 20, "number of workflows to run before the measurement")
 )
 
 // figures describes the measured interval, from the start of the first workflow until the last is known to be complete.
@@ -53,7 +53,7 @@ func main() {
 	debug.SetGCPercent(400)
 	result, err := run(ctx)
 	if ctx.Err() != nil {
-		err = errors.New("told to stop before everything was measured")
+		err = errors.New("interrupted before the measurement was complete")
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "temporal:", err)
@@ -67,7 +67,7 @@ func main() {
 func run(ctx context.Context) (result figures, err error) {
 	dir, err := os.MkdirTemp("", "temporal-")
 	if err != nil {
-		return figures{}, fmt.Errorf("no folder for the database (TMPDIR says where it is to be): %w", err)
+		return figures{}, fmt.Errorf("cannot create a folder for the database in TMPDIR: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	server, address, err := startServer(filepath.Join(dir, "temporal.db"))

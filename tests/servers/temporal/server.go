@@ -29,7 +29,7 @@ const (
 func startServer(file string) (temporal.Server, string, error) {
 	database, err := newDatabase(file)
 	if err != nil {
-		return nil, "", fmt.Errorf("no database in %s: %w", file, err)
+		return nil, "", fmt.Errorf("cannot create the database in %s: %w", file, err)
 	}
 	logger := log.NewZapLogger(log.BuildZapLogger(log.Config{Level: "error"}))
 	settings, hosts := configuration(database)
@@ -41,10 +41,10 @@ func startServer(file string) (temporal.Server, string, error) {
 		temporal.WithDynamicConfigClient(tuning),
 	)
 	if err != nil {
-		return nil, "", fmt.Errorf("the server is not made of these settings: %w", err)
+		return nil, "", fmt.Errorf("cannot create the server with these settings: %w", err)
 	}
 	if err := server.Start(); err != nil {
-		return nil, "", fmt.Errorf("the server does not start: %w", err)
+		return nil, "", fmt.Errorf("cannot start the server: %w", err)
 	}
 	return server, settings.PublicClient.HostPort, nil
 }

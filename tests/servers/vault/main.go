@@ -1,10 +1,9 @@
-// The server of a secret store for tests: Vault with its KV secrets engine, the logins that the host knows and the audit
-// log in a file.
+// A Vault server for tests, with the KV secrets engine, the auth methods that the host supports, and a file audit log.
 //
 // Usage: vault -listen 127.0.0.1:8200 [-standby 127.0.0.1:8201] -data DIR -cert FILE -key FILE
 //
-// It is the API that Vault's own program serves, built from the same packages. Data outlives the process. With -standby
-// there are two nodes in one process, of which the second answers as a standby does, until the first steps down.
+// It serves the same API as the official program, and is built from the same packages. Data outlives the process. With -standby, two nodes
+// run in one process. The second is a standby until the first steps down.
 package main
 
 import (
@@ -34,9 +33,9 @@ import (
 
 var (
 	listen  = flag.String("listen", "127.0.0.1:8200", "address of the node")
-	standby = flag.String("standby", "", "address of a second node; default: there is none")
-	data    = flag.String("data", "", "folder of the store; it is created")
-	cert    = flag.String("cert", "", "file with the certificate of both")
+	standby = flag.String("standby", "", "address of a second node; default: none")
+	data    = flag.String("data", "", "folder of the store, created if it is missing")
+	cert    = flag.String("cert", "", "file with the certificate of both nodes")
 	key     = flag.String("key", "", "file with the key of the certificate")
 )
 
@@ -84,7 +83,7 @@ func serve(address string, store physical.Backend, lock physical.HABackend, logg
 		DisableMlock: true,
 		DisableCache: lock != nil,
 		Logger:       logger.Named(address),
-		// Both are looked up in the registry as well, when a mount asks for its plugin's version.
+		// Vault also looks up secrets engines and auth methods in the registry when a mount asks for its plugin's version.
 		BuiltinRegistry:    builtins{},
 		LogicalBackends:    map[string]logical.Factory{"kv": kv.Factory},
 		CredentialBackends: map[string]logical.Factory{"approle": approle.Factory, "kubernetes": kubernetes.Factory},
@@ -112,7 +111,7 @@ func serve(address string, store physical.Backend, lock physical.HABackend, logg
 	return nil
 }
 
-// builtins is what is linked into this program.
+// builtins is the registry of the plugins that are linked into this program.
 type builtins struct{}
 
 var factories = map[consts.PluginType]map[string]logical.Factory{
