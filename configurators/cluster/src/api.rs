@@ -30,7 +30,7 @@ pub const GROUP: &str = "app.kubernetes.io/component";
 /// The label with the uid of the Cluster. A backup tool copies it from a BackupPolicy to each Backup.
 pub const CLUSTER_UID: &str = "clusters.configurator.dev/cluster-uid";
 
-/// An object of any of the kinds.
+/// An object of any of these kinds.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Object<Spec, Status = ()> {

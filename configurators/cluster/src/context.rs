@@ -26,7 +26,7 @@ pub struct Group {
     pub name: String,
     /// The spec of all its Components.
     pub spec: ComponentSpec,
-    /// One for a component, and one for each shard of a sharding.
+    /// The planned Components. A component has one, and a sharding has one for each shard.
     pub components: Vec<PlannedComponent>,
     pub shared_accounts: Vec<String>,
     /// The entries that must be ready before its Components are written.
@@ -64,7 +64,7 @@ pub fn is_first_call(input: &Input) -> bool {
     input.last.is_none()
 }
 
-/// Returns the result of a read of the step's previous call.
+/// Returns the result of a read that the step's previous call requested.
 pub fn read_result<'a>(input: &'a Input, name: &str) -> Result<&'a RequestResult, HandlerError> {
     let missing = || {
         HandlerError::fatal(format!(

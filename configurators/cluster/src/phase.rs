@@ -17,7 +17,7 @@ pub enum Phase {
     Stopping,
     /// It has no replicas, and keeps its volumes.
     Stopped,
-    /// It has failed. For a Cluster: all components have.
+    /// It has failed. A Cluster has this phase when all its components have failed.
     Failed,
     /// Some components of the Cluster have failed.
     Abnormal,

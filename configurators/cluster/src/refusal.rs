@@ -4,22 +4,25 @@ use configurator_sdk::{HandlerError, Input, Json, Output};
 
 use crate::api::cluster::Cluster;
 
-/// The Cluster or a definition is invalid. Retrying does not help.
+/// Returns a fatal error for an invalid Cluster or definition.
 pub fn invalid(message: String) -> HandlerError {
     HandlerError::fatal(message).code("Invalid")
 }
 
-/// An object that the Cluster refers to may still appear, so the host retries.
+/// Returns an error for a missing object that the Cluster refers to. The object may still appear, so the host retries.
 pub fn missing(message: String) -> HandlerError {
     HandlerError::retry(message).code("ReferenceMissing")
 }
 
-/// A definition is unavailable. The error is fatal, because a changed definition retries a failed Cluster at once but never shortens a backoff.
+/// Returns an error for an unavailable definition.
+///
+/// The error is fatal so that the Cluster recovers sooner. When a definition changes, the host retries failed Clusters immediately, but
+/// never shortens a backoff.
 pub fn unavailable(message: String) -> HandlerError {
     HandlerError::fatal(message).code("ReferenceUnavailable")
 }
 
-/// Runs a step. If it fails, the conditions of the Cluster show the error, and the rest of the status stays.
+/// Runs a step. If it fails, the conditions of the Cluster show the error, and the rest of the status stays unchanged.
 pub fn run_and_report(
     input: &Input,
     step: fn(&Input, &Cluster) -> Result<Output, HandlerError>,

@@ -65,7 +65,7 @@ impl Definitions {
         }
     }
 
-    /// Checks that a definition is available, and so are the ComponentVersions that add this version to it.
+    /// Checks the availability of a definition, and of the ComponentVersions that add this version to it.
     fn check_candidate(&self, (definition, version): Candidate<'_>) -> Result<(), HandlerError> {
         check_available(&COMPONENT_DEFINITION, definition)?;
         if definition.spec.service_version.as_ref() == Some(version) {

@@ -1,4 +1,4 @@
-//! The steps of the pipeline. `configurator.yaml` has their order.
+//! The steps of the pipeline. `configurator.yaml` defines their order.
 
 pub mod assure_meta;
 pub mod backup_policy;

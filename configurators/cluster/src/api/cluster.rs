@@ -59,7 +59,7 @@ impl Cluster {
         conditions
     }
 
-    /// A condition has no timestamp, so an unchanged run returns an unchanged status.
+    /// Returns a condition. It has no timestamp, so an unchanged run returns an unchanged status.
     fn condition(&self, name: &str, is_true: bool, reason: &str, message: &str) -> Value {
         let status = if is_true { "True" } else { "False" };
         let generation = self.metadata.generation;
@@ -89,7 +89,7 @@ pub struct NamedComponent {
     pub spec: ComponentSpec,
 }
 
-/// A number of components with the same template.
+/// A group of components with the same template.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Sharding {
@@ -108,7 +108,7 @@ pub struct Service {
     pub spec: Map<String, Value>,
 }
 
-/// Overrides the schedule of one backup method.
+/// An override for the schedule of one backup method.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ClusterBackup {

@@ -12,7 +12,7 @@ use crate::phase::Phase;
 pub type Component = Object<ComponentSpec, ComponentStatus>;
 
 impl Component {
-    /// Returns whether the Component has this spec, and its status describes it.
+    /// Returns whether the Component has this spec, and its status is up to date.
     pub fn has_observed(&self, spec: &ComponentSpec) -> bool {
         self.spec == *spec && self.status.observed_generation == self.metadata.generation
     }

@@ -14,7 +14,7 @@ pub type Definition<Spec> = Object<Spec, DefinitionStatus>;
 pub struct DefinitionStatus {
     pub phase: String,
     pub message: String,
-    /// `None`: the status applies to every generation.
+    /// The generation that the status describes. If `None`, the status applies to every generation.
     pub observed_generation: Option<i64>,
 }
 
@@ -22,7 +22,7 @@ pub struct DefinitionStatus {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Definitions {
-    /// `None`: the Cluster declares its components itself.
+    /// The selected topology. If `None`, the Cluster declares its components itself.
     pub topology: Option<Topology>,
     pub components: Vec<Definition<ComponentDefinition>>,
     pub versions: Vec<Definition<ComponentVersion>>,
@@ -56,7 +56,7 @@ pub struct TopologyPart {
     pub definition: String,
 }
 
-/// Lists of stages. A stage has names of components and shardings, separated by commas.
+/// The orders of a topology, as lists of stages. A stage is a comma-separated list of component and sharding names.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TopologyOrders {
@@ -82,7 +82,7 @@ pub struct ComponentVersion {
     pub releases: Vec<Release>,
 }
 
-/// A further service version that the matching definitions can run.
+/// An additional service version that the matching definitions can run.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Release {

@@ -16,7 +16,7 @@ type Template = Object<BackupPolicyTemplate>;
 /// Cluster overrides the template.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` fits none.
+/// When the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }
@@ -142,7 +142,7 @@ fn policy(cluster: &Cluster, group: &Group, template: &Template) -> DesiredEntry
     entry
 }
 
-/// A schedule has the name of its policy, and is written after it.
+/// Returns the entry of a BackupSchedule. The schedule has the same name as its policy, and depends on that policy.
 fn schedule(name: &str, schedules: &[Schedule]) -> DesiredEntry {
     let object = manifest(
         &BACKUP_SCHEDULE,

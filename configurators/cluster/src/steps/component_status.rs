@@ -47,7 +47,7 @@ fn status_of(group: &Group, cluster: &Cluster, existing: &Existing) -> GroupStat
     }
 }
 
-/// A Component that has yet to observe its new spec counts as updating.
+/// Returns the phase of a Component. A running or stopped Component counts as updating until it has observed its new spec.
 fn phase_of(component: &Component, spec: &ComponentSpec) -> Option<Phase> {
     match component.status.phase? {
         Phase::Running | Phase::Stopped if !component.has_observed(spec) => Some(Phase::Updating),
