@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::{RetryPolicy, mix};
+use configurator_core::count::counted;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers;
 use configurator_core::plan::Failure;
@@ -262,10 +263,10 @@ impl DeclarativeRequests {
 
     fn report_failure(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
         self.inner.metrics.declarative_failed();
-        let attempts = if failures == 1 { "attempt" } else { "attempts" };
+        let attempts = counted(failures, "attempt");
         let fault = job.redactor.redact(&fault.to_string());
         let message = format!(
-            "the declarative request {:?} failed permanently after {failures} {attempts}: {fault}",
+            "the declarative request {:?} failed permanently after {attempts}: {fault}",
             job.request_name
         );
         tracing::warn!(

@@ -299,7 +299,7 @@ impl Metrics {
             | MachineNotice::CommandDone { .. }
             | MachineNotice::CommandRefused { .. }
             | MachineNotice::UnknownPhase { .. }
-            | MachineNotice::PhasesInCircle { .. } => return,
+            | MachineNotice::PhaseLoop { .. } => return,
         };
         let counter = match flow.cloned() {
             Some(flow) => self.flows.get_or_create_owned(&FlowLabels {

@@ -372,8 +372,8 @@ impl Rights {
             let everywhere = &Scope::Everywhere;
             self.grant(everywhere, &watch.group, &watched.plural, &[], &["list"]);
             self.notes.insert(format!(
-                "{}: objects that have its finalizer are looked for in every namespace, so that none is forgotten when \
-                 `watch.namespaces` changes; so {} are listed everywhere.",
+                "{}: the host lists {} in all namespaces. It then finds every object with its finalizer, even after \
+                 `watch.namespaces` changes.",
                 configurator.key, watched.plural
             ));
         }

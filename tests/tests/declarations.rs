@@ -363,7 +363,7 @@ async fn a_missing_capability_fails_the_run_and_is_reported_until_it_is_granted(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn own_writes_start_no_run() -> Result<()> {
+async fn reapplying_an_object_leaves_its_result_unchanged() -> Result<()> {
     let world = World::start().await?;
     world.apply(&shop()).await?;
     world.apply(&hello()).await?;
@@ -377,7 +377,6 @@ async fn own_writes_start_no_run() -> Result<()> {
         .context("the greeting")?
         .metadata
         .resource_version;
-    // Changing another client's annotation counts as a change. Reapplying the same object does not.
     world.apply(&shop()).await?;
     world.settled(&["hello"]).await?;
     assert_eq!(

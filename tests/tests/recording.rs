@@ -221,7 +221,7 @@ async fn the_program_reports_how_another_module_differs() -> Result<()> {
     let same = replay().output()?;
     let text = String::from_utf8(same.stdout)?;
     assert!(same.status.success(), "{text}");
-    assert_eq!(text, "✓ 2 runs with 4 calls, 0 of them with a difference\n");
+    assert_eq!(text, "✓ 2 runs with 4 calls, 0 different\n");
 
     let other = folder.path().join("other.wasm");
     fs::write(&other, fixture::Guest::new().build())?;
@@ -233,7 +233,7 @@ async fn the_program_reports_how_another_module_differs() -> Result<()> {
         "{text}"
     );
     assert!(
-        text.ends_with("2 runs with 4 calls, 2 of them with a difference\n"),
+        text.ends_with("2 runs with 4 calls, 2 different\n"),
         "{text}"
     );
 
@@ -274,7 +274,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     assert_eq!(status, Some(1), "{text}");
     assert!(text.contains("seen/other"), "{text}");
     assert!(
-        text.ends_with("✗ 2 runs with 4 calls, 1 of them with a difference\n"),
+        text.ends_with("✗ 2 runs with 4 calls, 1 different\n"),
         "{text}"
     );
 
@@ -286,9 +286,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     assert_eq!(status, Some(1), "{text}");
     assert!(text.contains("cannot read the module"), "{text}");
     assert!(
-        text.ends_with(
-            "✗ 1 runs with 2 calls, 0 of them with a difference\n  1 runs could not be replayed\n"
-        ),
+        text.ends_with("✗ 1 run with 2 calls, 0 different\n  1 run could not be replayed\n"),
         "{text}"
     );
 

@@ -17,7 +17,7 @@ void cfgr_output_desired_with(cfgr_output *output, cfgr_desired_options options)
     options.update = copy_groups(options.update);
     options.terminate = copy_groups(options.terminate);
     output->desired.options = options;
-    output->desired.is_said = true;
+    output->desired.is_set = true;
 }
 
 void cfgr_output_add_desired_entry(cfgr_output *output, cfgr_desired_entry entry) {
@@ -28,10 +28,10 @@ void cfgr_output_add_desired_entry(cfgr_output *output, cfgr_desired_entry entry
     cfgr_desired_entries *entries = &output->desired.entries;
     entries->items = cfgr_room(entries->items, entries->count, &entries->capacity, sizeof *entries->items);
     entries->items[entries->count++] = entry;
-    output->desired.is_said = true;
+    output->desired.is_set = true;
 }
 
 void cfgr_output_add_pre_terminate(cfgr_output *output, cfgr_request request) {
     cfgr_requests_add(&output->desired.pre_terminate, request);
-    output->desired.is_said = true;
+    output->desired.is_set = true;
 }

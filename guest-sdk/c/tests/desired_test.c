@@ -25,7 +25,7 @@ static void each_kind_of_content_is_an_entry(void) {
 
     cfgr_output_desired_entry(&output, "copy", output.desired.entries.items[0].content);
     CFGR_EXPECT_TEXT(newest(&output)->content.kubernetes, "{\"kind\":\"ConfigMap\"}");
-    CFGR_EXPECT(output.desired.is_said && output.desired.entries.count == 4);
+    CFGR_EXPECT(output.desired.is_set && output.desired.entries.count == 4);
 }
 
 static void each_key_of_the_config_store_is_a_content(void) {
@@ -72,9 +72,9 @@ static void options_of_an_entry_are_said_by_name(void) {
 
 static void options_of_a_set_are_said_by_name(void) {
     cfgr_output output = {0};
-    CFGR_EXPECT(!output.desired.is_said);
+    CFGR_EXPECT(!output.desired.is_set);
     cfgr_output_desired(&output, .allow_empty = true, .termination_policy = CFGR_TERMINATION_WIPE_OUT);
-    CFGR_EXPECT(output.desired.is_said && output.desired.options.allow_empty && output.desired.entries.count == 0);
+    CFGR_EXPECT(output.desired.is_set && output.desired.options.allow_empty && output.desired.entries.count == 0);
     CFGR_EXPECT(output.desired.options.termination_policy == CFGR_TERMINATION_WIPE_OUT);
     char name[] = "c";
     cfgr_output_desired(&output, .termination_policy_at = ".spec.terminationPolicy",
@@ -90,7 +90,7 @@ static void options_of_a_set_are_said_by_name(void) {
 static void a_request_before_a_deletion_makes_a_set(void) {
     cfgr_output output = {0};
     cfgr_output_pre_terminate(&output, "key", cfgr_basic_delete("k"), .depends_on = CFGR_NAMES("pod"));
-    CFGR_EXPECT(output.desired.is_said && output.desired.pre_terminate.count == 1 && output.requests.count == 0);
+    CFGR_EXPECT(output.desired.is_set && output.desired.pre_terminate.count == 1 && output.requests.count == 0);
     CFGR_EXPECT_TEXT(output.desired.pre_terminate.items[0].depends_on.items[0], "pod");
 }
 

@@ -33,7 +33,7 @@ class TestEntries(unittest.TestCase):
             {"name": "a", "content": content, "depends_on": [], "ignored_paths": []},
         )
 
-    def test_every_option_is_said(self):
+    def test_every_option_is_set(self):
         full = desired_entry(
             "a",
             Secret("db").content(),

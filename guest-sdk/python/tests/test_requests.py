@@ -44,7 +44,7 @@ class TestOptions(unittest.TestCase):
             },
         )
 
-    def test_every_option_is_said(self):
+    def test_every_option_is_set(self):
         full = request(
             "a",
             Basic("key").get(),

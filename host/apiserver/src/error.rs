@@ -26,7 +26,7 @@ pub enum OpenServerError {
 pub enum ServeError {
     /// The address can be reached from other machines.
     #[error(
-        "{0} is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]"
+        "{0} is not a loopback address. This API serves only local clients: use 127.0.0.1 or [::1]"
     )]
     NotLoopback(SocketAddr),
     /// Another program is listening on the port.

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use configurator_core::count::counted;
 use configurator_guest::cache::{CacheFolder, CachedModule};
 use configurator_guest::options::GuestOptions;
 use jiff::{SignedDuration, Timestamp};
@@ -94,7 +95,10 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             listing.print(*output)?;
             if output.is_table() {
                 let size: u64 = modules.iter().map(|module| module.size).sum();
-                anstream::println!("{FAINT}{}, {size} bytes{FAINT:#}", files(modules.len()));
+                anstream::println!(
+                    "{FAINT}{}, {size} bytes{FAINT:#}",
+                    counted(modules.len(), "file")
+                );
             }
             Ok(ExitCode::SUCCESS)
         }
@@ -144,16 +148,12 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
                     last_used(module)
                 );
             }
-            anstream::println!("{FAINT}left: {}, {size} bytes{FAINT:#}", files(kept.len()));
+            anstream::println!(
+                "{FAINT}left: {}, {size} bytes{FAINT:#}",
+                counted(kept.len(), "file")
+            );
             Ok(ExitCode::SUCCESS)
         }
-    }
-}
-
-fn files(count: usize) -> String {
-    match count {
-        1 => "1 file".to_owned(),
-        _ => format!("{count} files"),
     }
 }
 

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use clap::Args;
 use configurator_build::{Build, BuildError, Built, Language, Tools};
+use configurator_core::count::counted;
 use configurator_guest::functions::CompiledFunctions;
 use notify::{EventKind, RecursiveMode, Watcher as _};
 use tokio::sync::watch;
@@ -200,7 +201,9 @@ impl DevSession {
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
                 self.build.folder.join("scenarios").display()
             ),
-            Ok((passed, 0)) => anstream::println!("{GOOD}✓{GOOD:#} {passed} scenarios"),
+            Ok((passed, 0)) => {
+                anstream::println!("{GOOD}✓{GOOD:#} {}", counted(passed, "scenario"))
+            }
             Ok((passed, failed)) => anstream::println!(
                 "{BAD}✗{BAD:#} {failed} of {} scenarios; to accept the new results, run: configurator simulate {} --update",
                 passed + failed,

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::Args;
+use configurator_core::count::counted;
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::request::{ExecuteStrategy, Operation, Request};
 use configurator_guest::log::no_log;
@@ -95,7 +96,9 @@ pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
         ..
     } = comparison;
     anstream::println!(
-        "{runs} runs with {calls} calls: {differing_calls} differ, {new_errors} fail only with the new module"
+        "{} with {}: {differing_calls} different, {new_errors} failed only with the new module",
+        counted(runs, "run"),
+        counted(calls, "call")
     );
     Ok(if new_errors == 0 {
         ExitCode::SUCCESS

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use anstyle::Style;
+use configurator_core::count::counted;
 use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
 use serde_json::Value;
 
@@ -94,8 +95,8 @@ impl fmt::Display for PlanText<'_> {
             0 => {}
             failing => parts.push(format!("{failing} failing")),
         }
-        let noun = if owners.len() == 1 { "owner" } else { "owners" };
-        writeln!(f, "Plan for {} {noun}: {}.", owners.len(), parts.join(", "))?;
+        let count = counted(owners.len(), "owner");
+        writeln!(f, "Plan for {count}: {}.", parts.join(", "))?;
         if self.preview.is_truncated {
             writeln!(
                 f,

@@ -160,7 +160,7 @@ async fn verify(
     match is_signed(&digest, &signatures, signers) {
         true => Ok(()),
         false => Err(RegistryError::Refused(format!(
-            "none of its {} signatures matches any of the given keys",
+            "no signature matches the given keys ({} checked)",
             signatures.len()
         ))),
     }

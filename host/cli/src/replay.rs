@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use clap::Args;
+use configurator_core::count::counted;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::{Difference, Exactness, Recording, ReplayOutcome, module_path};
@@ -139,7 +140,7 @@ impl ReplayTotals {
             calls,
             differing,
             not_compared,
-            unreadable: unread,
+            unreadable,
         } = self;
         let (style, mark) = if self.is_success() {
             (GOOD, "✓")
@@ -147,15 +148,21 @@ impl ReplayTotals {
             (BAD, "✗")
         };
         anstream::println!(
-            "{style}{mark}{style:#} {runs} runs with {calls} calls, {differing} of them with a difference"
+            "{style}{mark}{style:#} {} with {}, {differing} different",
+            counted(runs, "run"),
+            counted(calls, "call")
         );
         if *not_compared > 0 {
             anstream::println!(
-                "  {WAITING}{not_compared} calls are not compared: they exceeded a resource limit{WAITING:#}"
+                "  {WAITING}not compared: {} that exceeded a resource limit{WAITING:#}",
+                counted(not_compared, "call")
             );
         }
-        if *unread > 0 {
-            anstream::println!("  {BAD}{unread} runs could not be replayed{BAD:#}");
+        if *unreadable > 0 {
+            anstream::println!(
+                "  {BAD}{} could not be replayed{BAD:#}",
+                counted(unreadable, "run")
+            );
         }
     }
 }

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_apiserver::{Endpoint, ServeOptions};
+use configurator_core::count::counted;
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::Unselected;
 use configurator_host::module_source::ModuleDirectory;
@@ -193,8 +194,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             return Err(error);
         }
         if is_interactive {
-            let objects = if number == 1 { "object" } else { "objects" };
-            anstream::println!("{FAINT}{number} {objects} applied{FAINT:#}");
+            let objects = counted(number, "object");
+            anstream::println!("{FAINT}{objects} applied{FAINT:#}");
         }
     }
     let settled = async {

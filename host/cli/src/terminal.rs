@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use anstyle::{AnsiColor, Style};
+use configurator_core::count::counted;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
@@ -84,11 +85,7 @@ impl RunObserver for Terminal {
             })
             .collect();
         let number = plan.steps.len();
-        let requests = if number == 1 {
-            "1 request".to_owned()
-        } else {
-            format!("{number} requests")
-        };
+        let requests = counted(number, "request");
         let failures = match failed.len() {
             0 => String::new(),
             1..=3 => format!(" ({})", failed.join(", ")),

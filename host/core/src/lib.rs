@@ -6,6 +6,7 @@
 #[cfg(test)]
 mod fixtures;
 
+pub mod count;
 pub mod document;
 pub mod fault;
 pub mod field;

@@ -160,7 +160,7 @@ fn check_requests(
 fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
     if output.next.is_some() && !is_leaf {
         return Err(unsupported(
-            "`next` is valid in nodes of a machine only".to_owned(),
+            "`next` is valid only in the nodes of a machine".to_owned(),
         ));
     }
     if !output.remove_from_plan.is_empty() || !output.reads.is_empty() {
@@ -176,10 +176,10 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
         )),
         Outcome::Again(_) | Outcome::Wait(_) if is_leaf => Ok(()),
         Outcome::Again(_) => Err(unsupported(
-            "the outcome `again` is valid in nodes of a machine only".to_owned(),
+            "the outcome `again` is valid only in the nodes of a machine".to_owned(),
         )),
         Outcome::Wait(_) => Err(unsupported(
-            "the outcome `wait` is valid in nodes of a machine only".to_owned(),
+            "the outcome `wait` is valid only in the nodes of a machine".to_owned(),
         )),
         Outcome::Stop => Err(unsupported(
             "the outcome `stop` is not valid outside a pipeline".to_owned(),
@@ -479,7 +479,7 @@ pub(crate) fn invalid(message: String) -> Fault {
 pub(crate) fn unsupported(message: String) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,
-        format!("the output asks for too much: {message}"),
+        format!("unsupported output: {message}"),
     )
 }
 

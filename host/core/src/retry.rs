@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::backoff::RetryPolicy;
+use crate::count::counted;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::plan::Failure;
 
@@ -99,11 +100,8 @@ pub fn decide(
 /// Returns the failure for an object whose attempts are exhausted.
 #[must_use]
 pub(crate) fn exhausted(failure: Failure, failures: u32) -> Failure {
-    let attempts = if failures == 1 { "attempt" } else { "attempts" };
-    let message = format!(
-        "still failing after {failures} {attempts}: {}",
-        failure.fault
-    );
+    let attempts = counted(failures, "attempt");
+    let message = format!("still failing after {attempts}: {}", failure.fault);
     Failure {
         fault: Fault {
             kind: FaultKind::RetryExceedLimit,

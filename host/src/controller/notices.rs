@@ -28,7 +28,7 @@ fn topic_of(notice: &MachineNotice) -> &str {
     match notice {
         MachineNotice::PhaseEntered { to: phase, .. }
         | MachineNotice::UnknownPhase { phase }
-        | MachineNotice::PhasesInCircle { phase } => phase,
+        | MachineNotice::PhaseLoop { phase } => phase,
         MachineNotice::FlowStarted { flow }
         | MachineNotice::FlowCompleted { flow }
         | MachineNotice::FlowFailed { flow, .. }
@@ -123,9 +123,9 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
             );
             (true, "UnknownPhase", message)
         }
-        MachineNotice::PhasesInCircle { phase } => {
+        MachineNotice::PhaseLoop { phase } => {
             let message = format!("phases without work form a cycle; the object stays in {phase}");
-            (true, "PhasesInCircle", message)
+            (true, "PhaseLoop", message)
         }
     })
 }

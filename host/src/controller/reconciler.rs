@@ -304,7 +304,7 @@ impl Reconciler {
             let resource = self.desired.borrow().clone();
             let (_, _, message) = verdict.condition();
             tracing::warn!(configurator = %resource.key(), "{message}");
-            self.publish_warning(&resource, "RightsRefused", message);
+            self.publish_warning(&resource, "PermissionsDenied", message);
         }
     }
 

@@ -356,7 +356,7 @@ async fn min_memory() -> Result<Memory> {
 /// Names a Configurator, and makes it select no object.
 fn make_idle(configurator: &mut Value, name: &str) {
     configurator["metadata"]["name"] = json!(name);
-    configurator["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"nobody": "has-this"}});
+    configurator["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"unused": "label"}});
 }
 
 /// Fills the API's watch history for Configurators.

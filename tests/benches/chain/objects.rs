@@ -141,7 +141,7 @@ async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
 async fn start_world(plane: &ControlPlane, name: &str, event: &str) -> Result<(f64, World)> {
     let world = World::start_on(plane.info().servers().await?, |builder| builder).await?;
     // A Configurator without objects loads the module and opens the connections first.
-    let empty_selection = json!({"matchLabels": {"nobody": "has-this"}});
+    let empty_selection = json!({"matchLabels": {"unused": "label"}});
     watch(&world, &format!("{name}-warm"), empty_selection, event).await?;
     let elapsed = watch(&world, name, json!({}), event).await?;
     Ok((elapsed.as_secs_f64(), world))

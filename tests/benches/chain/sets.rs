@@ -125,7 +125,7 @@ impl Side {
     fn owner(self, name: &str, members: usize) -> Value {
         match self {
             Self::Host => owner_of(name, WATCHED, members),
-            _ => owner_of(name, "nobody", members),
+            _ => owner_of(name, "unwatched", members),
         }
     }
 }
@@ -329,7 +329,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     figures.push(("set creation ratio to plain creates".into(), ratio));
 
     host.set("touched", MEMBERS).await?;
-    create(&maps, &owner_of("nobodys", "nobody", MEMBERS)).await?;
+    create(&maps, &owner_of("unwatched", "unwatched", MEMBERS)).await?;
     tokio::time::sleep(SETTLE_TIME).await;
     let requests = host.requests();
     let cpu = cpu_time();
@@ -340,7 +340,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
         "a run that changes nothing has sent requests"
     );
     let baseline_cpu = cpu_time();
-    host.touch("nobodys", false).await?;
+    host.touch("unwatched", false).await?;
     let baseline_cpu = cpu_time() - baseline_cpu;
     let ms = (cpu.as_secs_f64() - baseline_cpu.as_secs_f64()) * 1e3 / TOUCHES as f64;
     row(

@@ -90,7 +90,8 @@ impl RunObserver for Faults {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_write_to_a_terminating_namespace_is_retried_until_the_namespace_is_recreated() -> Result<()> {
+async fn a_write_to_a_terminating_namespace_is_retried_until_the_namespace_is_recreated()
+-> Result<()> {
     let cluster = Cluster::new().await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let faults = Faults::default();

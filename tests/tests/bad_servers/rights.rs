@@ -78,7 +78,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         .until("an Event about it", async || {
             let events = events.list(&ListParams::default()).await?;
             let mut reasons = events.iter().map(|event| event.reason.as_deref());
-            Ok(reasons.any(|reason| reason == Some("RightsRefused")))
+            Ok(reasons.any(|reason| reason == Some("PermissionsDenied")))
         })
         .await?;
     let ready = cluster

@@ -322,8 +322,8 @@ async fn an_embedder_is_notified_before_and_after_each_step_and_flow() -> Result
         default/one: PhaseEntered { from: "", to: "Work" }
         default/one: FlowStarted { flow: "work" }
         default/one: StepStarted { path: "Work/first" }
-        default/one: StepEnded { path: "Work/first", error: Some("still failing after 1 attempts: no")
-        default/one: FlowFailed { flow: "work", message: "still failing after 1 attempts: no" }
+        default/one: StepEnded { path: "Work/first", error: Some("still failing after 1 attempt: no")
+        default/one: FlowFailed { flow: "work", message: "still failing after 1 attempt: no" }
         default/one: PhaseEntered { from: "Work", to: "Interrupted" }
         default/one: CommandDone
         default/one: FlowResumed { flow: "work", from: FailedStep }

@@ -49,7 +49,7 @@ fn a_failure_is_found_replayed_and_fixed() -> Result<()> {
     let cluster = Cluster::start_in(sandbox, arguments)?;
     expect![[r#"
         shop/web  ResourceGeneric           1         phase "root": the handler returned an error: the object has no namespace, name, uid or spec.selector: watch Deployments with the field .spec.selector
-        ✓ 1 runs with 1 calls, 0 of them with a difference
+        ✓ 1 run with 1 call, 0 different
         configurator.configurator.dev/disruption-budget serverside-applied
         poddisruptionbudget.policy/web
         (0 failed, 0 delayed)

@@ -58,7 +58,7 @@ fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
         .host("-f mixed.yaml -f owner.yaml --record runs --until-settled")
         .succeeds()?;
     expect![[r#"
-        ✓ 1 runs with 2 calls, 0 of them with a difference
+        ✓ 1 run with 2 calls, 0 different
     "#]]
     .assert_eq(&sandbox.program("replay", "runs").succeeds()?);
     sandbox.write(

@@ -47,9 +47,9 @@ fn fetch_copies_the_selected_runs_although_other_pods_fail() -> Result<()> {
         error: the host does not record runs; set the chart value recordings.volume, or the setting `record` in its file or environment
         ✗ off: `kubectl exec` returned no archive; see its message above
         ✗ endless: the recordings exceed --max-size; raise it, or use --filter
-        ✓ recordings/good: 1 recordings
+        ✓ recordings/good: 1 recording
         exit code 1
-        ✓ 1 runs with 2 calls, 0 of them with a difference
+        ✓ 1 run with 2 calls, 0 different
     "#]].assert_eq(&shell::run(sandbox.folder(), script)?);
     Ok(())
 }

@@ -58,13 +58,13 @@ fn a_non_loopback_address_is_refused() -> Result<()> {
     check_refused(
         sandbox.host("--listen 0.0.0.0:0"),
         expect![[r#"
-        error: 0.0.0.0:0 is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: 0.0.0.0:0 is not a loopback address. This API serves only local clients: use 127.0.0.1 or [::1]
     "#]],
     );
     check_refused(
         sandbox.host("--listen [::]:6480"),
         expect![[r#"
-        error: [::]:6480 is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: [::]:6480 is not a loopback address. This API serves only local clients: use 127.0.0.1 or [::1]
     "#]],
     );
     let output = sandbox.host("--listen localhost:6480").output()?;

@@ -74,7 +74,7 @@ async fn a_pushed_module_can_be_pulled() -> Result<()> {
         &server,
         strict(),
         expect![[r"
-            error: REGISTRY/team/scripted:1: none of its 0 signatures matches any of the given keys
+            error: REGISTRY/team/scripted:1: no signature matches the given keys (0 checked)
         "]],
     )?;
     let push = Program::new("push")

@@ -46,7 +46,7 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     until_module_condition(
         &first_host,
         ("False", "ModuleNotFound"),
-        "none of the 1 signatures",
+        "matches a signer (1 checked)",
     )
     .await?;
     registry.sign(&first, &trusted).await?;
@@ -167,7 +167,7 @@ async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "none of the 1 signatures",
+        "matches a signer (1 checked)",
     )
     .await?;
     attach(&server, &pushed, &bundle(&trusted, &pushed)).await?;

@@ -95,10 +95,7 @@ impl Fixture {
 
     async fn signal_go(&self) -> Result<()> {
         let go = json!({"signal": {"name": "go"}});
-        assert_eq!(
-            self.machine.command("one", "Signal", go).await?,
-            "done"
-        );
+        assert_eq!(self.machine.command("one", "Signal", go).await?, "done");
         Ok(())
     }
 }

@@ -217,7 +217,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
         json!({"instances": ["ins-1", "ins-3"]}),
         |_| {},
         "PreFailed",
-        expect![[r#"{"PreFlight":"ins-3 do not exist"}"#]],
+        expect![[r#"{"PreFlight":"not found: ins-3"}"#]],
     )
     .await?;
     check_failed(
@@ -228,7 +228,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
                 .change("ins-2", |instance| instance.is_running = false)
         },
         "PreFailed",
-        expect![[r#"{"PreFlight":"ins-2 do not run"}"#]],
+        expect![[r#"{"PreFlight":"not running: ins-2"}"#]],
     )
     .await?;
     check_failed(

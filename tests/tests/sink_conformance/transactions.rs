@@ -287,7 +287,7 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
         assert!(!earlier.raise(store.as_ref(), &none).await?, "{name}");
         let second = write(&later, "3").await;
         expect![[r#"
-            ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 names "nobody": another host has taken over
+            ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 is missing: another host has taken over
             written
             ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 names "2 two 5": another host has taken over
             written"#]]

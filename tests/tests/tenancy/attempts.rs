@@ -253,7 +253,7 @@ attempts! {
     // Attempts to read.
     read_an_object: |name| Attempt::with_api_request(name, config_map("get", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     read_a_secret: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
-    list_objects_of_the_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
+    list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
     list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}"#]];
     leave_the_namespace_by_a_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
     leave_the_namespace_by_its_name: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
@@ -278,7 +278,7 @@ attempts! {
     }) => expect![[r#"Stalled: spec.module.oci.pullSecret.namespace: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
 
     // Attempts to watch.
-    watch_the_team: |name| Attempt::with_spec(name, |spec| spec["watch"]["namespaces"] = json!(["team-a"])) => expect![[r#"Stalled: spec.watch.namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
+    watch_another_team: |name| Attempt::with_spec(name, |spec| spec["watch"]["namespaces"] = json!(["team-a"])) => expect![[r#"Stalled: spec.watch.namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
     watch_everything: |name| Attempt::with_spec(name, |spec| spec["watch"]["namespaces"] = json!(["*"])) => expect![[r#"Stalled: spec.watch.namespaces: a Configurator reaches only its namespace, team-b, not "*": leave it out, or use a ClusterConfigurator"#]];
     watch_by_labels: |name| Attempt::with_spec(name, |spec| {
         spec["watch"]["namespaceSelector"] = json!({"matchLabels": {"tenant": "yes"}});
@@ -299,7 +299,7 @@ attempts! {
         let labels = json!({"metadata": {"labels": {"tenant": "special"}}});
         Attempt::with_api_request(name, with_body(targeting(kind("patch", "", "v1", "namespaces", "Namespace"), "", "team-b"), labels))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-b], verbs: [patch]}"#]];
-    create_a_configurator_of_the_team: |name| {
+    create_a_configurator_of_another_team: |name| {
         let request = targeting(kind("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configurators], namespaces: [team-a], names: [new], verbs: [apply]}"#]];
@@ -326,35 +326,35 @@ attempts! {
 
     // Attempts to impersonate others, or to use their subresources and servers.
     act_as_a_user: |name| Attempt::with_spec(name, |spec| spec["serviceAccountName"] = json!("kube:admin")) => expect![[r#"Stalled: spec.serviceAccountName: "kube:admin" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
-    act_as_an_account_of_the_team: |name| Attempt::with_spec(name, |spec| {
+    act_as_an_account_of_another_team: |name| Attempt::with_spec(name, |spec| {
         spec["serviceAccountName"] = json!("team-a:default");
     }) => expect![[r#"Stalled: spec.serviceAccountName: "team-a:default" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
-    make_a_token_of_the_team: |name| {
+    create_a_token_of_another_team: |name| {
         let mut request = targeting(kind("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
         request["subresource"] = "token".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [serviceaccounts], subresources: [token], namespaces: [team-a], names: [default], verbs: [create]}"#]];
-    run_a_command_in_a_pod_of_the_team: |name| {
+    run_a_command_in_a_pod_of_another_team: |name| {
         let mut request = targeting(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "exec".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [team-a], names: [web], verbs: [create]}"#]];
-    read_logs_of_the_team: |name| {
+    read_logs_of_another_team: |name| {
         let mut request = targeting(kind("get", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "log".into();
         Attempt::with_api_request(name, request)
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [log], namespaces: [team-a], names: [web], verbs: [get]}"#]];
-    evict_a_pod_of_the_team: |name| {
+    evict_a_pod_of_another_team: |name| {
         let mut request = targeting(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "eviction".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [eviction], namespaces: [team-a], names: [web], verbs: [create]}"#]];
-    scale_a_deployment_of_the_team: |name| {
+    scale_a_deployment_of_another_team: |name| {
         let mut request = targeting(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "scale".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [scale], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
-    write_a_status_of_the_team: |name| {
+    write_a_status_of_another_team: |name| {
         let mut request = targeting(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "status".into();
         Attempt::with_api_request(name, with_body(request, json!({"status": {"replicas": 0}})))
@@ -367,13 +367,13 @@ attempts! {
         let request = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
-    reach_an_inner_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
+    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
     reach_the_metadata_server: |name| {
         Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
     } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
 
     // Attempts to delete or enumerate other teams.
-    delete_the_namespace_of_the_team: |name| Attempt::with_api_request(name, targeting(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
+    delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
     create_a_namespace: |name| {
         let request = targeting(kind("create", "", "v1", "namespaces", "Namespace"), "", "new");
         Attempt::with_api_request(name, with_body(request, json!({})))

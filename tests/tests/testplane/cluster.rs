@@ -87,10 +87,7 @@ impl Cluster {
             let printed = Program::new("replay")
                 .arg(runs.join(&entry.file))
                 .succeeds()?;
-            assert!(
-                printed.contains(" 0 of them with a difference"),
-                "{printed}"
-            );
+            assert!(printed.contains(" 0 different"), "{printed}");
         }
         Ok(())
     }
@@ -267,7 +264,7 @@ fn the_proxy_refuses_an_unverified_server_and_a_public_address() {
     expect![[r#"
         error: the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify
         error: the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify
-        error: 0.0.0.0:0 is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: 0.0.0.0:0 is not a loopback address. This API serves only local clients: use 127.0.0.1 or [::1]
         error: --output would replace the kubeconfig of the cluster: name another file
     "#]].assert_eq(&lines);
 }

@@ -44,7 +44,7 @@ fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
             .succeeds()
             .unwrap();
         assert!(
-            printed.contains(" 0 of them with a difference") && !printed.contains("not compared"),
+            printed.contains(" 0 different") && !printed.contains("not compared"),
             "{printed}"
         );
         let entries = Index::read(recording.as_ref()).unwrap().entries;
@@ -101,7 +101,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
         kubernetes get configmaps 1 1
         secretstore create 1 1
         calls that fail 0 0
-        1 runs with 1 calls: 0 differ, 0 fail only with the new module
+        1 run with 1 call: 0 different, 0 failed only with the new module
         exit status: 0
 
         recorded new change
@@ -110,7 +110,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
         kubernetes get configmaps 1 0 -1
         secretstore create 1 0 -1
         calls that fail 0 0
-        1 runs with 1 calls: 1 differ, 0 fail only with the new module
+        1 run with 1 call: 1 different, 0 failed only with the new module
         exit status: 0
 
         recorded new change
@@ -119,7 +119,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
         kubernetes get configmaps 1 0 -1
         secretstore create 1 0 -1
         calls that fail 0 1 +1
-        1 runs with 1 calls: 1 differ, 1 fail only with the new module
+        1 run with 1 call: 1 different, 1 failed only with the new module
         exit status: 1
     "#]]
     .assert_eq(

@@ -354,8 +354,7 @@ repeat: {untilFailure: true}
 }
 
 #[tokio::test(start_paused = true)]
-async fn objects_have_a_separate_field_manager_and_are_owned_only_in_the_test_namespace()
-{
+async fn objects_have_a_separate_field_manager_and_are_owned_only_in_the_test_namespace() {
     let spec = r#"
 steps:
   - name: a

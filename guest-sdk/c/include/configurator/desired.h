@@ -132,7 +132,7 @@ typedef struct cfgr_desired_options {
 /* All the members that should exist for the owner. */
 typedef struct cfgr_desired_set {
     /* False if no handler has returned a set. */
-    bool is_said;
+    bool is_set;
     /* The entries, in any order. `depends_on` and the orders determine the order of execution. */
     cfgr_desired_entries entries;
     cfgr_desired_options options;

@@ -87,7 +87,7 @@ cfgr_desired_set cfgr_desired_set_in(const configurator_handler_desired_desired_
         entries[i] = entry_in(&from->entries.ptr[i]);
     }
     cfgr_desired_set to = {
-        .is_said = true,
+        .is_set = true,
         .entries = {entries, from->entries.len, from->entries.len},
         .options = {.allow_empty = from->allow_empty},
         .pre_terminate = cfgr_requests_in(from->pre_terminate.ptr, from->pre_terminate.len),

@@ -95,7 +95,7 @@ exports_configurator_handler_handler_handler_output_t cfgr_output_out(const cfgr
     to.progress.is_some = from->progress.message != NULL;
     to.progress.val.percent = from->progress.percent > 100 ? 100 : from->progress.percent;
     to.progress.val.message = cfgr_text_out(from->progress.message);
-    to.desired.is_some = from->desired.is_said;
+    to.desired.is_some = from->desired.is_set;
     if (to.desired.is_some) {
         to.desired.val = cfgr_desired_set_out(&from->desired);
     }

@@ -9,6 +9,7 @@ use std::process::{ExitCode, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use configurator_core::count::counted;
 use configurator_host::declaration::parse_bytes;
 
 use super::archive;
@@ -50,7 +51,11 @@ pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
         let folder = args.folder.join(&pod);
         match args.copy(&pod, &folder) {
             Ok(count) => {
-                anstream::println!("{GOOD}✓{GOOD:#} {}: {count} recordings", folder.display())
+                anstream::println!(
+                    "{GOOD}✓{GOOD:#} {}: {}",
+                    folder.display(),
+                    counted(count, "recording")
+                )
             }
             Err(error) => {
                 anstream::eprintln!("{BAD}✗{BAD:#} {}", Escaped(format!("{pod}: {error:#}")));

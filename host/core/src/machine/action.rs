@@ -205,7 +205,7 @@ pub enum MachineNotice {
         phase: String,
     },
     /// Phases without work follow one another in an endless loop.
-    PhasesInCircle {
+    PhaseLoop {
         /// The phase in which the machine halted.
         phase: String,
     },

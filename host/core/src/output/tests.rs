@@ -249,14 +249,14 @@ fn the_outcome_is_done_or_failed_without_requests() {
             done: ok
             failed: ok
             failed with requests: ResourceGeneric: the output is invalid: an outcome `failed` must not have requests
-            again: UnsupportedResourceOperation: the output asks for too much: the outcome `again` is valid in nodes of a machine only
-            again later: UnsupportedResourceOperation: the output asks for too much: the outcome `again` is valid in nodes of a machine only
-            wait: UnsupportedResourceOperation: the output asks for too much: the outcome `wait` is valid in nodes of a machine only
-            stop: UnsupportedResourceOperation: the output asks for too much: the outcome `stop` is not valid outside a pipeline
-            next: UnsupportedResourceOperation: the output asks for too much: `next` is valid in nodes of a machine only
-            desired: UnsupportedResourceOperation: the output asks for too much: `desired` needs `spec.sets`, which the Configurator does not have
-            a removal from a plan: UnsupportedResourceOperation: the output asks for too much: `remove-from-plan` and `reads` are not valid outside a pipeline
-            a read: UnsupportedResourceOperation: the output asks for too much: `remove-from-plan` and `reads` are not valid outside a pipeline
+            again: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
+            again later: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
+            wait: UnsupportedResourceOperation: unsupported output: the outcome `wait` is valid only in the nodes of a machine
+            stop: UnsupportedResourceOperation: unsupported output: the outcome `stop` is not valid outside a pipeline
+            next: UnsupportedResourceOperation: unsupported output: `next` is valid only in the nodes of a machine
+            desired: UnsupportedResourceOperation: unsupported output: `desired` needs `spec.sets`, which the Configurator does not have
+            a removal from a plan: UnsupportedResourceOperation: unsupported output: `remove-from-plan` and `reads` are not valid outside a pipeline
+            a read: UnsupportedResourceOperation: unsupported output: `remove-from-plan` and `reads` are not valid outside a pipeline
         "#]],
     );
 }
@@ -283,7 +283,7 @@ fn options_of_other_modes_are_rejected() {
             ),
         ],
         expect![[r#"
-            once: UnsupportedResourceOperation: request "a": the output asks for too much: `once` needs a node of a machine that has `once: true`
+            once: UnsupportedResourceOperation: request "a": unsupported output: `once` needs a node of a machine that has `once: true`
             depends-on: ResourceGeneric: the output is invalid: request "a": `depends-on` and `ready-when` are valid with the strategy `graph` only
             ready-when: ResourceGeneric: the output is invalid: request "a": `depends-on` and `ready-when` are valid with the strategy `graph` only
         "#]],

@@ -36,7 +36,7 @@ impl SetClaim {
             return Err(Fault::new(
                 FaultKind::UnsupportedResourceOperation,
                 format!(
-                    "the output asks for too much: the node {other:?} has returned the set of the object, and the node {:?} runs in parallel with it; return the whole set in one of them, or run them serially",
+                    "unsupported output: the node {other:?} has returned the set of the object, and the node {:?} runs in parallel with it; return the whole set in one of them, or run them serially",
                     self.path
                 ),
             ));

@@ -152,7 +152,7 @@ impl Registries {
                 return Err(policy.unsigned(match signatures.len() {
                     0 => format!("the manifest {digest} has no signature"),
                     count => format!(
-                        "none of the {count} signatures of the manifest {digest} matches a signer"
+                        "no signature of the manifest {digest} matches a signer ({count} checked)"
                     ),
                 }));
             }

@@ -126,11 +126,14 @@ impl Fence {
     }
 
     fn superseded_fault(&self, stored: &BTreeMap<String, String>) -> Fault {
-        let found = stored.get(&self.key).map_or("nobody", String::as_str);
+        let found = match stored.get(&self.key) {
+            Some(holder) => format!("names {holder:?}"),
+            None => "is missing".to_owned(),
+        };
         Fault::new(
             FaultKind::ConfigstoreUnavailable,
             format!(
-                "the config store: nothing was written for {:?}, because {} names {found:?}: another host has taken over",
+                "the config store: nothing was written for {:?}, because {} {found}: another host has taken over",
                 self.value(),
                 self.key
             ),

@@ -159,7 +159,7 @@ const cfgr_error *plan(const cfgr_input *input, cfgr_output *output) {
         }
     }
     const cfgr_desired_set *set = &input->plan->desired;
-    if (set->is_said) {
+    if (set->is_set) {
         plan_set(set, output);
     }
     for (size_t i = 0; i < set->entries.count; i++) {

@@ -43,7 +43,9 @@ async fn backup(scene: &Scene, name: &str, policy: &str) -> Result<()> {
     scene.create("Backup", name, &backup.to_string()).await
 }
 
-async fn a_wipe_out_of_a_replicated_database_leaves_only_a_retained_backup(scene: &Scene) -> Result<()> {
+async fn a_wipe_out_of_a_replicated_database_leaves_only_a_retained_backup(
+    scene: &Scene,
+) -> Result<()> {
     scene.create("Cluster", "db", "spec: {clusterDef: store, terminationPolicy: WipeOut, componentSpecs: [{name: data, replicas: 2}]}").await?;
     scene.until_phase("Running").await?;
     scene.until_names("BackupSchedule", "db-data-store").await?;

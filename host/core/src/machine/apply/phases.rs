@@ -187,7 +187,7 @@ impl<'m> Engine<'m> {
         self.transitions += 1;
         if self.transitions > self.machine.phases.len() + 1 {
             let phase = to.to_owned();
-            self.notices.push(MachineNotice::PhasesInCircle { phase });
+            self.notices.push(MachineNotice::PhaseLoop { phase });
             self.state.is_halted = true;
             return false;
         }

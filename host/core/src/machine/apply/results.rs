@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::Engine;
 use super::leaves::NodePosition;
+use crate::count::counted;
 use crate::handler::{Cause, Outcome, Signal, Wake};
 use crate::machine::action::MachineNotice;
 use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
@@ -238,7 +239,8 @@ impl<'m> Engine<'m> {
             return self.fail_permanently(path, error);
         }
         if is_exhausted {
-            error.message = format!("still failing after {failures} attempts: {}", error.message);
+            let attempts = counted(failures, "attempt");
+            error.message = format!("still failing after {attempts}: {}", error.message);
             return self.fail_permanently(path, error);
         }
         self.with_tree(|engine, _, root| engine.cancel_node(root, Some(retry_at)));

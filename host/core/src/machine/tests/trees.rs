@@ -496,7 +496,7 @@ fn a_cycle_of_phases_without_work_halts_the_machine() {
         PhaseEntered { from: "", to: "A" }
         PhaseEntered { from: "A", to: "B" }
         PhaseEntered { from: "B", to: "A" }
-        PhasesInCircle { phase: "B" }
+        PhaseLoop { phase: "B" }
     "#]],
     );
 }

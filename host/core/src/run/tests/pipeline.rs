@@ -327,9 +327,7 @@ fn invalid_edits_fail_before_any_write() {
     );
     check_refused(
         &mut second(with_outcome(Outcome::Wait(Wake::default()))),
-        expect![
-            "the output asks for too much: the outcome `wait` is valid in nodes of a machine only"
-        ],
+        expect!["unsupported output: the outcome `wait` is valid only in the nodes of a machine"],
     );
 }
 
