@@ -159,7 +159,8 @@ pub struct HandlerInput {
 }
 
 impl HandlerInput {
-    /// Returns the input of the first call in a phase, for calls outside a host. It has no parameters and no results, and its time and seed are 0.
+    /// Returns the input of the first call in a phase, for calls outside a host. It has no parameters and no results, and its time and seed
+    /// are 0.
     #[must_use]
     pub fn first(phase: &str, resource_object: ResourceObject) -> Self {
         Self {
@@ -433,8 +434,8 @@ impl CallLimits {
         }
     }
 
-    /// Returns these limits for a Configurator in this namespace. All Configurators in a namespace share CPU time. A ClusterConfigurator has
-    /// an empty namespace and does not share its CPU time.
+    /// Returns these limits for a Configurator in this namespace. All Configurators in a namespace share CPU time. A ClusterConfigurator
+    /// has an empty namespace and does not share its CPU time.
     #[must_use]
     pub fn shared_in(self, namespace: &str) -> Self {
         match namespace {

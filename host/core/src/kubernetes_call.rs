@@ -1,8 +1,7 @@
 //! A Kubernetes request as it is sent: its URL, its method and its body.
-//!
-//! A handler names an object twice: in the request fields, from which the host builds the URL, and in the body. The verb determines which of
-//! the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and the sink sends nothing
-//! else.
+//! A handler names an object twice: in the request fields, from which the host builds the URL, and in the body. The verb determines which
+//! of the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and the sink sends
+//! nothing else.
 
 mod body;
 mod fields;
@@ -68,8 +67,8 @@ impl Method {
 }
 
 impl KubernetesCall {
-    /// Prepares a request to send as this field manager. `effect` identifies the intended effect and is the same for each attempt. Generated
-    /// names derive from it.
+    /// Prepares a request to send as this field manager. `effect` identifies the intended effect and is the same for each attempt.
+    /// Generated names derive from it.
     ///
     /// # Errors
     /// Fails if a part of the URL is not a path segment, or if the body names another object. The message names the field.
@@ -189,8 +188,8 @@ impl KubernetesCall {
         self.body.as_deref()
     }
 
-    /// Returns whether the sink first reads the object to get its uid. A server checks the resource version of an `apply` only if the object
-    /// exists, and otherwise creates the object. A uid precondition prevents that creation.
+    /// Returns whether the sink first reads the object to get its uid. A server checks the resource version of an `apply` only if the
+    /// object exists, and otherwise creates the object. A uid precondition prevents that creation.
     #[must_use]
     pub fn reads_uid(&self) -> bool {
         self.request.verb == KubernetesVerb::Apply

@@ -101,8 +101,8 @@ pub fn key_of(operation: &ConfigOperation, default_namespace: &str) -> Result<St
     Ok(key)
 }
 
-/// Returns the operation with this verb and value on the leaf that a key of the layout names: the inverse of [`key_of`]. `None`: no request can
-/// name that key.
+/// Returns the operation with this verb and value on the leaf that a key of the layout names. This is the inverse of [`key_of`]. Returns
+/// `None` if no request can name that key.
 #[must_use]
 pub fn operation_at(key: &str, verb: ConfigVerb, value: Option<String>) -> Option<ConfigOperation> {
     let (layer, segments) = key.split_once('/')?;
@@ -206,8 +206,8 @@ fn join(layer: &str, segments: &[&str]) -> String {
 pub enum Read {
     /// One key.
     Key(String),
-    /// The first `limit` keys that start with `prefix`, in order. They are enough to determine whether any key remains after the operations'
-    /// deletions.
+    /// The first `limit` keys that start with `prefix`, in order. They are enough to determine whether any key remains after the
+    /// operations' deletions.
     First {
         /// The key prefix.
         prefix: String,

@@ -73,8 +73,9 @@ pub enum SetRule<'a> {
 /// Checks an output.
 ///
 /// # Errors
-/// Fails with the first problem found, and names the requests involved. The kind is [`FaultKind::UnsupportedResourceOperation`] if this host
-/// does not support the output, and [`FaultKind::ResourceGeneric`] otherwise. A handler is a pure function, so neither fault is retried.
+/// Fails with the first problem found, and names the requests involved. The kind is [`FaultKind::UnsupportedResourceOperation`] if this
+/// host does not support the output, and [`FaultKind::ResourceGeneric`] otherwise. A handler is a pure function, so neither fault is
+/// retried.
 pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault> {
     check_outcome(output, rules.is_leaf)?;
     if output.desired.is_some() {
@@ -457,8 +458,8 @@ fn check_config(operation: &ConfigOperation, default_namespace: &str) -> Result<
 }
 
 /// Returns the fault for an output that contains an invalid request.
-pub(crate) fn invalid_request(InvalidRequest { name, reason: why }: InvalidRequest) -> Fault {
-    invalid(format!("request {name:?}: {why}"))
+pub(crate) fn invalid_request(InvalidRequest { name, reason }: InvalidRequest) -> Fault {
+    invalid(format!("request {name:?}: {reason}"))
 }
 
 #[expect(

@@ -30,7 +30,8 @@ pub struct Server {
     /// The sink that connects to the server.
     pub sink: SinkName,
     /// The name of the server within its sink. Empty for the sink's main server. For HTTP, this is the host of the URL, with the port if
-    /// present. For Kubernetes, it is the API group if another server may serve that group. For extensions, it is the name of the extension.
+    /// present. For Kubernetes, it is the API group if another server may serve that group. For extensions, it is the name of the
+    /// extension.
     pub host: String,
 }
 
@@ -148,8 +149,8 @@ pub struct Parking {
 }
 
 impl Parking {
-    /// Creates a tracker in which every server is available. `seed` determines the jitter of probes. `max_retry_after` caps the delay that a
-    /// server may request.
+    /// Creates a tracker in which every server is available. `seed` determines the jitter of probes. `max_retry_after` caps the delay that
+    /// a server may request.
     #[must_use]
     pub const fn new(seed: u64, max_retry_after: Duration) -> Self {
         Self {

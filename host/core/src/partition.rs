@@ -1,7 +1,7 @@
 //! Partitions of the config store and the secret store.
 //!
-//! The Configurators of a namespace share a partition, and so do all ClusterConfigurators. Keys and names of a request are those within the
-//! partition. A request of a ClusterConfigurator can name the namespace of another partition, if a rule grants that.
+//! The Configurators of a namespace share a partition, and so do all ClusterConfigurators. The keys and names in a request are relative to
+//! the partition. A request of a ClusterConfigurator can name the namespace of another partition, if a rule grants that.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -66,8 +66,8 @@ pub struct AwaitedStep {
     pub sent: AuthorizedOperation,
     /// The result of the operation.
     pub result: RequestResult,
-    /// A hash of the object's status at the time of the write, if known. For an object without `status.observedGeneration`, this status does
-    /// not count as evidence of readiness.
+    /// A hash of the object's status at the time of the write, if known. For an object without `status.observedGeneration`, this status
+    /// does not count as evidence of readiness.
     pub written_status: Option<u64>,
 }
 
@@ -401,9 +401,9 @@ impl Failure {
 
 /// Interprets the results of a plan. `results` holds one result for each step, in order.
 ///
-/// A request cannot catch the outage of a store, because the store gave no response. The run waits for the store regardless of the request's
-/// error handling. In the last phase, a caught failure still counts as a failure, because no later handler can see it. In a batch, a failure
-/// is attributed to the object in its request's `of`.
+/// A request cannot catch the outage of a store, because the store gave no response. The run waits for the store regardless of the
+/// request's error handling. In the last phase, a caught failure still counts as a failure, because no later handler can see it. In a
+/// batch, a failure is attributed to the object in its request's `of`.
 #[must_use]
 pub fn conclude(
     plan: &Plan,

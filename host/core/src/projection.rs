@@ -428,7 +428,7 @@ mod tests {
     }
 
     #[test]
-    fn no_paths_keep_all_but_managed_fields() {
+    fn an_empty_projection_keeps_all_but_managed_fields() {
         check(
             &[],
             expect![[

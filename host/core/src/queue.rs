@@ -243,8 +243,8 @@ impl<R> Queue<R> {
         Self { shards, ..self }
     }
 
-    /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if only
-    /// an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
+    /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if
+    /// only an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
     /// progress](Self::has_stalled_poll).
     #[must_use]
     pub fn is_settled(&self) -> bool {

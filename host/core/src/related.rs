@@ -24,7 +24,7 @@ pub struct RelatedKind {
 pub enum Relation {
     /// The objects in its owner references.
     Owned,
-    /// As [`Owned`](Self::Owned) if it has a controller, otherwise as [`Any`](Self::Any).
+    /// Acts like [`Owned`](Self::Owned) if the related object has a controller, and otherwise like [`Any`](Self::Any).
     Adoptable,
     /// The object with the same name. With the watched kind itself, every write starts a run, including the handler's own.
     SameName,

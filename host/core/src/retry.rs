@@ -49,8 +49,8 @@ pub struct RetryVerdict {
     pub attempts: Attempts,
 }
 
-/// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not retry
-/// together.
+/// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not
+/// retry together.
 ///
 /// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
 /// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.

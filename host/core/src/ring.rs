@@ -1,8 +1,8 @@
 //! Shares objects among several hosts. A fixed number of shards, each guarded by a lease, is spread over the live hosts.
 //!
 //! The uid of an object permanently determines its shard. The set of live hosts determines which host should hold a shard ([`assign`] uses
-//! consistent hashing with bounded loads). The shard's lease records which host does hold it. [`Ring`] implements one host's part: it takes
-//! the leases and the time, and returns the writes to perform.
+//! consistent hashing with bounded loads). The shard's lease records which host actually holds it. [`Ring`] implements one host's part: it
+//! takes the leases and the time, and returns the writes to perform.
 //!
 //! Hosts never compare their clocks. A host knows when it sent its own renewal. Another host's lease has expired once this host has seen no
 //! change to it for its duration, as in Kubernetes leader election. The time must be monotonic, in milliseconds since a fixed point in this
@@ -30,7 +30,7 @@ pub enum RingAction {
     /// Write this host's name into a lease, unless the lease has changed.
     ///
     /// A renewal compares the version. The claim of a shard that this host does not hold must compare the whole lease,
-    /// because a restored server uses its versions again.
+    /// because a restored server reuses versions.
     Claim {
         /// The lease to claim.
         lease: LeaseId,
@@ -439,10 +439,10 @@ impl Ring {
             Some(KnownLease { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
             Some(KnownLease {
                 lease,
-                observed_at: since,
+                observed_at,
                 ..
             }) => {
-                let expires_at = since
+                let expires_at = observed_at
                     .after(lease.duration)
                     .after(self.options.request_timeout);
                 if lease.holder.is_some() && now < expires_at {

@@ -183,7 +183,7 @@ impl Run {
             ceiling,
             members,
             chain,
-            attempts: tries,
+            attempts,
             module,
         } = start;
         let secrets = configurator.secrets.clone();
@@ -192,7 +192,7 @@ impl Run {
             ceiling,
             members,
             chain,
-            attempts: tries,
+            attempts,
             id,
             position: 0,
             entered_at: now,

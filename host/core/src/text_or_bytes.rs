@@ -25,12 +25,12 @@ impl<'b> Either<'b> {
     }
 }
 
-/// For `#[serde(with)]`.
+/// Serializes bytes for `#[serde(with)]`.
 pub(crate) fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
     Either::of(bytes).serialize(serializer)
 }
 
-/// For `#[serde(with)]`.
+/// Deserializes bytes for `#[serde(with)]`.
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
     Ok(Either::deserialize(deserializer)?.bytes())
 }

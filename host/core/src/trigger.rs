@@ -44,7 +44,8 @@ impl Trigger {
         }
     }
 
-    /// Returns whether this trigger equals the known trigger with this `digest` and `occasion`, which means that nothing has happened since.
+    /// Returns whether this trigger equals the known trigger with this `digest` and `occasion`, which means that nothing has happened
+    /// since.
     #[must_use]
     pub fn is_same(&self, digest: &str, occasion: Option<Timestamp>) -> bool {
         self.digest == digest && (self.occasion.is_none() || self.occasion == occasion)
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deletion_is_the_same_whatever_the_object_contained() {
+    fn the_trigger_of_a_deletion_ignores_the_content() {
         let deleted = |number| {
             let change = |start: &mut RunStart| {
                 start.chain = Chain::Deletion;

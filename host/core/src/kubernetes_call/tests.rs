@@ -50,7 +50,7 @@ fn request_with(
     request
 }
 
-/// Returns the same request as `with`, with this body.
+/// Returns the same request as `request_with`, with this body.
 fn body(verb: KubernetesVerb, text: &str) -> KubernetesRequest {
     request_with(verb, |request| request.body = Some(document(text)))
 }

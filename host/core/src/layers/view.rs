@@ -98,9 +98,9 @@ impl<'a> View<'a> {
         let Self {
             stored,
             changed,
-            deleted_prefixes: dropped,
+            deleted_prefixes,
         } = self;
-        let prefix_deletions = dropped.into_iter().map(Write::DeletePrefix);
+        let prefix_deletions = deleted_prefixes.into_iter().map(Write::DeletePrefix);
         let puts = changed.into_iter().filter_map(|(key, value)| match value {
             Some(value) => Some(Write::Put(key, value)),
             None if stored.contains_key(&key) => Some(Write::Delete(key)),

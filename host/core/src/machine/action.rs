@@ -41,7 +41,8 @@ pub struct Entry {
     pub role: Role,
     /// The path of the entry's node.
     pub path: String,
-    /// The number of times that any phase had started from its first step when this phase started. It distinguishes visits to the same leaf.
+    /// The value of the visit counter when this phase started. The counter grows whenever a phase starts from its first step, so it
+    /// distinguishes visits to the same leaf.
     pub visit: u64,
     /// The handler or the pipeline.
     pub handler: HandlerRef,

@@ -93,8 +93,8 @@ impl<'m> Engine<'m> {
         match event {
             Event::Observed {
                 is_changed,
-                is_canceled: is_cancelled,
-            } => self.on_observed(is_changed, is_cancelled),
+                is_canceled,
+            } => self.on_observed(is_changed, is_canceled),
             Event::Deleted => {
                 self.state.checking = None;
                 self.with_tree(|engine, _, root| engine.cancel_node(root, None));

@@ -1,8 +1,8 @@
 //! Machines: an object moves from phase to phase, and in each one a tree of handlers does the work.
 //!
 //! [`apply`](apply::apply) is the entry point. It takes a [`State`](state::State), an [`Event`](event::Event) and the time, and returns the
-//! next state and [`Action`](action::Action)s. The state is the only thing that persists, so a host can continue from a stored state after a
-//! crash or on another computer. This module is independent of Kubernetes.
+//! next state and [`Action`](action::Action)s. The state is the only thing that persists, so a host can continue from a stored state after
+//! a crash or on another computer. This module is independent of Kubernetes.
 //!
 //! - A *phase* is active, stable or terminal. An active phase has a tree. When the tree completes or fails permanently, another phase
 //!   follows.

@@ -127,8 +127,8 @@ impl Machine {
         machine
     }
 
-    /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. These trees must be stored
-    /// before an object enters a phase.
+    /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. These trees must be
+    /// stored before an object enters a phase.
     pub fn flow_trees(&self) -> impl Iterator<Item = (&str, String, Document)> {
         self.phases.iter().filter_map(|phase| {
             let tree = self.tree(&phase.name)?;

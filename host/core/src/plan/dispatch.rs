@@ -137,7 +137,7 @@ mod tests {
         for (name, state) in names.iter().zip(dispatch.states()) {
             match state {
                 StepState::BlockedBy(culprit) => {
-                    text.push_str(&format!("{name} is behind {}\n", names[*culprit]));
+                    text.push_str(&format!("{name} is blocked by {}\n", names[*culprit]));
                 }
                 StepState::Ready => {}
                 state => text.push_str(&format!("{name}: {state:?}\n")),
@@ -185,7 +185,7 @@ mod tests {
                 a d f
                 b e
                 b: Failed
-                c is behind b
+                c is blocked by b
             "#]],
         );
     }
@@ -200,7 +200,7 @@ mod tests {
                 a b
                 a: Failed
                 b: Failed
-                c is behind a
+                c is blocked by a
             "#]],
         );
     }

@@ -132,7 +132,8 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Records that an object outside this queue's responsibility now has this name. The previous object with the name counts as deleted.
+    /// Records that this name now belongs to an object that this queue does not handle. The previous object with the name counts as
+    /// deleted.
     pub fn displaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
         let known = self.objects.get(key).and_then(|state| state.live.as_ref());
         match known.map(|live| live.uid.clone()) {

@@ -88,13 +88,13 @@ impl<R> Queue<R> {
             Finish::Restart {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             } => {
                 for member in members {
                     if may_settle {
                         self.settle(&member.key, false);
                     }
-                    self.retry(chain, &member, tries, &failure, after, now);
+                    self.retry(chain, &member, attempts, &failure, after, now);
                 }
             }
             Finish::Failed { failure, failures } => {
@@ -155,10 +155,10 @@ impl<R> Queue<R> {
             Pause::Park {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             } => {
                 for member in &paused.members {
-                    self.record_refusal(member, tries, &failure, now);
+                    self.record_refusal(member, attempts, &failure, now);
                 }
                 paused.server = failure.server.map(|server| *server);
                 Some(after)
@@ -292,16 +292,16 @@ impl<R> Queue<R> {
             let RetryVerdict {
                 decision,
                 failure,
-                attempts: tries,
+                attempts,
             } = retry::decide(failure, before, &self.configurator.retry, jitter);
             match decision {
                 Decision::Resend { after }
                 | Decision::Restart { after }
                 | Decision::Park { after } => {
-                    self.retry(chain, &member, tries, &failure, after, now);
+                    self.retry(chain, &member, attempts, &failure, after, now);
                 }
                 Decision::Fail => {
-                    self.fail_permanently(chain, &member, failure, tries.failures, now)
+                    self.fail_permanently(chain, &member, failure, attempts.failures, now)
                 }
             }
         }

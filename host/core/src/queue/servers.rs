@@ -9,8 +9,8 @@ use crate::parking::{Server, Unavailable};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
-    /// Replaces the set of unavailable servers. A run that waits for one of them is held until that server recovers. If a sink's main server
-    /// is down and has already failed a run of this queue, all new runs are held too.
+    /// Replaces the set of unavailable servers. A run that waits for one of them is held until that server recovers. If a sink's main
+    /// server is down and has already failed a run of this queue, all new runs are held too.
     pub fn set_unavailable(
         &mut self,
         servers: BTreeMap<Server, Unavailable>,

@@ -130,7 +130,7 @@ impl Harness {
                     ticket,
                     members,
                     chain,
-                    attempts: tries,
+                    attempts,
                     is_suspect: _,
                 } => {
                     let names: Vec<String> = members
@@ -141,7 +141,7 @@ impl Harness {
                     format!(
                         "start {chain:?} {} after {} failures",
                         names.join(" "),
-                        tries.failures
+                        attempts.failures
                     )
                 }
                 Action::Resume {
@@ -162,7 +162,7 @@ impl Harness {
                     failure,
                     ..
                 } => {
-                    format!("give up {uid} after {failures}: {}", failure.fault.kind)
+                    format!("permanently fail {uid} after {failures}: {}", failure.fault.kind)
                 }
                 Action::Recover { key } => format!("recover {key}"),
                 Action::Loop { key, is_looping } => format!("loop {key}: {is_looping}"),

@@ -20,8 +20,8 @@ pub(super) struct WaitQueues {
     was_suspect: bool,
 }
 
-/// One queue of waiting work. Resuming runs come first, because other runs may wait for what they hold. Deletions come next, because they are
-/// few and deleted objects should not linger.
+/// One queue of waiting work. Resuming runs come first, because other runs may wait for what they hold. Deletions come next, because they
+/// are few and deleted objects should not linger.
 #[derive(Debug, Default)]
 struct WaitQueue {
     ready: VecDeque<Ticket>,

@@ -105,8 +105,8 @@ struct Host {
     paused_until: u64,
     /// The shards that the host has started and not yet stopped.
     started: BTreeSet<u16>,
-    /// The shards in which another host may still act, each with the time until which it may, and a flag that is true if this host was asked
-    /// to stop the shard in the meantime.
+    /// The shards in which another host may still act. Each has the deadline for that host, and a flag. The flag is true if this host was
+    /// asked to stop the shard in the meantime.
     unsettled: BTreeMap<u16, (u64, bool)>,
 }
 

@@ -118,7 +118,8 @@ impl Run {
     /// Checks that the rules allow watching set members with the same kind and namespace as this object.
     ///
     /// # Errors
-    /// Fails with [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission). The message names the rule set that is missing the permission.
+    /// Fails with [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission). The message names the rule set that is missing the
+    /// permission.
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
         check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_wait(key)

@@ -39,19 +39,19 @@ impl Run {
         let RetryVerdict {
             decision,
             failure,
-            attempts: tries,
+            attempts,
         } = self.decide(failure);
         match decision {
             Decision::Resend { after } | Decision::Restart { after } | Decision::Park { after } => {
                 Finish::Restart {
                     after,
                     failure,
-                    attempts: tries,
+                    attempts,
                 }
             }
             Decision::Fail => Finish::Failed {
                 failure,
-                failures: tries.failures,
+                failures: attempts.failures,
             },
         }
     }
@@ -63,13 +63,13 @@ impl Run {
             Pause::Resend {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             }
             | Pause::Park {
                 after,
                 failure,
-                attempts: tries,
-            } => (after, failure, tries),
+                attempts,
+            } => (after, failure, attempts),
             Pause::Members { .. } | Pause::Unready { .. } => {
                 let message = "the run cannot wait for objects to become ready, because the host has no memory for its results; raise the setting response_memory";
                 let fault = Fault::new(FaultKind::ResourceGeneric, message);
@@ -145,27 +145,27 @@ impl Run {
         let RetryVerdict {
             decision,
             failure,
-            attempts: tries,
+            attempts,
         } = self.decide(failure);
         match decision {
             Decision::Resend { after } => Step::Pause(Pause::Resend {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             }),
             Decision::Restart { after } => Step::Finish(Finish::Restart {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             }),
             Decision::Park { after } => Step::Pause(Pause::Park {
                 after,
                 failure,
-                attempts: tries,
+                attempts,
             }),
             Decision::Fail => Step::Finish(Finish::Failed {
                 failure,
-                failures: tries.failures,
+                failures: attempts.failures,
             }),
         }
     }

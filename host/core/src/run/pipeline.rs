@@ -29,8 +29,8 @@ pub(super) struct PipelineRun {
 }
 
 impl Run {
-    /// Returns the step that is being called, or whose reads are being executed. `None`: the phase has a single handler, or the pipeline has
-    /// produced its plan.
+    /// Returns the step that is being called, or whose reads are being executed. `None`: the phase has a single handler, or the pipeline
+    /// has produced its plan.
     #[must_use]
     pub fn pipeline_step(&self) -> Option<&PipelineStep> {
         self.steps().get(self.pipeline.as_ref()?.step)

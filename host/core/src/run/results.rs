@@ -35,11 +35,10 @@ impl Run {
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.park_whole_batch(&mut concluded);
         let leaving: BTreeSet<&ObjectRef> = concluded.charged.keys().collect();
-        let (leavers, members) = std::mem::take(&mut self.members)
+        let (departed, members): (Vec<Member>, _) = std::mem::take(&mut self.members)
             .into_iter()
             .partition(|member| leaving.contains(&member.key));
         self.members = members;
-        let departed: Vec<Member> = leavers;
         self.departed
             .extend(departed.into_iter().filter_map(|member| {
                 let failure = concluded.charged.get(&member.key)?.clone();

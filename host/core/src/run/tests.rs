@@ -157,7 +157,7 @@ impl<'a> Harness<'a> {
                 let names: Vec<&str> = names.collect();
                 self.set(&format!("set of {}", names.join(", ")))
             }
-            Step::DeleteMembers => self.set("dismantle"),
+            Step::DeleteMembers => self.set("delete members"),
             Step::Pause(pause) => self.pause(&pause),
             Step::Finish(finish) => {
                 self.log(&finish_text(&finish));
@@ -303,7 +303,7 @@ impl<'a> Harness<'a> {
 
     fn pause(&mut self, pause: &Pause) -> Step {
         let text = match pause {
-            Pause::Unready { after, reason } => format!("rest for {}, {reason}", millis(*after)),
+            Pause::Unready { after, reason } => format!("poll after {}, {reason}", millis(*after)),
             Pause::Members { after } => match after {
                 Some(after) => {
                     self.now = self.now.after(*after);
@@ -387,16 +387,16 @@ fn failure_text(failure: &Failure) -> String {
 fn finish_text(finish: &Finish) -> String {
     match finish {
         Finish::Succeeded => "succeeded".into(),
-        Finish::Idle { after } => format!("rest for {after:?}"),
+        Finish::Idle { after } => format!("idle for {after:?}"),
         Finish::Restart {
             after,
             failure,
-            attempts: tries,
+            attempts,
         } => {
             format!(
                 "restart after {}, {} failed, {}",
                 millis(*after),
-                tries.failures,
+                attempts.failures,
                 failure_text(failure)
             )
         }

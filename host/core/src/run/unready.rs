@@ -34,14 +34,14 @@ pub(super) struct Waiting {
 }
 
 impl Run {
-    /// Records that the rest of the plan waits for objects. After a pause, the run continues the plan without calling the handler again. The
-    /// handler's statuses and Events are published in the meantime.
+    /// Records that the rest of the plan waits for objects. After a pause, the run continues the plan without calling the handler again.
+    /// The handler's statuses and Events are published in the meantime.
     pub fn on_unready(&mut self, unready: UnreadyPlan) -> Step {
         let UnreadyPlan {
             plan,
             reason,
             has_progressed,
-            reads_immediately: reads_at_once,
+            reads_immediately,
         } = unready;
         self.learn_secrets(results_of(&plan));
         self.settle_effects();
@@ -51,7 +51,7 @@ impl Run {
         if has_progressed {
             waiting.stalled_reads = 0;
         }
-        if reads_at_once {
+        if reads_immediately {
             return Step::Execute(plan);
         }
         let after = doubled(

@@ -14,10 +14,10 @@ fn each_part_of_a_path_is_one_segment() {
             ("a dot as the name", get(|it| it.name = ".".into())),
             ("dots as the name", get(|it| it.name = "..".into())),
             ("an escape in the name", get(|it| it.name = "a%2fb".into())),
-            ("a line in the name", get(|it| it.name = "a\nb".into())),
+            ("a newline in the name", get(|it| it.name = "a\nb".into())),
             ("a query", get(|it| it.namespace = "a?b".into())),
             ("dots as a namespace", get(|it| it.namespace = "..".into())),
-            ("an upper case", get(|it| it.namespace = "A".into())),
+            ("an uppercase letter", get(|it| it.namespace = "A".into())),
             ("a fragment", get(|it| it.plural = "a#b".into())),
             ("an escape", get(|it| it.version = "v1%2f".into())),
             ("a slash", get(|it| it.group = "apps/v1".into())),
@@ -48,10 +48,10 @@ fn each_part_of_a_path_is_one_segment() {
             a dot as the name: refused: `name` cannot be part of a path: "."
             dots as the name: refused: `name` cannot be part of a path: ".."
             an escape in the name: refused: `name` cannot be part of a path: "a%2fb"
-            a line in the name: refused: `name` cannot be part of a path: "a\nb"
+            a newline in the name: refused: `name` cannot be part of a path: "a\nb"
             a query: refused: `namespace` cannot be part of a path: "a?b"
             dots as a namespace: refused: `namespace` cannot be part of a path: ".."
-            an upper case: refused: `namespace` cannot be part of a path: "A"
+            an uppercase letter: refused: `namespace` cannot be part of a path: "A"
             a fragment: refused: `plural` cannot be part of a path: "a#b"
             an escape: refused: `version` cannot be part of a path: "v1%2f"
             a slash: refused: `group` cannot be part of a path: "apps/v1"

@@ -178,7 +178,8 @@ impl<'m> Engine<'m> {
     /// Switches to the phase `to`. Returns whether there is work to do.
     pub(super) fn go_to(&mut self, to: &str) -> bool {
         let from = std::mem::replace(&mut self.state.phase, to.to_owned());
-        // If the first phase has a tree, entering it depends on no earlier state, so it is stored only when its first step ends.
+        // Entering the first phase depends on no earlier state. If that phase has a tree, the state is stored only when its first step
+        // ends.
         self.is_dirty |= !from.is_empty() || self.tree(to).is_none();
         self.state.is_halted = false;
         self.state.interrupt = None;

@@ -144,22 +144,22 @@ fn a_state_from_another_declaration_stays_valid() {
                     comparison.apply_event(event);
                 }
                 let Comparison {
-                    harness: mut play, ..
+                    mut harness, ..
                 } = comparison;
-                play.machine = Bytes(&after).machine();
-                play.crash();
+                harness.machine = Bytes(&after).machine();
+                harness.crash();
                 for [kind, target, variant] in later {
-                    let path = play.running.keys().nth(usize::from(target) % 4).cloned();
+                    let path = harness.running.keys().nth(usize::from(target) % 4).cloned();
                     match (kind % 4, path) {
-                        (0 | 1, Some(path)) if variant % 3 == 0 => play.fail(&path),
-                        (0 | 1, Some(path)) => play.done(&path),
-                        (2, _) => play.advance(u64::from(variant)),
-                        _ => play.change(),
+                        (0 | 1, Some(path)) if variant % 3 == 0 => harness.fail(&path),
+                        (0 | 1, Some(path)) => harness.done(&path),
+                        (2, _) => harness.advance(u64::from(variant)),
+                        _ => harness.change(),
                     }
                 }
-                let (memento, _) = Memento::of(&play.machine, &play.state).unwrap();
+                let (memento, _) = Memento::of(&harness.machine, &harness.state).unwrap();
                 let restored = memento.into_state();
-                prop_assert_eq!(restored.unwrap(), play.state);
+                prop_assert_eq!(restored.unwrap(), harness.state);
                 Ok(())
             },
         )

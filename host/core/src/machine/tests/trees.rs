@@ -99,7 +99,7 @@ fn a_change_of_the_object_ends_a_backoff() {
 }
 
 #[test]
-fn again_and_waits_count_entries_and_failures_count_attempts() {
+fn again_and_wait_increment_the_entry_and_a_failure_increments_the_attempt() {
     let mut harness = Harness::started(single_phase(leaf("")));
     harness.end("Work", again(10));
     harness.advance(10);

@@ -38,11 +38,11 @@ fn an_object_is_applied_to_once_in_an_output() {
                 with_requests([apply_x("a", status), apply_x("b", status)]),
             ),
             (
-                "it and its status",
+                "the object and its status",
                 with_requests([apply_x("a", |_| {}), apply_x("b", status)]),
             ),
             (
-                "it and one of another group",
+                "the same name in two groups",
                 with_requests([apply_x("a", |_| {}), apply_x("b", in_apps)]),
             ),
             (
@@ -55,8 +55,8 @@ fn an_object_is_applied_to_once_in_an_output() {
             twice, in a group: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps.apps ns/x
             twice, cluster-scoped: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps x
             its status twice: ResourceGeneric: the output is invalid: the requests "a" and "b" both apply to configmaps/status ns/x
-            it and its status: ok
-            it and one of another group: ok
+            the object and its status: ok
+            the same name in two groups: ok
             an apply and a patch: ok
         "#]],
     );

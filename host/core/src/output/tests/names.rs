@@ -14,33 +14,33 @@ fn a_result_key_is_used_once() {
                 with_requests([in_group("a", "g"), in_group("b", "g"), get("c")]),
             ),
             (
-                "two of one name",
+                "a duplicate name",
                 with_requests([get("a"), get("b"), get("a")]),
             ),
             (
-                "two of one name in two groups",
+                "a duplicate name in two groups",
                 with_requests([in_group("a", "g"), in_group("a", "h")]),
             ),
             (
-                "a request named as a later group",
+                "a request named like a later group",
                 with_requests([get("g"), in_group("a", "g")]),
             ),
             (
-                "a request named as an earlier group",
+                "a request named like an earlier group",
                 with_requests([in_group("a", "g"), get("g")]),
             ),
             (
-                "a request named as its own group",
+                "a request named like its own group",
                 with_requests([in_group("g", "g")]),
             ),
         ],
         expect![[r#"
             one group of many: ok
-            two of one name: ResourceGeneric: the output is invalid: two requests are named "a"
-            two of one name in two groups: ResourceGeneric: the output is invalid: two requests are named "a"
-            a request named as a later group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
-            a request named as an earlier group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
-            a request named as its own group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "g" is in
+            a duplicate name: ResourceGeneric: the output is invalid: two requests are named "a"
+            a duplicate name in two groups: ResourceGeneric: the output is invalid: two requests are named "a"
+            a request named like a later group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
+            a request named like an earlier group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "a" is in
+            a request named like its own group: ResourceGeneric: the output is invalid: the request "g" has the name of the group that the request "g" is in
         "#]],
     );
 }

@@ -43,7 +43,7 @@ fn requests_of_a_graph_have_an_order() {
             ("unknown", graph(vec![after(get("a"), &["b"])])),
             ("itself", graph(vec![after(get("a"), &["a"])])),
             (
-                "circle",
+                "cycle",
                 graph(vec![
                     get("z"),
                     after(get("a"), &["c", "z"]),
@@ -60,12 +60,12 @@ fn requests_of_a_graph_have_an_order() {
                 graph(vec![get("a"), after(declarative(apply("b")), &["a"])]),
             ),
             (
-                "a declarative one that is ready",
+                "a declarative one with ready-when",
                 graph(vec![declarative(ready(apply("a")))]),
             ),
-            ("a key that is ready", graph(vec![ready(put("a", "1"))])),
+            ("a config write with ready-when", graph(vec![ready(put("a", "1"))])),
             (
-                "an object that is deleted is ready",
+                "a delete with ready-when",
                 graph(vec![ready(delete)]),
             ),
         ],
@@ -75,12 +75,12 @@ fn requests_of_a_graph_have_an_order() {
             two: ok
             unknown: ResourceGeneric: the output is invalid: request "a": `depends-on` names "b", but no request of this output has that name
             itself: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "a"
-            circle: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "c" → "b" → "a"
+            cycle: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "c" → "b" → "a"
             after a declarative one: ResourceGeneric: the output is invalid: request "a": it is declarative, so no request may depend on it
             a declarative one after another: ok
-            a declarative one that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            a key that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            an object that is deleted is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a declarative one with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a config write with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a delete with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
         "#]],
     );
 }

@@ -29,18 +29,18 @@ fn of_names_an_object_of_the_run() {
         |name: &str| with_requests([modified(get("r"), |request| request.of = Some(key(name)))]);
     check_table(
         [
-            ("a request of it", request_for("a")),
-            ("a request of another", request_for("b")),
-            ("a status of it", output_with(&[Some(key("a"))], &[])),
-            ("a status of another", output_with(&[Some(key("b"))], &[])),
-            ("an event of another", output_with(&[], &[Some(key("b"))])),
+            ("a request for the object", request_for("a")),
+            ("a request for another object", request_for("b")),
+            ("a status for the object", output_with(&[Some(key("a"))], &[])),
+            ("a status for another object", output_with(&[Some(key("b"))], &[])),
+            ("an event for another object", output_with(&[], &[Some(key("b"))])),
         ],
         expect![[r#"
-            a request of it: ok
-            a request of another: ResourceGeneric: request "r": the output is invalid: names ns/b in `of`, which is not in this run
-            a status of it: ok
-            a status of another: ResourceGeneric: the output is invalid: a status names ns/b in `of`, which is not in this run
-            an event of another: ResourceGeneric: the output is invalid: an event names ns/b in `of`, which is not in this run
+            a request for the object: ok
+            a request for another object: ResourceGeneric: request "r": the output is invalid: names ns/b in `of`, which is not in this run
+            a status for the object: ok
+            a status for another object: ResourceGeneric: the output is invalid: a status names ns/b in `of`, which is not in this run
+            an event for another object: ResourceGeneric: the output is invalid: an event names ns/b in `of`, which is not in this run
         "#]],
     );
 }

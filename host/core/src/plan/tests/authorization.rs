@@ -58,7 +58,7 @@ fn a_forbidden_request_stops_all_others_unless_it_is_caught() {
         let results = plan.refused(at(7));
         let text = results
             .as_deref()
-            .map_or_else(|| "goes on\n".to_owned(), faults);
+            .map_or_else(|| "continues\n".to_owned(), faults);
         expected.assert_eq(&text);
         let results = results.unwrap_or_default();
         let unsent = results.iter().filter(|result| result.error.is_some());
@@ -80,13 +80,13 @@ fn a_forbidden_request_stops_all_others_unless_it_is_caught() {
     check(
         Some(OnError::CatchError),
         expect![[r#"
-        goes on
+        continues
     "#]],
     );
     check(
         Some(OnError::DropError),
         expect![[r#"
-        goes on
+        continues
     "#]],
     );
 }

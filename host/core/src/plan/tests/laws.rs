@@ -92,7 +92,7 @@ proptest! {
     }
 
     #[test]
-    fn a_failure_is_found_when_there_is_one(
+    fn the_conclusion_reports_the_most_severe_uncaught_failure(
         settled in settled_requests(), is_last: bool, is_batch: bool,
     ) {
         let conclusion = concluded(&settled, is_last, is_batch);

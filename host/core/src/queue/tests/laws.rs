@@ -112,7 +112,7 @@ proptest! {
             *number += 100;
             harness.observe_with_uid(&name.to_string(), &uid.to_string(), *number);
         }
-        let failed_deletions = harness.text.lines().filter(|line| line.starts_with("give up")).count();
+        let failed_deletions = harness.text.lines().filter(|line| line.starts_with("permanently fail")).count();
         for _ in 0..1000 {
             while let Some(ticket) = harness.in_flight.keys().next().copied() {
                 settle(&mut harness, ticket, Finish::Succeeded, &mut done, &mut deleted);

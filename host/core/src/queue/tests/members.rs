@@ -43,7 +43,7 @@ fn a_run_that_waits_for_members_resumes_on_a_change_or_at_its_deadline() {
     assert!(!harness.queue.is_settled());
     harness.wait(60_000);
     harness.succeed("a");
-    // The set was ready, and is not any more.
+    // The set is no longer ready.
     change_members(&mut harness, "a");
     harness.check(expect![[r#"
         start Phases a:Added after 0 failures

@@ -69,7 +69,7 @@ fn a_failed_object_runs_again_at_its_next_change() {
         .observe("a", 1)
         .check(expect![[r#"
             start Phases a:Added after 0 failures
-            give up a-uid after 1: ResourcePermission
+            permanently fail a-uid after 1: ResourcePermission
         "#]])
         .observe("a", 2)
         .succeed("a")
@@ -80,7 +80,7 @@ fn a_failed_object_runs_again_at_its_next_change() {
 }
 
 #[test]
-fn events_that_are_not_named_start_no_run() {
+fn unwatched_events_start_no_run() {
     let mut added_only = configurator();
     added_only.watch.events = vec![WatchEvent::Added];
     Harness::listed(added_only)
@@ -101,7 +101,7 @@ fn events_that_are_not_named_start_no_run() {
 }
 
 #[test]
-fn an_object_is_not_entered_from_a_copy_older_than_the_last_own_write() {
+fn no_run_starts_until_the_watch_shows_the_last_write_of_the_host() {
     let mut harness = Harness::listed(configurator());
     harness.observe("a", 1).observe("a", 2).check(expect![[r#"
         start Phases a:Added after 0 failures
@@ -148,7 +148,7 @@ fn the_timeout_of_an_earlier_write_does_not_end_the_wait_for_a_later_one() {
 }
 
 #[test]
-fn the_wait_for_an_own_write_times_out() {
+fn the_wait_for_the_watch_to_show_a_write_times_out() {
     let mut harness = Harness::listed(configurator());
     harness.observe("a", 1).observe("a", 2);
     let ticket = harness.ticket_of("a");
@@ -165,7 +165,7 @@ fn the_wait_for_an_own_write_times_out() {
 }
 
 #[test]
-fn a_resync_comes_once_in_its_period() {
+fn an_object_is_resynced_once_per_period() {
     let mut resyncing = configurator();
     resyncing.watch.resync_period = Some(Duration::from_secs(100));
     let mut harness = Harness::listed(resyncing);
@@ -206,7 +206,7 @@ fn readiness_waits_for_the_initial_objects_and_counts_the_failed_ones() {
         failures: 1,
     };
     harness.end("b", fail).check(expect![[r#"
-        give up b-uid after 1: ResourcePermission
+        permanently fail b-uid after 1: ResourcePermission
         bootstrapped, 1 failed
     "#]]);
 }

@@ -143,15 +143,15 @@ fn with_one_slot_suspects_and_others_alternate() {
     harness.succeed("good-3").check(expect![[r#"
         start Phases good-1:Added after 0 failures
         start Phases bad:Modified after 0 failures
-        give up bad-uid after 1: ResourceGeneric
+        permanently fail bad-uid after 1: ResourceGeneric
         start Phases good-2:Added after 0 failures
         start Phases bad:Modified after 0 failures
-        give up bad-uid after 1: ResourceGeneric
+        permanently fail bad-uid after 1: ResourceGeneric
         start Phases good-3:Added after 0 failures
     "#]]);
 }
 
-/// Returns a harness with one slot, which the first of three objects has lent, and the ticket of its run.
+/// Returns a harness with one slot and three objects, and the ticket of the first run. That run has lent the slot.
 fn harness_with_a_lent_slot(first: &str) -> (Harness, Ticket) {
     let mut declared = configurator();
     declared.concurrency = 1;

@@ -82,7 +82,7 @@ fn the_deletion_chain_has_phases_of_its_own() {
 }
 
 #[test]
-fn a_chain_without_phases_and_a_run_without_objects_have_succeeded() {
+fn a_run_without_phases_or_objects_succeeds_immediately() {
     let single = start(configurator(), &[]);
     let batch = start(in_batches(configurator()), &[]);
     let mut no_phases = RunStart {
@@ -102,13 +102,13 @@ fn a_chain_without_phases_and_a_run_without_objects_have_succeeded() {
 fn a_handler_gets_one_object_or_a_batch() {
     let single = Harness::new(configurator(), &["a"], |_| Ok(empty_output()));
     let Some(Step::Call(call)) = single.step else {
-        panic!("a run begins with a call")
+        panic!("a run must start with a call")
     };
     assert!(matches!(call.input.resource_object, ResourceObject::One(_)));
 
     let batch = Harness::new(in_batches(configurator()), &["a"], |_| Ok(empty_output()));
     let Some(Step::Call(call)) = batch.step else {
-        panic!("a run begins with a call")
+        panic!("a run must start with a call")
     };
     assert!(matches!(&call.input.resource_object, ResourceObject::Batch(list) if list.len() == 1));
 }

@@ -32,7 +32,7 @@ fn statuses_and_events_count_only_after_their_phase_succeeds() {
 }
 
 #[test]
-fn statuses_wait_for_the_end_in_the_order_of_the_phases() {
+fn statuses_are_collected_in_phase_order() {
     let handler = |call: &Call| {
         let text = format!("{{\"at\": {:?}}}", call.handler);
         Ok(HandlerOutput {

@@ -97,7 +97,7 @@ fn a_declarative_request_is_handed_over_once() {
 }
 
 #[test]
-fn the_next_phase_keeps_nothing_of_the_one_before() {
+fn a_phase_does_not_reuse_results_of_the_previous_phase() {
     let handler = |_: &Call| Ok(with_requests([put("same", "1")]));
     Harness::new(configurator(), &["a"], handler).check(expect![[r#"
         root (attempt 1)
@@ -252,7 +252,7 @@ fn attempts_are_counted_over_every_phase_and_run_out() {
           write: ResourceMutation
         failed, 4 failed, write: RetryExceedLimit
     "#]]) else {
-        panic!("four attempts are used up")
+        panic!("the run must fail after four attempts")
     };
     assert_eq!((failures, failure.reaction), (4, Reaction::Fail));
     expect!["RetryExceedLimit: still failing after 4 attempts: ResourceMutation: it failed"]

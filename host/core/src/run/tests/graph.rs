@@ -61,25 +61,25 @@ fn a_run_pauses_until_an_object_is_ready_without_calling_a_handler() {
           a
           a is not ready
           c
-        rest for 1000 ms, request "a": it is not ready
+        poll after 1000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 2000 ms, request "a": it is not ready
+        poll after 2000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 4000 ms, request "a": it is not ready
+        poll after 4000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 8000 ms, request "a": it is not ready
+        poll after 8000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 16000 ms, request "a": it is not ready
+        poll after 16000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 30000 ms, request "a": it is not ready
+        poll after 30000 ms, request "a": it is not ready
           a is not ready
           keep c
-        rest for 30000 ms, request "a": it is not ready
+        poll after 30000 ms, request "a": it is not ready
           b
           keep c
         write (attempt 1) a:ok b:ok c:ok
@@ -99,15 +99,15 @@ fn each_wait_restarts_when_something_becomes_ready() {
         root (attempt 1)
           a
           a is not ready
-        rest for 1000 ms, request "a": it is not ready
+        poll after 1000 ms, request "a": it is not ready
           a is not ready
-        rest for 2000 ms, request "a": it is not ready
+        poll after 2000 ms, request "a": it is not ready
           b
           b is not ready
-        rest for 1000 ms, request "b": it is not ready
+        poll after 1000 ms, request "b": it is not ready
           keep a
           b is not ready
-        rest for 2000 ms, request "b": it is not ready
+        poll after 2000 ms, request "b": it is not ready
           keep a
           c
         write (attempt 1) a:ok b:ok c:ok
@@ -154,7 +154,7 @@ fn a_failure_ends_the_wait_and_a_retry_sends_nothing_twice() {
           a is not ready
           c
           d
-        rest for 1000 ms, request "a": it is not ready
+        poll after 1000 ms, request "a": it is not ready
           b
           keep c
           keep d
@@ -182,7 +182,7 @@ fn dependents_of_a_caught_failure_count_as_caught() {
           a: ResourceGeneric
           d
           d is not ready
-        rest for 1000 ms, request "d": it is not ready
+        poll after 1000 ms, request "d": it is not ready
           keep a
           e
         write (attempt 1) a:ResourceGeneric b:NotSent d:ok e:ok
@@ -202,7 +202,7 @@ fn statuses_and_events_are_published_while_the_run_is_paused() {
         Ok(output)
     });
     harness.sinks.unready.insert("a".to_owned(), 1);
-    while harness.text.lines().all(|line| !line.starts_with("rest")) {
+    while harness.text.lines().all(|line| !line.starts_with("poll")) {
         harness.advance();
     }
     assert_eq!(harness.statuses(), [r#"{"root": 1}"#]);

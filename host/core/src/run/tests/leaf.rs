@@ -127,7 +127,7 @@ fn a_failure_ends_the_entry_and_an_outage_pauses_it() {
             .failing(&[("value", &[kind])]);
         harness.run_to_end();
         let Some((EntryResult::Failed(failure), _)) = harness.run.take_entry_result() else {
-            panic!("{kind} is a failure");
+            panic!("{kind} must fail the entry");
         };
         let is_fatal = kind.reaction() == Reaction::Fail;
         assert_eq!(failure.is_fatal, is_fatal, "{kind}");
@@ -208,7 +208,7 @@ fn an_entry_that_cannot_pause_fails_and_may_be_retried() {
     let finish = harness.run.finish_instead_of(pause);
     assert!(matches!(finish, Finish::Failed { failures: 4, .. }));
     let Some((EntryResult::Failed(failure), _)) = harness.run.take_entry_result() else {
-        panic!("the entry has failed");
+        panic!("the entry must fail");
     };
     expect![[r#"
         LeafFailure { error: NodeError { message: "ConfigstoreUnavailable: away", code: None }, is_fatal: false, is_unknown: false, retry_after: Some(3s) }"#]]

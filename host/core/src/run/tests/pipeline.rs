@@ -116,7 +116,7 @@ fn steps_edit_one_plan_that_is_executed_at_the_end() {
 }
 
 #[test]
-fn a_later_set_keeps_the_settings_that_it_does_not_give() {
+fn a_later_set_keeps_the_settings_that_it_omits() {
     let order = vec![vec!["db".to_owned()]];
     let (mut first, mut second) = (desires("db"), desires("web"));
     let policy = Some(Termination::Path(".spec.policy".into()));
@@ -154,12 +154,12 @@ fn arguments_reach_all_later_steps_and_the_next_phase() {
 }
 
 #[test]
-fn results_of_reads_and_notes_reach_only_the_same_step() {
-    let noted = HandlerOutput {
+fn read_results_and_private_data_reach_only_the_same_step() {
+    let with_data = HandlerOutput {
         data: Some(document("7")),
         ..reads(get("x"))
     };
-    let mut harness = harness([noted, reads(get("y"))]);
+    let mut harness = harness([with_data, reads(get("y"))]);
     harness.run_to_end();
     let line = |call: &Call| {
         let (context, last) = (

@@ -130,9 +130,9 @@ fn the_members_of_a_deleted_object_are_deleted_after_the_deletion_phases() {
     harness.run_to_end();
     expect![[r#"
         cleanup (attempt 1)
-        dismantle: waiting
+        delete members: waiting
         wait for members
-        dismantle: ready
+        delete members: ready
         succeeded
     "#]]
     .assert_eq(&harness.text);

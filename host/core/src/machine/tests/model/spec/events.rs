@@ -274,13 +274,13 @@ impl Spec {
         }
         self.commands.push(uid.to_owned());
         let phase = self.phase.clone();
-        let is_under_way = self.is_active(machine) && !self.halted;
+        let is_in_progress = self.is_active(machine) && !self.halted;
         match verb {
-            Verb::Cancel if is_under_way => {
+            Verb::Cancel if is_in_progress => {
                 self.interrupted = true;
                 self.settle(machine, now);
             }
-            Verb::Resume(from) if !is_under_way => {
+            Verb::Resume(from) if !is_in_progress => {
                 if let Some(unfinished) = self.unfinished.clone() {
                     self.reopen(machine, &unfinished, *from, now);
                     self.unfinished = None;
