@@ -18,9 +18,8 @@ pub trait Batchable: Clone {
 }
 
 /// Batches queries. One caller sends the request for the whole batch. If no request is in flight, a query is sent immediately on its own.
-///
-/// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into the
-/// pending batch, that batch is sent without waiting. If the sending caller is dropped, another caller in the batch takes over.
+/// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into
+/// the pending batch, that batch is sent without waiting. If the sending caller is dropped, another caller in the batch takes over.
 pub struct Batcher<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
 }

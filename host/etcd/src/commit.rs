@@ -162,8 +162,8 @@ impl Commit {
     }
 }
 
-/// etcd evaluates all conditions of a request before it writes anything, and refuses a request that writes a key twice. No commit in a batch
-/// may therefore write a key that another depends on.
+/// etcd evaluates all conditions of a request before it writes anything, and refuses a request that writes a key twice. No commit in a
+/// batch may therefore write a key that another depends on.
 impl Batchable for Arc<Commit> {
     type Load = Load;
 
@@ -232,8 +232,8 @@ fn operations(prefix: &str, writes: &[Write]) -> Vec<TxnOp> {
     operations
 }
 
-/// Splits the operations into nested transactions if they exceed the limit. `outer_ops` is the number of other operations on the outer level.
-/// Also returns the size of each nested part, or 0 if nothing is nested.
+/// Splits the operations into nested transactions if they exceed the limit. `outer_ops` is the number of other operations on the outer
+/// level. Also returns the size of each nested part, or 0 if nothing is nested.
 fn split_into_parts(operations: Vec<TxnOp>, outer_ops: usize) -> (Vec<TxnOp>, usize) {
     if operations.len() <= MAX_TXN_OPS {
         return (operations, 0);
