@@ -15,8 +15,8 @@ const MAX_OVERTAKES: u32 = 32;
 ///
 /// # Guarantees
 /// - All reservations together never exceed the budget.
-/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, no more are allowed
-///   until the larger one is granted.
+/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, no more are
+///   allowed until the larger one is granted.
 /// - A dropped wait leaves the queue, and a dropped reservation returns its bytes.
 #[derive(Debug, Clone)]
 pub struct MemoryBudget {
@@ -41,7 +41,7 @@ struct State {
 struct Waiter {
     id: u64,
     bytes: u64,
-    /// How many reservations have overtaken it.
+    /// The number of reservations that have overtaken this one.
     overtaken: u32,
     grant: oneshot::Sender<Reservation>,
 }
@@ -181,18 +181,18 @@ impl State {
     }
 
     fn take_grantable(&mut self) -> Vec<Waiter> {
-        let mut take_grantable = Vec::new();
+        let mut granted = Vec::new();
         let mut index = 0;
         while let Some(waiting) = self.waiting.get(index) {
             let bytes = waiting.bytes;
             if self.may_take(index, bytes) {
                 self.take(index, bytes);
-                take_grantable.extend(self.waiting.remove(index));
+                granted.extend(self.waiting.remove(index));
             } else {
                 index += 1;
             }
         }
-        take_grantable
+        granted
     }
 }
 

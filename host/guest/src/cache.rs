@@ -217,7 +217,7 @@ impl ModuleCache {
             OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let mode = Mode::RUSR | Mode::WUSR;
         let mut file = File::from(rustix::fs::openat(&self.folder, &temporary, flags, mode)?);
-        let write_count = file
+        let written = file
             .write_all(code)
             .and_then(|()| file.write_all(MAGIC))
             .and_then(|()| file.write_all(source.bytes()))
@@ -233,10 +233,10 @@ impl ModuleCache {
                     name,
                 )?)
             });
-        if write_count.is_err() {
+        if written.is_err() {
             let _ = rustix::fs::unlinkat(&self.folder, &temporary, AtFlags::empty());
         }
-        write_count?;
+        written?;
         Ok(rustix::fs::fsync(&self.folder)?)
     }
 
@@ -404,8 +404,8 @@ fn check_code(file: &File, source: &Digest) -> Result<(), EntryError> {
     Ok(())
 }
 
-/// Returns the checksums of the parts in the first `code_size` bytes of a file, in order. This thread and one helper each take the next free
-/// part, so neither waits if the other starts late. Two threads come close to the memory bandwidth.
+/// Returns the checksums of the parts in the first `code_size` bytes of a file, in order. This thread and one helper each take the next
+/// free part, so neither waits if the other starts late. Two threads come close to the memory bandwidth.
 fn part_checksums(file: &File, code_size: u64) -> std::io::Result<Vec<u128>> {
     let count = code_size.div_ceil(PART_SIZE as u64);
     let next = AtomicU64::new(0);

@@ -1,10 +1,9 @@
 //! The order in which calls run.
-//!
-//! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a *long*
-//! turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe because a
-//! handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call for the same
-//! objects was long, the next one waits for a long turn before it starts. A call that yields to others already counts as long after a tenth
-//! of a tick.
+//! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a
+//! *long* turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe
+//! because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call
+//! for the same objects was long, the next one waits for a long turn before it starts. A call that yields to others already counts as long
+//! after a tenth of a tick.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +16,8 @@ use crate::owner::owner_of;
 
 /// The input size, in bytes, from which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
-/// The fraction of a tick from which a call that yields to others is long. A short call keeps a thread of the runtime until it ends, so many calls
-/// that use most of a tick would delay others.
+/// The divisor of a tick for yielding calls. Such a call counts as long once it exceeds that fraction of a tick. A short call keeps a
+/// thread of the runtime until it ends, so many calls that use most of a tick would delay others.
 const YIELDING_TICK_DIVISOR: u32 = 10;
 
 /// Hands out the short and long turns of calls.

@@ -32,8 +32,8 @@ const SIGXCPU: i32 = 24;
 /// The compiler of modules.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Compiler {
-    /// Compiles on threads of this process. Only [`CodeLimits`](crate::code_size::CodeLimits) bound the time and memory of a compilation, so
-    /// use this only for modules whose authors you trust.
+    /// Compiles on threads of this process. Only [`CodeLimits`](crate::code_size::CodeLimits) bound the time and memory of a compilation,
+    /// so use this only for modules whose authors you trust.
     #[default]
     InProcess,
     /// Compiles each module in its own process, with limits on memory and CPU time.
@@ -45,7 +45,7 @@ pub enum Compiler {
 pub struct CompilerProcess {
     /// The program.
     pub program: PathBuf,
-    /// Arguments that come before those of [`CompilerLimits`].
+    /// The arguments that precede the [`CompilerLimits`] on the command line.
     pub arguments: Vec<OsString>,
     /// Its limits.
     pub limits: CompilerLimits,

@@ -192,7 +192,8 @@ impl Loader {
         }
     }
 
-    /// Loads a module, or finds it loaded. Blocks until its owner has a turn to compile, and while the module is compiled.
+    /// Loads a module, or returns it if it is already loaded. Blocks until its owner has a turn to compile, and while the module is
+    /// compiled.
     pub(crate) fn load(
         &self,
         caller: &Caller,

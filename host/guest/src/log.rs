@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_line_is_cut_at_a_character() {
+    fn a_long_line_is_truncated_at_a_character_boundary() {
         let (mut log, seen) = log(LogLimits {
             line_bytes: 10,
             ..LogLimits::default()

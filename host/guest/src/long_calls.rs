@@ -42,7 +42,7 @@ struct History {
     recorded: u64,
 }
 
-/// A kind of calls that are expected to take the same time: those of one owner for the same objects.
+/// The calls of one owner for the same objects. They are expected to take the same time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct CallKind {
     owner: u128,
@@ -195,7 +195,7 @@ async fn on_thread<T: Send + 'static>(
 /// The share of a processor that this thread gets.
 struct ProcessorShare {
     wall: Instant,
-    /// CPU time of the thread at that time, in nanoseconds.
+    /// The CPU time of the thread at `wall`, in nanoseconds.
     cpu: i64,
 }
 

@@ -25,7 +25,7 @@ pub const GUEST_MEMORY: Share = Share {
 };
 
 impl Share {
-    /// Creates a share of one in `parts`, with a minimum of `min_bytes` bytes.
+    /// Creates a share of `1 / parts`, with a minimum of `min_bytes` bytes.
     #[must_use]
     pub const fn new(parts: u64, min_bytes: u64) -> Self {
         Self { parts, min_bytes }
@@ -149,7 +149,7 @@ mod tests {
                 256,
             ),
             (&[machine, v2, (group_limit, "99999999999999\n")], 8192),
-            // The group's path is that of the node, and only the container's own group is mounted.
+            // The path names the group as the node sees it, but only the container's own group is mounted.
             (&[machine, v2, (mount, "1073741824\n")], 1024),
             (&[machine, container, (mount, "1073741824\n")], 1024),
             (&[machine, v1, (v1_limit, "1073741824\n")], 1024),

@@ -16,7 +16,8 @@ pub struct CallReport {
 /// The resources that a call used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CallCost {
-    /// The CPU time of the threads that ran the call. It covers instantiation, the guest's own work, and the conversion of input and output.
+    /// The CPU time of the threads that ran the call. It covers instantiation, the guest's own work, and the conversion of input and
+    /// output.
     pub cpu_time: Duration,
     /// The wall time of the same work, excluding the wait for a turn.
     pub wall_time: Duration,

@@ -137,7 +137,7 @@ impl GuestRuntime {
     /// Works like [`load`](Self::load), on behalf of this owner. When several modules wait to be compiled, their owners take turns.
     ///
     /// # Errors
-    /// The same as for `load`.
+    /// Fails like `load`.
     pub async fn load_for(
         &self,
         owner: impl Into<Owner>,
@@ -169,7 +169,7 @@ impl GuestRuntime {
     /// Works like [`load`](Self::load), but blocks this thread. Do not call it on a thread of an async runtime.
     ///
     /// # Errors
-    /// The same as for `load`.
+    /// Fails like `load`.
     pub fn load_blocking(
         &self,
         bytes: impl Into<ModuleBytes>,
@@ -223,10 +223,10 @@ impl GuestRuntime {
     /// CPU time.
     ///
     /// # Guarantees
-    /// The same module and input give the same output, unless the call hits one of `limits`. A guest cannot harm the host or other calls. If
-    /// the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for its
-    /// turn. Owners alternate, and the calls of one owner run in order, except for those that yield. If no memory is free, the call waits
-    /// for memory without holding a turn, in the order of [`MemoryBudget`].
+    /// The same module and input give the same output, unless the call hits one of `limits`. A guest cannot harm the host or other calls.
+    /// If the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for
+    /// its turn. Owners alternate, and the calls of one owner run in order, except for those that yield. If no memory is free, the call
+    /// waits for memory without holding a turn, in the order of [`MemoryBudget`].
     ///
     /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. A call beyond that limit is aborted
     /// after a tick, releases its memory and its turn, waits for a long turn, and runs again. Owners take turns. A call waits for a long
@@ -349,8 +349,8 @@ impl Inner {
     }
 }
 
-/// Runs an attempt to its end: on this thread while it has a short turn, then with a long turn. Returns `None` if no long turn is free: the
-/// attempt is aborted.
+/// Runs an attempt to its end: on this thread while it has a short turn, then with a long turn. Returns `None` if no long turn is free. The
+/// attempt is then aborted.
 async fn run<T: Send + 'static>(
     attempt: Fiber<'static, T>,
     queued: &mut QueuedCall<'_>,

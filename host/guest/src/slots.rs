@@ -20,7 +20,7 @@ impl Slots {
         }
     }
 
-    /// Takes a slot; blocks until one is free.
+    /// Takes a slot. Blocks until one is free.
     pub(crate) fn take(&self) -> Slot<'_> {
         let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
         let mut free = self

@@ -52,7 +52,7 @@ impl Ticker {
     /// Registers a running call.
     pub(crate) fn running(&self) -> Running<'_> {
         self.shared.running.fetch_add(1, Ordering::SeqCst);
-        // Either this sees that the thread sleeps, or the thread sees this call before it does.
+        // Either this call sees that the thread is asleep, or the thread sees this call before it goes to sleep.
         if self.shared.asleep.swap(false, Ordering::SeqCst) {
             self.thread.unpark();
         }

@@ -301,7 +301,7 @@ fn the_least_recently_used_file_is_evicted_first() {
     for entry in entries(folder.path()) {
         fs::File::open(&entry).unwrap().set_modified(past).unwrap();
     }
-    // Used again: `a` becomes the newer one.
+    // Loading `a` again makes it the most recently used file.
     load(folder.path(), &module("a"));
     let runtime = try_runtime(folder.path(), size * 5 / 2).unwrap();
     runtime.load_blocking(module("c"), "c.wasm").unwrap();

@@ -302,7 +302,7 @@ async fn a_loop_does_not_keep_others_waiting() {
 }
 
 #[tokio::test]
-async fn more_loops_than_turns_keep_no_short_call_waiting() {
+async fn short_calls_run_even_if_endless_loops_outnumber_the_turns() {
     const LOOPS: usize = 4;
     let runtime = GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
@@ -346,7 +346,7 @@ async fn more_loops_than_turns_keep_no_short_call_waiting() {
 }
 
 #[tokio::test]
-async fn a_call_that_the_system_interrupts_for_some_ticks_is_a_short_one() {
+async fn a_call_that_is_preempted_for_several_ticks_stays_short() {
     let runtime = runtime();
     // The guest logs, passes points at which ticks are checked, and logs again.
     let spin = "(local.set $i (i32.const 10)) (loop $more (br_if $more (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";

@@ -34,7 +34,7 @@ const CLOCKS: &str = r#"
 (import "wasi:io/poll@0.2.0" "[method]pollable.block" (func $block (param i32)))
 "#;
 
-/// Returns the last lines of the guest's log, and the outcome of the call.
+/// Returns the lines of the guest's log, and the outcome of the call.
 fn run(guest: &Guest, input: &Arc<HandlerInput>) -> (Vec<String>, Result<(), CallFault>) {
     let runtime = runtime();
     let module = runtime
@@ -87,7 +87,7 @@ fn time_begins_at_now_and_passes_only_in_sleep() {
 }
 
 #[test]
-fn poll_returns_the_earliest_at_once() {
+fn poll_returns_the_earliest_pollable_without_waiting() {
     let guest = clocks(
         r#"(i32.store (i32.const 96) (call $after (i64.const 3000)))
            (i32.store (i32.const 100) (call $after (i64.const 2000)))
@@ -221,7 +221,7 @@ fn a_guest_has_no_environment_input_or_folder() {
                (call $read (call $stdin) (i64.const 10) (i32.const 96))
                (call $hex (i64.load8_u (i32.const 96))) (call $hex (i64.load8_u (i32.const 100)))"#,
         );
-    // No variables, no arguments, no folders, no terminal; reading fails with `closed`.
+    // The guest has no variables, arguments, folders or terminal. Reading stdin fails with `closed`.
     check(
         &guest,
         expect![[r#"
@@ -236,7 +236,7 @@ fn a_guest_has_no_environment_input_or_folder() {
 }
 
 #[test]
-fn a_socket_is_denied_and_a_network_is_a_trap() {
+fn creating_a_socket_is_denied_and_getting_a_network_traps() {
     let guest = |body: &str| {
         Guest::new()
             .imports(
@@ -258,7 +258,7 @@ fn a_socket_is_denied_and_a_network_is_a_trap() {
             ))
             .body(body)
     };
-    // An error, and its code: `access-denied`.
+    // The guest gets an error with the code `access-denied`.
     check(
         &guest(
             "(call $create (i32.const 96)) (call $hex (i64.load8_u (i32.const 96))) (call $hex (i64.load8_u (i32.const 100)))",

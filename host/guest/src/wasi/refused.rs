@@ -1,7 +1,7 @@
 //! `wasi:filesystem` and `wasi:sockets`: stubs that provide no folders and no network.
-//!
-//! Language runtimes import these interfaces even if a program opens nothing (Python imports all of both), so they must link. Functions that
-//! could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can never obtain.
+//! Language runtimes import these interfaces even if a program opens nothing (Python imports all of both), so they must link. Functions
+//! that could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can never
+//! obtain.
 
 use wasmtime::component::types::{ComponentFunc, ComponentItem, Type};
 use wasmtime::component::{Component, Linker, ResourceType, Val};
