@@ -33,7 +33,7 @@ pub struct ApplyRequest<'a> {
     pub force: bool,
 }
 
-/// Why an apply was refused.
+/// The reason why an apply was refused.
 #[derive(Debug, Error)]
 pub enum ApplyError {
     /// Other managers own fields with other values: 409 Conflict.
@@ -51,14 +51,14 @@ pub struct Conflicts(pub Vec<Conflict>);
 /// One field that another manager owns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
-    /// The field, as `.spec.replicas`: the `field` of a cause in a `Status`.
+    /// The field, such as `.spec.replicas`. It is the `field` of a cause in a `Status`.
     pub field: String,
-    /// The other manager, as `"kubectl" using apps/v1`.
+    /// The other manager, such as `"kubectl" using apps/v1`.
     pub manager: String,
 }
 
 impl Conflict {
-    /// The `message` of a cause whose reason is `FieldManagerConflict`.
+    /// Returns the `message` of a cause whose reason is `FieldManagerConflict`.
     pub fn message(&self) -> String {
         format!("conflict with {}", self.manager)
     }
@@ -90,9 +90,8 @@ impl fmt::Display for Conflicts {
 }
 
 /// Applies a configuration, and returns the resulting object with its `metadata.managedFields`.
-///
-/// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept. If
-/// the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
+/// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept.
+/// If the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
 /// result, so that no manager owns them.
 ///
 /// # Errors

@@ -9,7 +9,7 @@ use serde_json::Value;
 /// `Display` prints it as a Kubernetes API server does: `spec.replicas: Invalid value: -1: must be greater than or equal to 0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FieldError {
-    /// The path of the field, as `spec.containers[0].name`; empty for the whole object.
+    /// The path of the field, such as `spec.containers[0].name`; empty for the whole object.
     pub path: String,
     /// The class of the error.
     pub reason: Reason,
@@ -17,7 +17,7 @@ pub struct FieldError {
     pub message: String,
 }
 
-/// The class of a [`FieldError`]; the `reason` of a cause in a `Status`.
+/// The class of a [`FieldError`]. It is the `reason` of a cause in a `Status`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Reason {
     /// A required field is absent.
@@ -210,7 +210,7 @@ pub(crate) fn join_path(prefix: &str, path: &str) -> String {
     full_path
 }
 
-/// Appends the path of a field to that of its parent.
+/// Appends the path of a field to the path of its parent.
 pub(crate) fn append(parent: &mut String, path: &str) {
     if !parent.is_empty() && !path.is_empty() && !path.starts_with('[') {
         parent.push('.');

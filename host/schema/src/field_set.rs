@@ -6,9 +6,8 @@ use serde_json::{Map, Value};
 use thiserror::Error;
 
 /// A set of fields, in the form of `FieldsV1`.
-///
-/// Each step of a path is stored as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for an item of a keyed list, `v:"x"` for an
-/// item of a set, and `i:0` for a list index. Steps are sorted, and the set has no empty branches.
+/// Each step of a path is stored as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for an item of a keyed list, `v:"x"` for
+/// an item of a set, and `i:0` for a list index. Steps are sorted, and the set has no empty branches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldSet {
     entries: Vec<(Box<str>, Entry)>,
@@ -135,14 +134,14 @@ impl FieldSet {
         self
     }
 
-    /// Appends a step; [`FieldSet::sort`] must follow. Empty entries are left out.
+    /// Appends a step, unless its entry is empty. Call [`FieldSet::sort`] afterward.
     pub(crate) fn push(&mut self, step: Box<str>, entry: Entry) {
         if !entry.is_empty() {
             self.entries.push((step, entry));
         }
     }
 
-    /// Restores the order after pushes; a step that was pushed twice is merged.
+    /// Restores the order after pushes, and merges duplicate steps.
     pub(crate) fn sort(&mut self) {
         if self.entries.is_sorted_by(|a, b| a.0 < b.0) {
             return;
@@ -532,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn set_operations() {
+    fn union_intersection_and_difference_cover_nested_fields() {
         let a = set(json!({"f:a": {".": {}, "f:x": {}}, "f:b": {}}));
         let b = set(json!({"f:a": {"f:x": {}, "f:y": {}}}));
         assert_eq!(

@@ -40,8 +40,8 @@ pub(crate) fn is_dns_label(text: &str) -> bool {
         && !text.ends_with('-')
 }
 
-/// Returns whether `text` is an RFC 1123 subdomain: dot-separated labels with at most 253 characters in total. As in Kubernetes, a label may
-/// be longer than 63 characters.
+/// Returns whether `text` is an RFC 1123 subdomain: dot-separated labels with at most 253 characters in total. As in Kubernetes, a label
+/// may be longer than 63 characters.
 pub(crate) fn is_dns_name(text: &str) -> bool {
     let is_allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=253).contains(&text.len())

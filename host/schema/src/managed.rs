@@ -19,9 +19,9 @@ const UPDATE_MANAGERS_MAX: usize = 10;
 pub struct Writer<'a> {
     /// The field manager's name.
     pub manager: &'a str,
-    /// The version of the request, as `apps/v1`.
+    /// The version of the request, such as `apps/v1`.
     pub api_version: &'a str,
-    /// The subresource, as `status`; empty for the object itself.
+    /// The subresource, such as `status`; empty for the object itself.
     pub subresource: &'a str,
     /// The time for `managedFields[].time`, which is truncated to seconds.
     pub now: Timestamp,
@@ -87,7 +87,7 @@ pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> Fi
     set
 }
 
-/// Why `metadata.managedFields` could not be read.
+/// The reason why `metadata.managedFields` could not be read.
 #[derive(Debug, Error)]
 pub(crate) enum ManagedError {
     #[error("managedFields is not a list of objects")]

@@ -20,15 +20,15 @@ const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 pub struct Resource<'a> {
     /// The API group; empty for the core group.
     pub group: &'a str,
-    /// The version, as `v1`.
+    /// The version, such as `v1`.
     pub version: &'a str,
-    /// The kind, as `Pod`.
+    /// The kind, such as `Pod`.
     pub kind: &'a str,
-    /// The plural resource name, as `pods`.
+    /// The plural resource name, such as `pods`.
     pub plural: &'a str,
     /// True if the resource is namespaced.
     pub namespaced: bool,
-    /// The subresources, as `status` and `scale`.
+    /// The subresources, such as `status` and `scale`.
     pub subresources: &'a [&'a str],
     /// The `openAPIV3Schema` of a custom resource. `None` for a built-in kind.
     pub crd_schema: Option<&'a Value>,
@@ -120,7 +120,7 @@ enum Dialect {
     V3,
 }
 
-/// Media types of patches; the last is for built-in kinds only.
+/// The media types of patches. The last is for built-in kinds only.
 const PATCH_MEDIA_TYPES: [&str; 4] = [
     "application/apply-patch+yaml",
     "application/json-patch+json",

@@ -5,10 +5,10 @@ use std::{cmp::Ordering, fmt};
 use serde_json::Value;
 use thiserror::Error;
 
-/// A number with the kind of suffix it was written with. Exact down to 10⁻⁹; smaller parts are rounded up, away from zero.
+/// A number with the kind of suffix it was written with. It is exact down to 10⁻⁹. Smaller parts are rounded up, away from zero.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quantity {
-    /// In units of 10⁻⁹.
+    /// The value, in units of 10⁻⁹.
     nanos: i128,
     format: Format,
 }

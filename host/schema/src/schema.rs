@@ -104,7 +104,7 @@ impl Kind {
     }
 }
 
-/// How two versions of a list merge in server-side apply.
+/// The merge strategy of a list in server-side apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum ListType {
     /// The list merges as a whole.
@@ -116,7 +116,7 @@ pub(crate) enum ListType {
     Map(Box<[Box<str>]>),
 }
 
-/// How a field merges in a strategic merge patch, where that is not the default.
+/// The options that override how a field merges in a strategic merge patch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PatchStrategy {
     /// The field by which the items of a list merge. An empty name merges the list as a set of scalars. `None` replaces the list.
@@ -194,7 +194,8 @@ impl Node {
         self.properties.get(index).map(|(_, node)| node)
     }
 
-    /// Returns the schema of a field: the declared property, or else the schema of the map's values. Returns `None` if the field is unknown.
+    /// Returns the schema of a field: the declared property, or else the schema of the map's values. Returns `None` if the field is
+    /// unknown.
     pub(crate) fn field(&self, name: &str) -> Option<&Node> {
         self.property(name)
             .or(self.additional.as_ref())

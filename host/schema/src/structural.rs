@@ -23,7 +23,7 @@ use crate::{
 /// The maximum nesting depth of a schema.
 const DEPTH_MAX: usize = 100;
 
-/// Reads a schema; errors are sorted by their text, as an API server reports them.
+/// Reads a schema. Errors are sorted by their text, as an API server reports them.
 pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
     let mut reader = Reader {
         errors: Vec::new(),

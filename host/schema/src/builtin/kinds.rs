@@ -25,7 +25,7 @@ pub(crate) struct BuiltinKind {
     group: &'static str,
     version: &'static str,
     kind: &'static str,
-    /// The name of its definition, as `io.k8s.api.core.v1.Pod`.
+    /// The name of its definition, such as `io.k8s.api.core.v1.Pod`.
     pub definition: &'static str,
     generate: fn(&mut SchemaGenerator),
 }
@@ -43,14 +43,15 @@ impl BuiltinKind {
         }
     }
 
-    /// Returns the kind's definition and all definitions that it refers to, with OpenAPI v3 references. The value is large, so drop it soon.
+    /// Returns the kind's definition and all definitions that it refers to, with OpenAPI v3 references. The value is large, so drop it
+    /// soon.
     pub(crate) fn definitions(&self) -> Map<String, Value> {
         let mut generator = generator();
         self.add_to(&mut generator);
         generator.take_definitions(false)
     }
 
-    /// Adds its definitions to those of other kinds.
+    /// Adds the kind's definitions to a generator that several kinds may share.
     pub(crate) fn add_to(&self, generator: &mut SchemaGenerator) {
         (self.generate)(generator);
     }

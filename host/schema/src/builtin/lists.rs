@@ -1,4 +1,4 @@
-//! How lists and maps of the built-in kinds merge.
+//! The merge rules for lists and maps of the built-in kinds.
 //!
 //! The generated types lack this part of the Kubernetes API. Definition names omit the `io.k8s.api` prefix. An unlisted list is atomic, and
 //! an unlisted map or object is granular.
@@ -7,12 +7,12 @@ use MergeRule::{
     AtomicMap, Keys, Merged, MergedRetain, MergedSet, PatchOnly, Replace, RetainKeys, Set,
 };
 
-/// How one field merges.
+/// The merge rule of one field.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MergeRule {
     /// A list whose items an apply identifies by these fields. A strategic merge patch replaces the list.
     Keys(&'static [&'static str]),
-    /// Like `Keys`, but a strategic merge patch merges by the second value.
+    /// Like `Keys`, but a strategic merge patch merges by the field in the second argument.
     Merged(&'static [&'static str], &'static str),
     /// Like `Merged` with one key. A patch also honors the `$retainKeys` of an item.
     MergedRetain(&'static str),
@@ -58,7 +58,7 @@ fn short_name(definition: &str) -> &str {
     definition.strip_prefix("io.k8s.api.").unwrap_or(definition)
 }
 
-/// Sorted by name.
+/// The definitions whose values merge as a whole, sorted by name.
 const ATOMIC: &[&str] = &[
     "admissionregistration.v1.MatchResources",
     "admissionregistration.v1.NamedRuleWithOperations",
@@ -90,7 +90,7 @@ const ATOMIC: &[&str] = &[
     "rbac.v1.Subject",
 ];
 
-/// Sorted by name.
+/// The merge rules of fields, sorted by the name of their definition.
 #[rustfmt::skip]
 const RULES: &[(&str, &[(&str, MergeRule)])] = &[
     ("admissionregistration.v1.MutatingAdmissionPolicySpec", &[("matchConditions", Merged(&["name"], "name"))]),

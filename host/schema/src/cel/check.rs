@@ -1,4 +1,4 @@
-//! Static checks of a rule: that its names exist, and an upper bound on its cost.
+//! Checks that the names in a rule exist, and computes an upper bound on its cost.
 
 use cel::{
     Program,
@@ -24,7 +24,7 @@ pub(super) struct Cost {
 }
 
 impl Cost {
-    /// An upper bound of the steps on a value of this size.
+    /// Returns an upper bound on the number of steps for a value of this size.
     pub(super) fn steps(&self, size: Size) -> u64 {
         let entries = size.entries.max(2).saturating_mul(self.growth + 1);
         let text = size.text.max(16).saturating_mul(self.growth + 1);

@@ -1,8 +1,9 @@
 //! Validation rules in CEL: `x-kubernetes-validations`.
 //!
 //! A rule cannot hang its host. Compilation limits its size and nesting. Before evaluation, its steps are bounded from above by the number
-//! of expression nodes times `size` to the power of the loop nesting depth. Here `size` is that of the largest list or map or, for functions
-//! that multiply strings, of the longest string. A rule that would exceed the budget of one object fails instead of running.
+//! of expression nodes times `size` to the power of the loop nesting depth. Here `size` is the length of the largest list or map. For
+//! functions that multiply strings, it is the length of the longest string. A rule that would exceed the budget of one object fails instead
+//! of running.
 
 use std::sync::{Arc, OnceLock};
 

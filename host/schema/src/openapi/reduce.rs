@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 /// Keywords that OpenAPI v2 lacks.
 const UNSUPPORTED: [&str; 5] = ["allOf", "anyOf", "not", "nullable", "oneOf"];
 
-/// Reduces a schema and its subschemas. Nullable values and objects that preserve unknown fields lose their types, because kubectl rejects such
-/// values otherwise.
+/// Reduces a schema and its subschemas. Nullable values and objects that preserve unknown fields lose their types, because kubectl rejects
+/// such values otherwise.
 pub(super) fn reduce(schema: &mut Value) {
     let Value::Object(fields) = schema else {
         return;
@@ -37,7 +37,7 @@ pub(super) fn reduce(schema: &mut Value) {
     }
 }
 
-/// Removes nullable fields from the required ones, and all of them if the values of a map are nullable.
+/// Removes nullable fields from `required`. Removes the whole list if the values of a map are nullable.
 fn make_optional(fields: &mut Map<String, Value>) {
     let Some(Value::Array(mut required)) = fields.remove("required") else {
         return;

@@ -1,4 +1,4 @@
-//! The three patch types that are not apply.
+//! JSON Patch, JSON Merge Patch and strategic merge patch.
 
 use thiserror::Error;
 

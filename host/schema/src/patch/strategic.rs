@@ -13,9 +13,8 @@ const ORDER: &str = "$setElementOrder/";
 const DELETE: &str = "$deleteFromPrimitiveList/";
 
 /// Applies a strategic merge patch, which only built-in kinds support. On error, `target` may be partly patched, so patch a copy.
-///
-/// Lists merge by the keys that the kind declares. `$patch: replace | delete | merge`, `$retainKeys`, `$deleteFromPrimitiveList/<field>` and
-/// `$setElementOrder/<field>` are honored.
+/// Lists merge by the keys that the kind declares. `$patch: replace | delete | merge`, `$retainKeys`, `$deleteFromPrimitiveList/<field>`
+/// and `$setElementOrder/<field>` are honored.
 ///
 /// # Errors
 /// Fails with [`PatchError::Malformed`], using the messages of an API server.

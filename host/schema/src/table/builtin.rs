@@ -530,7 +530,7 @@ pub(super) fn or_unset(o: &Value, pointer: &str) -> Value {
     )
 }
 
-/// Labels as `a=1,b=2`, or `<none>`.
+/// Formats labels as `a=1,b=2`, or `<none>`.
 pub(super) fn labels(o: &Value, pointer: &str) -> String {
     let map = o
         .pointer(pointer)
@@ -544,7 +544,7 @@ pub(super) fn labels(o: &Value, pointer: &str) -> String {
     or_none(pairs.join(","))
 }
 
-/// A label selector as `a=1,b in (2,3)`, or `<none>`.
+/// Formats a label selector as `a=1,b in (2,3)`, or `<none>`.
 pub(super) fn selector(o: &Value, pointer: &str) -> String {
     let mut parts = Vec::new();
     let pairs = labels(o, &format!("{pointer}/matchLabels"));

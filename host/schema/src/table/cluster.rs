@@ -8,7 +8,7 @@ use super::builtin::{
     Cells, age, condition, count, flag, list, name, or_none, or_unset, selector, str, text,
 };
 
-/// Returns the columns of a kind, in the short form, and its cells.
+/// Returns the columns of a kind in short form, and the function that builds its cells.
 pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("certificates.k8s.io", "CertificateSigningRequest") => (

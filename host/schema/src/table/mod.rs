@@ -14,7 +14,7 @@ mod workload;
 
 use jsonpath::JsonPath;
 
-/// How objects of one kind are shown as rows.
+/// The table layout for objects of one kind.
 #[derive(Debug)]
 pub struct Table {
     columns: Vec<Column>,
@@ -32,7 +32,7 @@ struct Column {
     priority: i64,
 }
 
-/// Where the cells come from.
+/// The source of the cells.
 #[derive(Debug)]
 enum Rows {
     Builtin(builtin::Cells),
@@ -125,10 +125,10 @@ impl Table {
                 }
             }
             let description = match text("description") {
-                none if none.is_empty() => {
+                given if given.is_empty() => {
                     format!("Custom resource definition column (in JSONPath format): {path}")
                 }
-                some => some,
+                given => given,
             };
             table.columns.push(Column {
                 name: text("name"),
