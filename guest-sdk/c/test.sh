@@ -26,7 +26,7 @@ build() {
 }
 
 # Not every compiler comes with every sanitizer.
-build "-fsanitize=address,undefined -fno-sanitize-recover" "$@" 2>"$work/said" ||
-    build "-fsanitize=undefined -fno-sanitize-recover" "$@" 2>"$work/said" ||
+build "-fsanitize=address,undefined -fno-sanitize-recover" "$@" 2>"$work/errors" ||
+    build "-fsanitize=undefined -fno-sanitize-recover" "$@" 2>"$work/errors" ||
     build "" "$@"
 "$work/test"

@@ -4,9 +4,9 @@
 #include "internal.h"
 
 const cfgr_error *cfgr_error_of(cfgr_error error) {
-    cfgr_error *made = cfgr_place(sizeof *made, _Alignof(cfgr_error));
-    *made = error;
-    made->message = error.message == NULL ? "" : cfgr_copy(error.message);
-    made->code = cfgr_copy(error.code);
-    return made;
+    cfgr_error *copy = cfgr_place(sizeof *copy, _Alignof(cfgr_error));
+    *copy = error;
+    copy->message = error.message == NULL ? "" : cfgr_copy(error.message);
+    copy->code = cfgr_copy(error.code);
+    return copy;
 }

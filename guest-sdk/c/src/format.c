@@ -12,7 +12,7 @@ const char *cfgr_format(const char *format, ...) {
     int size = vsnprintf(NULL, 0, format, arguments);
     va_end(arguments);
     if (size < 0) {
-        cfgr_panic("cfgr_format was given what cannot be formatted");
+        cfgr_panic("cfgr_format cannot format its arguments");
     }
     char *text = cfgr_place((size_t)size + 1, 1);
     va_start(arguments, format);

@@ -35,27 +35,27 @@ static cfgr_results find_group(cfgr_result_entries entries, const char *key) {
 }
 
 /* Adds an available name to the error message about a missing key. */
-static void known(cfgr_buffer *sentence, const char *name, bool is_first) {
-    cfgr_buffer_text(sentence, is_first ? "" : ", ");
-    cfgr_buffer_text(sentence, name);
+static void append_name(cfgr_buffer *message, const char *name, bool is_first) {
+    cfgr_buffer_text(message, is_first ? "" : ", ");
+    cfgr_buffer_text(message, name);
 }
 
-/* Starts that error message. `who` names the producer, and `what` the kind of value. */
-static cfgr_buffer missing(const char *who, const char *what, const char *key, bool is_empty) {
-    cfgr_buffer sentence = {0};
-    cfgr_buffer_text(&sentence, cfgr_concat("no ", what, " `", key, "`: ", who, " left "));
+/* Starts the error message about a missing key. `kind` is the kind of value, such as "result". */
+static cfgr_buffer missing(const char *producer, const char *kind, const char *key, bool is_empty) {
+    cfgr_buffer message = {0};
+    cfgr_buffer_text(&message, cfgr_concat("no ", kind, " `", key, "`: ", producer, " left "));
     if (is_empty) {
-        cfgr_buffer_text(&sentence, cfgr_concat("no ", what, "s"));
+        cfgr_buffer_text(&message, cfgr_concat("no ", kind, "s"));
     }
-    return sentence;
+    return message;
 }
 
-static const cfgr_error *no_document(cfgr_documents documents, const char *who, const char *what, const char *key) {
-    cfgr_buffer sentence = missing(who, what, key, documents.count == 0);
+static const cfgr_error *no_document(cfgr_documents documents, const char *producer, const char *kind, const char *key) {
+    cfgr_buffer message = missing(producer, kind, key, documents.count == 0);
     for (size_t i = 0; i < documents.count; i++) {
-        known(&sentence, documents.items[i].name, i == 0);
+        append_name(&message, documents.items[i].name, i == 0);
     }
-    return cfgr_fatal(cfgr_buffer_end(&sentence));
+    return cfgr_fatal(cfgr_buffer_end(&message));
 }
 
 static const cfgr_error *entry(const cfgr_input *input, const char *key, const cfgr_result_entry **result) {
@@ -63,11 +63,11 @@ static const cfgr_error *entry(const cfgr_input *input, const char *key, const c
     if (*result != NULL) {
         return NULL;
     }
-    cfgr_buffer sentence = missing("the previous phase", "result", key, input->results.count == 0);
+    cfgr_buffer message = missing("the previous phase", "result", key, input->results.count == 0);
     for (size_t i = 0; i < input->results.count; i++) {
-        known(&sentence, input->results.items[i].key, i == 0);
+        append_name(&message, input->results.items[i].key, i == 0);
     }
-    return cfgr_fatal(cfgr_buffer_end(&sentence));
+    return cfgr_fatal(cfgr_buffer_end(&message));
 }
 
 const cfgr_error *cfgr_input_result(const cfgr_input *input, const char *request_name, const cfgr_result **result) {

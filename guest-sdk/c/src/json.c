@@ -19,7 +19,7 @@ cfgr_json cfgr_get(cfgr_json object, const char *key) {
 }
 
 /* Returns whether the token of a JSON pointer matches this key. */
-static bool stands_for(const char *token, size_t size, const char *key) {
+static bool token_matches(const char *token, size_t size, const char *key) {
     const char *end = token + size;
     for (; token < end; token++, key++) {
         char byte = *token;
@@ -36,19 +36,19 @@ static bool stands_for(const char *token, size_t size, const char *key) {
 static cfgr_json step(cfgr_json value, const char *token, size_t size) {
     if (value.type == CFGR_TYPE_OBJECT) {
         for (size_t i = value.count; i-- > 0;) {
-            if (stands_for(token, size, value.members[i].key)) {
+            if (token_matches(token, size, value.members[i].key)) {
                 return value.members[i].value;
             }
         }
     } else if (value.type == CFGR_TYPE_ARRAY && size > 0) {
-        size_t place = 0;
+        size_t index = 0;
         for (size_t i = 0; i < size; i++) {
-            if (token[i] < '0' || token[i] > '9' || place > value.count) {
+            if (token[i] < '0' || token[i] > '9' || index > value.count) {
                 return (cfgr_json){0};
             }
-            place = place * 10 + (size_t)(token[i] - '0');
+            index = index * 10 + (size_t)(token[i] - '0');
         }
-        return cfgr_item(value, place);
+        return cfgr_item(value, index);
     }
     return (cfgr_json){0};
 }
@@ -63,12 +63,12 @@ cfgr_json cfgr_at(cfgr_json value, const char *pointer) {
     return *pointer == '\0' ? value : (cfgr_json){0};
 }
 
-cfgr_json cfgr_item(cfgr_json array, size_t place) {
-    return array.type == CFGR_TYPE_ARRAY && place < array.count ? array.items[place] : (cfgr_json){0};
+cfgr_json cfgr_item(cfgr_json array, size_t index) {
+    return array.type == CFGR_TYPE_ARRAY && index < array.count ? array.items[index] : (cfgr_json){0};
 }
 
-cfgr_member cfgr_member_at(cfgr_json object, size_t place) {
-    return object.type == CFGR_TYPE_OBJECT && place < object.count ? object.members[place] : (cfgr_member){0};
+cfgr_member cfgr_member_at(cfgr_json object, size_t index) {
+    return object.type == CFGR_TYPE_OBJECT && index < object.count ? object.members[index] : (cfgr_member){0};
 }
 
 const char *cfgr_as_string(cfgr_json value) {
@@ -121,7 +121,7 @@ bool cfgr_as_int64(cfgr_json value, int64_t *result) {
 
 const cfgr_error *cfgr_need_string(cfgr_json value, const char *pointer, const char **result) {
     *result = cfgr_as_string(cfgr_at(value, pointer));
-    return *result == NULL ? cfgr_fatal(cfgr_concat("there is no string at ", pointer)) : NULL;
+    return *result == NULL ? cfgr_fatal(cfgr_concat("expected a string at ", pointer)) : NULL;
 }
 
 cfgr_json cfgr_null(void) {
@@ -205,13 +205,13 @@ cfgr_json cfgr_object_of(const cfgr_member *members) {
     while (members[count].value.type != CFGR_TYPE_END) {
         count++;
     }
-    cfgr_json made = object(members, count);
+    cfgr_json result = object(members, count);
     /* Nothing else refers to the copy yet. */
-    cfgr_member *copies = (cfgr_member *)made.members;
-    for (size_t i = 0; i < made.count; i++) {
+    cfgr_member *copies = (cfgr_member *)result.members;
+    for (size_t i = 0; i < result.count; i++) {
         copies[i].key = key_of(copies[i].key);
     }
-    return made;
+    return result;
 }
 
 cfgr_json cfgr_object(const cfgr_members *members) {

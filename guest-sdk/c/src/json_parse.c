@@ -26,7 +26,7 @@ typedef struct parser {
 
 static bool value(parser *p, cfgr_json *result, unsigned depth);
 
-static inline void spaces(parser *p) {
+static inline void skip_whitespace(parser *p) {
     while (*p->at == ' ' || *p->at == '\n' || *p->at == '\r' || *p->at == '\t') {
         p->at++;
     }
@@ -37,7 +37,7 @@ static inline bool is_digit(char byte) {
 }
 
 /* Skips the bytes of a string that need no decoding. */
-static inline char *past_plain(char *at) {
+static inline char *skip_plain(char *at) {
     unsigned plain;
     do {
         plain = cfgr_plain(at);
@@ -108,7 +108,7 @@ static bool escaped_point(parser *p, char **to) {
 /* Parses a string, starting at its quote. */
 static bool string(parser *p, const char **result) {
     char *start = ++p->at;
-    char *to = p->at = past_plain(start);
+    char *to = p->at = skip_plain(start);
     while (*p->at != '"') {
         if (*p->at != '\\') {
             return false;
@@ -145,7 +145,7 @@ static bool string(parser *p, const char **result) {
             return false;
         }
         char *plain = p->at;
-        p->at = past_plain(plain);
+        p->at = skip_plain(plain);
         memmove(to, plain, (size_t)(p->at - plain));
         to += p->at - plain;
     }
@@ -198,7 +198,7 @@ static bool literal(parser *p, const char *word, size_t size) {
     return true;
 }
 
-static void keep(parser *p, cfgr_member member) {
+static void push_member(parser *p, cfgr_member member) {
     p->open = cfgr_room(p->open, p->count, &p->capacity, sizeof *p->open);
     p->open[p->count++] = member;
 }
@@ -208,7 +208,7 @@ static bool list(parser *p, cfgr_json *result, unsigned depth) {
     bool is_object = result->type == CFGR_TYPE_OBJECT;
     char close = is_object ? '}' : ']';
     size_t first = p->count;
-    spaces(p);
+    skip_whitespace(p);
     bool is_empty = *p->at == close;
     while (!is_empty) {
         cfgr_member member = {0};
@@ -216,24 +216,24 @@ static bool list(parser *p, cfgr_json *result, unsigned depth) {
             if (*p->at != '"' || !string(p, &member.key)) {
                 return false;
             }
-            spaces(p);
+            skip_whitespace(p);
             if (*p->at++ != ':') {
                 return false;
             }
-            spaces(p);
+            skip_whitespace(p);
         }
         if (!value(p, &member.value, depth)) {
             return false;
         }
-        keep(p, member);
-        spaces(p);
+        push_member(p, member);
+        skip_whitespace(p);
         if (*p->at == close) {
             break;
         }
         if (*p->at++ != ',') {
             return false;
         }
-        spaces(p);
+        skip_whitespace(p);
     }
     p->at++;
     size_t count = p->count - first;
@@ -259,38 +259,38 @@ static bool list(parser *p, cfgr_json *result, unsigned depth) {
 /* Parses a value without surrounding whitespace, nested in `depth` levels. */
 static bool value(parser *p, cfgr_json *result, unsigned depth) {
     char *start = p->at;
-    bool is_good;
+    bool is_valid;
     switch (*start) {
     case '{':
     case '[':
         result->type = *start == '{' ? CFGR_TYPE_OBJECT : CFGR_TYPE_ARRAY;
         p->at++;
-        is_good = depth < CFGR_MAX_DEPTH && list(p, result, depth + 1);
+        is_valid = depth < CFGR_MAX_DEPTH && list(p, result, depth + 1);
         break;
     case '"':
         result->type = CFGR_TYPE_STRING;
-        is_good = string(p, &result->string);
+        is_valid = string(p, &result->string);
         break;
     case 't':
         result->type = CFGR_TYPE_BOOL;
         result->is_true = true;
-        is_good = literal(p, "true", 4);
+        is_valid = literal(p, "true", 4);
         break;
     case 'f':
         result->type = CFGR_TYPE_BOOL;
-        is_good = literal(p, "false", 5);
+        is_valid = literal(p, "false", 5);
         break;
     case 'n':
         result->type = CFGR_TYPE_NULL;
-        is_good = literal(p, "null", 4);
+        is_valid = literal(p, "null", 4);
         break;
     default:
         result->type = CFGR_TYPE_NUMBER;
-        is_good = number(p);
+        is_valid = number(p);
     }
     result->source = p->text + (start - p->copy);
     result->source_size = (size_t)(p->at - start);
-    return is_good;
+    return is_valid;
 }
 
 static cfgr_json parse(const char *text, size_t size) {
@@ -305,11 +305,11 @@ static cfgr_json parse(const char *text, size_t size) {
         .capacity = OPEN_MEMBERS,
     };
     cfgr_json result = {0};
-    spaces(&p);
+    skip_whitespace(&p);
     if (!value(&p, &result, 0)) {
         return (cfgr_json){0};
     }
-    spaces(&p);
+    skip_whitespace(&p);
     return p.at == copy + size ? result : (cfgr_json){0};
 }
 
@@ -340,9 +340,9 @@ bool cfgr_is_utf8(const unsigned char *bytes, size_t size) {
             return false;
         }
         /* The second byte reveals an overlong encoding, a surrogate, or a code point above U+10FFFF. */
-        unsigned char least = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-        unsigned char most = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-        if (bytes[0] < least || bytes[0] > most) {
+        unsigned char min = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+        unsigned char max = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+        if (bytes[0] < min || bytes[0] > max) {
             return false;
         }
         for (int i = 1; i < more; i++) {

@@ -124,38 +124,38 @@ cfgr_kubernetes cfgr_kubernetes_list_with(cfgr_resource resource, const char *na
 
 cfgr_kubernetes cfgr_kubernetes_patch_with(
     cfgr_resource resource, const char *namespace, const char *name, cfgr_json patch, cfgr_patch_options options) {
-    cfgr_kubernetes made = request(CFGR_VERB_PATCH, resource, namespace, name, options.subresource);
-    made.body = cfgr_json_text(patch);
-    made.patch_type = options.type;
-    return change(made, options.uid, options.resource_version);
+    cfgr_kubernetes result = request(CFGR_VERB_PATCH, resource, namespace, name, options.subresource);
+    result.body = cfgr_json_text(patch);
+    result.patch_type = options.type;
+    return change(result, options.uid, options.resource_version);
 }
 
 cfgr_kubernetes cfgr_kubernetes_delete_with(
     cfgr_resource resource, const char *namespace, const char *name, cfgr_delete_options options) {
-    cfgr_kubernetes made = request(CFGR_VERB_DELETE, resource, namespace, name, options.subresource);
-    made.propagation = options.propagation;
-    return change(made, options.uid, options.resource_version);
+    cfgr_kubernetes result = request(CFGR_VERB_DELETE, resource, namespace, name, options.subresource);
+    result.propagation = options.propagation;
+    return change(result, options.uid, options.resource_version);
 }
 
 cfgr_kubernetes cfgr_kubernetes_create_with(
     cfgr_resource resource, const char *namespace, const char *name, cfgr_json object, cfgr_create_options options) {
-    cfgr_kubernetes made = request(CFGR_VERB_CREATE, resource, namespace, name, options.subresource);
-    made.body = cfgr_json_text(object);
-    made.must_not_exist = options.must_not_exist;
-    return made;
+    cfgr_kubernetes result = request(CFGR_VERB_CREATE, resource, namespace, name, options.subresource);
+    result.body = cfgr_json_text(object);
+    result.must_not_exist = options.must_not_exist;
+    return result;
 }
 
 cfgr_kubernetes cfgr_kubernetes_replace_with(
     cfgr_resource resource, const char *namespace, const char *name, cfgr_json object, cfgr_replace_options options) {
-    cfgr_kubernetes made = request(CFGR_VERB_REPLACE, resource, namespace, name, options.subresource);
-    made.body = cfgr_json_text(object);
-    return change(made, options.uid, options.resource_version);
+    cfgr_kubernetes result = request(CFGR_VERB_REPLACE, resource, namespace, name, options.subresource);
+    result.body = cfgr_json_text(object);
+    return change(result, options.uid, options.resource_version);
 }
 
 cfgr_kubernetes cfgr_kubernetes_apply_with(
     cfgr_resource resource, const char *namespace, const char *name, cfgr_json object, cfgr_apply_options options) {
-    cfgr_kubernetes made = request(CFGR_VERB_APPLY, resource, namespace, name, options.subresource);
-    made.body = cfgr_json_text(object);
-    made.force = options.force;
-    return change(made, options.uid, options.resource_version);
+    cfgr_kubernetes result = request(CFGR_VERB_APPLY, resource, namespace, name, options.subresource);
+    result.body = cfgr_json_text(object);
+    result.force = options.force;
+    return change(result, options.uid, options.resource_version);
 }

@@ -20,16 +20,16 @@ void cfgr_panic_at(const char *message, const char *file, int line) {
         message = "without a message";
     }
     if (is_panicking) {
-        /* There is no memory to format the message below. */
+        /* Memory ran out while formatting the message below. */
         cfgr_log(CFGR_ERROR, message);
         end();
     }
     is_panicking = true;
-    const char *said = cfgr_concat("the handler panicked: ", message);
+    const char *text = cfgr_concat("the handler panicked: ", message);
     if (file == NULL) {
-        cfgr_log(CFGR_ERROR, said);
+        cfgr_log(CFGR_ERROR, text);
     } else {
-        cfgr_log(CFGR_ERROR, said, {"location", cfgr_concat(file, ":", cfgr_decimal(line))});
+        cfgr_log(CFGR_ERROR, text, {"location", cfgr_concat(file, ":", cfgr_decimal(line))});
     }
     end();
 }

@@ -7,7 +7,7 @@
 const char *cfgr_secret_value(const char *name, cfgr_json value) {
     /* Without a value the host would generate one. */
     if (cfgr_is_absent(value)) {
-        cfgr_panic(cfgr_concat("the secret ", name, " is to have a value that is absent"));
+        cfgr_panic(cfgr_concat("the value of the secret ", name, " is absent"));
     }
     return cfgr_json_text(value);
 }

@@ -159,7 +159,7 @@ cfgr_result cfgr_test_responded(const char *request_name, uint16_t status, const
     return result;
 }
 
-/* The contract's table. */
+/* Returns whether the contract defines this kind as retryable. */
 static bool is_retryable(cfgr_error_kind kind) {
     switch (kind) {
     case CFGR_RESOURCE_NOT_FOUND:
@@ -199,7 +199,7 @@ void cfgr_test_expect(bool holds, const char *condition, const char *file, int l
 
 void cfgr_test_expect_text(const char *actual, const char *expected, const char *file, int line) {
     if (!cfgr_equal(actual, expected)) {
-        fprintf(stderr, "%s:%d: expected\n%s\nbut it is\n%s\n", file, line, expected == NULL ? "(NULL)" : expected,
+        fprintf(stderr, "%s:%d: expected\n%s\nbut got\n%s\n", file, line, expected == NULL ? "(NULL)" : expected,
                 actual == NULL ? "(NULL)" : actual);
         failures++;
     }

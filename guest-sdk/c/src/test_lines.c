@@ -21,7 +21,7 @@ static void flag(cfgr_buffer *line, bool is_set, const char *name) {
 }
 
 /* Returns the string, or NULL if it is empty. */
-static const char *some(const char *text) {
+static const char *non_empty(const char *text) {
     return text == NULL || *text == '\0' ? NULL : text;
 }
 
@@ -51,11 +51,11 @@ static void kubernetes(cfgr_buffer *line, const cfgr_kubernetes *request) {
     static const char *const propagation[] = {NULL, "background", "foreground", "orphan"};
     cfgr_line_text(line, "kubernetes ", kubernetes_verb(request), " ");
     cfgr_buffer_text(line, request->resource.plural);
-    cfgr_line_text(line, ".", some(request->resource.group), "");
+    cfgr_line_text(line, ".", non_empty(request->resource.group), "");
     cfgr_line_text(line, "/", request->subresource, "");
-    if (some(request->namespace) != NULL || some(request->name) != NULL) {
+    if (non_empty(request->namespace) != NULL || non_empty(request->name) != NULL) {
         cfgr_buffer_text(line, " ");
-        cfgr_line_text(line, "", some(request->namespace), "/");
+        cfgr_line_text(line, "", non_empty(request->namespace), "/");
         cfgr_buffer_text(line, request->name);
     }
     cfgr_line_text(line, " ", request->body, "");

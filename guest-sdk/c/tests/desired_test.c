@@ -28,7 +28,7 @@ static void each_kind_of_content_is_an_entry(void) {
     CFGR_EXPECT(output.desired.is_set && output.desired.entries.count == 4);
 }
 
-static void each_key_of_the_config_store_is_a_content(void) {
+static void each_kind_of_config_key_can_be_content(void) {
     cfgr_config_content entry = cfgr_entry_content(cfgr_workload_entry("shop", "Deployment", "web", .uid = "u"), "1");
     CFGR_EXPECT(entry.kind == CFGR_CONFIG_ENTRY && entry.entry.type == CFGR_ENTRY_WORKLOAD && entry.partition == NULL);
     CFGR_EXPECT_TEXT(entry.entry.workload_kind, "Deployment");
@@ -49,7 +49,7 @@ static void each_key_of_the_config_store_is_a_content(void) {
     CFGR_EXPECT(cfgr_content_of_config(leaf).kind == CFGR_CONTENT_CONFIG);
 }
 
-static void options_of_an_entry_are_said_by_name(void) {
+static void options_of_an_entry_are_set_by_name(void) {
     cfgr_output output = {0};
     cfgr_output_desired_entry(&output, "a", CFGR_OBJECT());
     const cfgr_desired_entry *plain = newest(&output);
@@ -70,7 +70,7 @@ static void options_of_an_entry_are_said_by_name(void) {
     CFGR_EXPECT(full->ready_when.kind == CFGR_READINESS_HEALTHY && full->timeout_ms == 1500 && full->on_delete == CFGR_ON_DELETE_RETAIN);
 }
 
-static void options_of_a_set_are_said_by_name(void) {
+static void options_of_a_set_are_set_by_name(void) {
     cfgr_output output = {0};
     CFGR_EXPECT(!output.desired.is_set);
     cfgr_output_desired(&output, .allow_empty = true, .termination_policy = CFGR_TERMINATION_WIPE_OUT);
@@ -87,7 +87,7 @@ static void options_of_a_set_are_said_by_name(void) {
     CFGR_EXPECT_TEXT(options->termination_policy_at, ".spec.terminationPolicy");
 }
 
-static void a_request_before_a_deletion_makes_a_set(void) {
+static void a_pre_terminate_request_declares_a_set(void) {
     cfgr_output output = {0};
     cfgr_output_pre_terminate(&output, "key", cfgr_basic_delete("k"), .depends_on = CFGR_NAMES("pod"));
     CFGR_EXPECT(output.desired.is_set && output.desired.pre_terminate.count == 1 && output.requests.count == 0);
@@ -96,8 +96,8 @@ static void a_request_before_a_deletion_makes_a_set(void) {
 
 void test_desired(void) {
     each_kind_of_content_is_an_entry();
-    each_key_of_the_config_store_is_a_content();
-    options_of_an_entry_are_said_by_name();
-    options_of_a_set_are_said_by_name();
-    a_request_before_a_deletion_makes_a_set();
+    each_kind_of_config_key_can_be_content();
+    options_of_an_entry_are_set_by_name();
+    options_of_a_set_are_set_by_name();
+    a_pre_terminate_request_declares_a_set();
 }

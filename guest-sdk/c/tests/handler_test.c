@@ -33,7 +33,7 @@ static void a_handler_gets_only_what_it_accepts(void) {
                      "handler `write-all` takes a batch, and got one object: add `chain.batch` to the Configurator");
 }
 
-static void an_unknown_name_is_answered_with_the_known_ones(void) {
+static void the_error_for_an_unknown_handler_lists_the_known_ones(void) {
     cfgr_input input = cfgr_test_input(CFGR_OBJECT());
     cfgr_output output = {0};
     const cfgr_error *error = cfgr_call("rooot", &input, &output);
@@ -41,10 +41,10 @@ static void an_unknown_name_is_answered_with_the_known_ones(void) {
     CFGR_EXPECT_TEXT(error->message, "this module has no handler `rooot`; it has: root, write-all, either, refuses");
 }
 
-static void an_error_is_handed_on(void) {
+static void an_error_is_propagated(void) {
     cfgr_output output = {0};
     cfgr_input input = cfgr_test_input(CFGR_OBJECT());
-    CFGR_EXPECT_TEXT(cfgr_call("refuses", &input, &output)->message, "there is no string at /name");
+    CFGR_EXPECT_TEXT(cfgr_call("refuses", &input, &output)->message, "expected a string at /name");
     input = cfgr_test_input(cfgr_test_json("{'name': 'web'}"));
     CFGR_EXPECT_TEXT(cfgr_call("refuses", &input, &output)->message, "no web");
 }
@@ -53,6 +53,6 @@ void test_handlers(void) {
     cfgr_check_handlers();
     CFGR_EXPECT(cfgr_handler_count == 4);
     a_handler_gets_only_what_it_accepts();
-    an_unknown_name_is_answered_with_the_known_ones();
-    an_error_is_handed_on();
+    the_error_for_an_unknown_handler_lists_the_known_ones();
+    an_error_is_propagated();
 }

@@ -28,7 +28,7 @@ static void results_and_groups_are_found_by_name(void) {
     CFGR_EXPECT_TEXT(cfgr_input_find_argument(&input, "layers"), "[\"node\", \"namespace\"]");
 }
 
-static void what_is_missing_is_named_with_what_is_there(void) {
+static void the_error_for_a_missing_key_lists_the_available_keys(void) {
     cfgr_input input = input_with_results();
     cfgr_input empty = cfgr_test_input(CFGR_OBJECT());
     const cfgr_result *result;
@@ -44,7 +44,7 @@ static void what_is_missing_is_named_with_what_is_there(void) {
     CFGR_EXPECT(cfgr_input_find_argument(&input, "no") == NULL);
 }
 
-static void a_leaf_finds_what_it_asked_for_and_noted(void) {
+static void a_leaf_receives_its_results_and_notes(void) {
     cfgr_input input = cfgr_test_input(CFGR_OBJECT());
     cfgr_json value = {0};
     CFGR_EXPECT(cfgr_input_answer(&input, "pod") == NULL && cfgr_input_answers(&input, "pods").count == 0);
@@ -80,8 +80,8 @@ static void parameters_are_read(void) {
 
 void test_inputs(void) {
     results_and_groups_are_found_by_name();
-    what_is_missing_is_named_with_what_is_there();
-    a_leaf_finds_what_it_asked_for_and_noted();
+    the_error_for_a_missing_key_lists_the_available_keys();
+    a_leaf_receives_its_results_and_notes();
     a_batch_is_a_list_of_objects();
     parameters_are_read();
 }

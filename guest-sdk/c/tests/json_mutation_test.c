@@ -7,12 +7,12 @@
 
 static uint64_t state = 42;
 
-static uint64_t chance(uint64_t below) {
+static uint64_t random_below(uint64_t limit) {
     state += 0x9e3779b97f4a7c15;
     uint64_t z = state;
     z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
     z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
-    return (z ^ (z >> 31)) % below;
+    return (z ^ (z >> 31)) % limit;
 }
 
 static bool is_same(cfgr_json one, cfgr_json other) {
@@ -44,17 +44,17 @@ void test_json_mutations(void) {
         "[\"\\u00e9\\ud834\\udd1e\\n\\\\\", \"plain text of some length\", [[[[]]]], {\"\": \"\\u0000\"}]",
     };
     static const char bytes[] = "{}[]\",:\\u0dD8aeE+-. \n\ttrufalsn";
-    int taken = 0;
+    int accepted = 0;
     for (int round = 0; round < 20000; round++) {
         char text[160];
         const char *seed = seeds[round % 2];
         size_t size = strlen(seed);
         memcpy(text, seed, size + 1);
-        for (uint64_t changes = chance(4); changes > 0 && size > 1; changes--) {
-            size_t at = chance(size);
-            switch (chance(3)) {
+        for (uint64_t changes = random_below(4); changes > 0 && size > 1; changes--) {
+            size_t at = random_below(size);
+            switch (random_below(3)) {
             case 0:
-                text[at] = bytes[chance(sizeof bytes - 1)];
+                text[at] = bytes[random_below(sizeof bytes - 1)];
                 break;
             case 1:
                 memmove(text + at, text + at + 1, size - at);
@@ -67,10 +67,10 @@ void test_json_mutations(void) {
         }
         cfgr_json value = cfgr_parse(text);
         if (!cfgr_is_absent(value)) {
-            taken++;
+            accepted++;
             CFGR_EXPECT(is_same(value, cfgr_parse(cfgr_json_text(value))));
         }
         cfgr_free_all();
     }
-    CFGR_EXPECT(taken > 5000 && taken < 15000);
+    CFGR_EXPECT(accepted > 5000 && accepted < 15000);
 }

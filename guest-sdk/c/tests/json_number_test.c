@@ -3,16 +3,16 @@
 #include "configurator_test.h"
 #include "tests.h"
 
-static void check_int64(const char *text, bool is_one, int64_t expected) {
+static void check_int64(const char *text, bool is_valid, int64_t expected) {
     int64_t number = 77;
-    CFGR_EXPECT(cfgr_as_int64(cfgr_parse(text), &number) == is_one);
-    CFGR_EXPECT(number == (is_one ? expected : 77));
+    CFGR_EXPECT(cfgr_as_int64(cfgr_parse(text), &number) == is_valid);
+    CFGR_EXPECT(number == (is_valid ? expected : 77));
 }
 
-static void check_uint64(const char *text, bool is_one, uint64_t expected) {
+static void check_uint64(const char *text, bool is_valid, uint64_t expected) {
     uint64_t number = 77;
-    CFGR_EXPECT(cfgr_as_uint64(cfgr_parse(text), &number) == is_one);
-    CFGR_EXPECT(number == (is_one ? expected : 77));
+    CFGR_EXPECT(cfgr_as_uint64(cfgr_parse(text), &number) == is_valid);
+    CFGR_EXPECT(number == (is_valid ? expected : 77));
 }
 
 static void integers_have_64_bits(void) {
@@ -36,11 +36,11 @@ static void integers_have_64_bits(void) {
 
 static void check_double(double value, const char *expected) {
     CFGR_EXPECT_TEXT(cfgr_json_text(cfgr_double(value)), expected);
-    double again;
-    CFGR_EXPECT(cfgr_as_double(cfgr_parse(expected), &again) && again == value);
+    double parsed;
+    CFGR_EXPECT(cfgr_as_double(cfgr_parse(expected), &parsed) && parsed == value);
 }
 
-static void fractions_are_written_shortly_and_exactly(void) {
+static void doubles_are_compact_and_round_trip(void) {
     check_double(0.1, "0.1");
     check_double(0.5e-9, "5e-10");
     check_double(1.0 / 3, "0.3333333333333333");
@@ -55,5 +55,5 @@ static void fractions_are_written_shortly_and_exactly(void) {
 
 void test_json_numbers(void) {
     integers_have_64_bits();
-    fractions_are_written_shortly_and_exactly();
+    doubles_are_compact_and_round_trip();
 }

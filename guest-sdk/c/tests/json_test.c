@@ -5,7 +5,7 @@
 #include "tests.h"
 
 /* Rebuilds a parsed document, value by value. */
-static cfgr_json made_anew(cfgr_json value) {
+static cfgr_json rebuild(cfgr_json value) {
     cfgr_items items = {0};
     cfgr_members members = {0};
     switch (value.type) {
@@ -13,13 +13,13 @@ static cfgr_json made_anew(cfgr_json value) {
         return cfgr_string(value.string);
     case CFGR_TYPE_ARRAY:
         for (size_t i = 0; i < value.count; i++) {
-            cfgr_items_add(&items, made_anew(cfgr_item(value, i)));
+            cfgr_items_add(&items, rebuild(cfgr_item(value, i)));
         }
         return cfgr_array(&items);
     case CFGR_TYPE_OBJECT:
         for (size_t i = 0; i < value.count; i++) {
             cfgr_member member = cfgr_member_at(value, i);
-            cfgr_members_add(&members, member.key, made_anew(member.value));
+            cfgr_members_add(&members, member.key, rebuild(member.value));
         }
         return cfgr_object(&members);
     default:
@@ -27,11 +27,11 @@ static cfgr_json made_anew(cfgr_json value) {
     }
 }
 
-static void check_anew(const char *text, const char *expected) {
-    CFGR_EXPECT_TEXT(cfgr_json_text(made_anew(cfgr_parse(text))), expected);
+static void check_copy(const char *text, const char *expected) {
+    CFGR_EXPECT_TEXT(cfgr_json_text(rebuild(cfgr_parse(text))), expected);
 }
 
-static void what_is_read_can_be_asked(void) {
+static void a_parsed_document_can_be_queried(void) {
     cfgr_json pod = cfgr_test_json(
         "{'kind': 'Pod', 'spec': {'containers': [{'image': 'web:1'}, {'image': 'log:2', 'ready': true}]},"
         " 'a/b': {'m~n': 1}, '': 'empty', 'twice': 1, 'twice': 2}");
@@ -48,10 +48,10 @@ static void what_is_read_can_be_asked(void) {
     CFGR_EXPECT(cfgr_member_at(pod, 6).key == NULL);
 
     /* Absent values support queries too. */
-    const char *nowhere[] = {"/no", "/kind/no", "/spec/containers/2", "/spec/containers/-", "/spec/containers/01x", "/spec/containers/",
+    const char *missing[] = {"/no", "/kind/no", "/spec/containers/2", "/spec/containers/-", "/spec/containers/01x", "/spec/containers/",
                              "kind", "/spec/containers/99999999999999999999"};
-    for (size_t i = 0; i < sizeof nowhere / sizeof *nowhere; i++) {
-        CFGR_EXPECT(cfgr_is_absent(cfgr_at(pod, nowhere[i])));
+    for (size_t i = 0; i < sizeof missing / sizeof *missing; i++) {
+        CFGR_EXPECT(cfgr_is_absent(cfgr_at(pod, missing[i])));
     }
     cfgr_json absent = cfgr_get(cfgr_item(cfgr_get(pod, "no"), 0), "no");
     CFGR_EXPECT(cfgr_is_absent(absent) && absent.count == 0 && cfgr_as_string(absent) == NULL);
@@ -63,27 +63,27 @@ static void what_is_read_can_be_asked(void) {
     const char *name;
     const cfgr_error *error = cfgr_need_string(pod, "/metadata/name", &name);
     CFGR_EXPECT(error != NULL && error->fatal && name == NULL);
-    CFGR_EXPECT_TEXT(error->message, "there is no string at /metadata/name");
+    CFGR_EXPECT_TEXT(error->message, "expected a string at /metadata/name");
     CFGR_EXPECT(cfgr_need_string(pod, "/kind", &name) == NULL);
 }
 
-static void texts_are_read_and_written(void) {
-    check_anew("[\"\\\"\\\\\\/\\b\\f\\n\\r\\t\\u0001\\u001F\"]", "[\"\\\"\\\\/\\b\\f\\n\\r\\t\\u0001\\u001f\"]");
-    check_anew("\"\\u00e9 \\u6c49 \\ud834\\udd1e \\u007f é 汉 𝄞\"", "\"é 汉 𝄞 \x7f é 汉 𝄞\"");
-    check_anew("{\"a long key with \\\"quotes\\\" in it\": \"and a longer value, \\n of several lines\"}",
+static void strings_are_parsed_and_serialized(void) {
+    check_copy("[\"\\\"\\\\\\/\\b\\f\\n\\r\\t\\u0001\\u001F\"]", "[\"\\\"\\\\/\\b\\f\\n\\r\\t\\u0001\\u001f\"]");
+    check_copy("\"\\u00e9 \\u6c49 \\ud834\\udd1e \\u007f é 汉 𝄞\"", "\"é 汉 𝄞 \x7f é 汉 𝄞\"");
+    check_copy("{\"a long key with \\\"quotes\\\" in it\": \"and a longer value, \\n of several lines\"}",
                "{\"a long key with \\\"quotes\\\" in it\":\"and a longer value, \\n of several lines\"}");
     /* U+0000 does not end a string, even in a key. */
-    check_anew("{\"a\\u0000b\": \"\\u0000\"}", "{\"a\\u0000b\":\"\\u0000\"}");
+    check_copy("{\"a\\u0000b\": \"\\u0000\"}", "{\"a\\u0000b\":\"\\u0000\"}");
     CFGR_EXPECT(cfgr_is_absent(cfgr_get(cfgr_parse("{\"a\\u0000b\": 1}"), "a")));
     CFGR_EXPECT_TEXT(cfgr_as_string(cfgr_parse("\"\\u0000x\"")), "\xc0\x80x");
     CFGR_EXPECT_TEXT(cfgr_json_text(cfgr_string("\xc0")), "\"\\u0000\"");
     /* Unpaired surrogates. */
-    check_anew("\"\\ud834\"", "\"\xef\xbf\xbd\"");
-    check_anew("\"\\udd1e\\ud834x\"", "\"\xef\xbf\xbd\xef\xbf\xbdx\"");
-    check_anew("\"\\ud834\\u0041\"", "\"\xef\xbf\xbd" "A\"");
+    check_copy("\"\\ud834\"", "\"\xef\xbf\xbd\"");
+    check_copy("\"\\udd1e\\ud834x\"", "\"\xef\xbf\xbd\xef\xbf\xbdx\"");
+    check_copy("\"\\ud834\\u0041\"", "\"\xef\xbf\xbd" "A\"");
 }
 
-static void what_was_read_is_written_as_it_was(void) {
+static void a_parsed_value_is_serialized_verbatim(void) {
     const char *text = "{ \"b\" : 1.50,\"a\":[ 12345678901234567890123 , \"\\u0061\" ] }";
     cfgr_json value = cfgr_parse(cfgr_concat(" \n\t\r", text, " "));
     CFGR_EXPECT_TEXT(cfgr_json_text(value), text);
@@ -91,23 +91,23 @@ static void what_was_read_is_written_as_it_was(void) {
     CFGR_EXPECT_TEXT(cfgr_json_text(CFGR_OBJECT({"of", cfgr_get(value, "b")})), "{\"of\":1.50}");
 }
 
-static void what_is_no_json_is_absent(void) {
-    const char *wrong[] = {
+static void invalid_json_parses_as_absent(void) {
+    const char *invalid[] = {
         "",      " ",     "nul",    "nulll",   "tru",        "falsch",     "{",      "}",       "[1,]",     "[1 2]",  "[,1]",
         "{a:1}", "{\"a\"", "{\"a\":", "{\"a\":1", "{\"a\":1,}", "{\"a\" 1}", "{1:2}",  "\"",      "\"\\x\"",   "\"\\u12\"",
         "\"\\u12g4\"", "\"a\nb\"", "01", "-", "+1", "1.", ".5", "1e", "1e+", "0x1", "NaN", "1 1", "\"\\", "\"\\u", "[\"a\", \"\\u1", "'a'",
         "\"\\ud834\\u\"", "\"\\ud834\\",
     };
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        CFGR_EXPECT(cfgr_is_absent(cfgr_parse(wrong[i])));
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        CFGR_EXPECT(cfgr_is_absent(cfgr_parse(invalid[i])));
     }
     CFGR_EXPECT(cfgr_is_absent(cfgr_parse(NULL)));
     CFGR_EXPECT(cfgr_is_absent(cfgr_parse_bytes("\"a\0b\"", 5)) && cfgr_is_absent(cfgr_parse_bytes("1\0", 2)));
     CFGR_EXPECT(!cfgr_is_absent(cfgr_parse_bytes("12x", 2)));
 
-    const char *no_utf8[] = {"\"\xff\"", "\"\xc0\x80\"", "\"\xc3\"", "\"\xe0\x80\x80\"", "\"\xed\xa0\x80\"", "\"\xf4\x90\x80\x80\"", "\"\xe6\xb1\""};
-    for (size_t i = 0; i < sizeof no_utf8 / sizeof *no_utf8; i++) {
-        CFGR_EXPECT(cfgr_is_absent(cfgr_parse_bytes(no_utf8[i], strlen(no_utf8[i]))));
+    const char *bad_utf8[] = {"\"\xff\"", "\"\xc0\x80\"", "\"\xc3\"", "\"\xe0\x80\x80\"", "\"\xed\xa0\x80\"", "\"\xf4\x90\x80\x80\"", "\"\xe6\xb1\""};
+    for (size_t i = 0; i < sizeof bad_utf8 / sizeof *bad_utf8; i++) {
+        CFGR_EXPECT(cfgr_is_absent(cfgr_parse_bytes(bad_utf8[i], strlen(bad_utf8[i]))));
     }
     const char *utf8 = "\"é 汉 𝄞 \xf4\x8f\xbf\xbf\"";
     CFGR_EXPECT(!cfgr_is_absent(cfgr_parse_bytes(utf8, strlen(utf8))));
@@ -121,14 +121,14 @@ static void depth_has_a_limit(void) {
         deep[2 * levels] = '\0';
         CFGR_EXPECT(cfgr_is_absent(cfgr_parse(deep)) == (levels > CFGR_MAX_DEPTH));
     }
-    cfgr_json made = cfgr_null();
+    cfgr_json nested = cfgr_null();
     for (size_t i = 0; i < CFGR_MAX_DEPTH; i++) {
-        made = CFGR_ARRAY(made);
+        nested = CFGR_ARRAY(nested);
     }
-    CFGR_EXPECT(strlen(cfgr_json_text(made)) == 2 * CFGR_MAX_DEPTH + 4);
+    CFGR_EXPECT(strlen(cfgr_json_text(nested)) == 2 * CFGR_MAX_DEPTH + 4);
 }
 
-static void what_is_made_is_written_without_spaces(void) {
+static void a_built_value_is_serialized_without_whitespace(void) {
     char name[] = "web";
     cfgr_json value = CFGR_OBJECT(
         {"name", cfgr_string(name)},
@@ -163,11 +163,11 @@ static void members_can_be_set_and_sorted(void) {
 }
 
 void test_json(void) {
-    what_is_read_can_be_asked();
-    texts_are_read_and_written();
-    what_was_read_is_written_as_it_was();
-    what_is_no_json_is_absent();
+    a_parsed_document_can_be_queried();
+    strings_are_parsed_and_serialized();
+    a_parsed_value_is_serialized_verbatim();
+    invalid_json_parses_as_absent();
     depth_has_a_limit();
-    what_is_made_is_written_without_spaces();
+    a_built_value_is_serialized_without_whitespace();
     members_can_be_set_and_sorted();
 }

@@ -22,7 +22,7 @@ static void a_failed_output_keeps_everything_but_its_requests(void) {
     CFGR_EXPECT(cfgr_fatal("no")->fatal && cfgr_fatal("no")->code == NULL);
 }
 
-static void what_is_passed_on_is_found_again(void) {
+static void arguments_reach_the_next_phase(void) {
     cfgr_output output = {0};
     cfgr_output_pass(&output, "count", cfgr_integer(3));
     cfgr_output_pass(&output, "nothing", cfgr_get(cfgr_null(), "no"));
@@ -66,7 +66,7 @@ static void a_leaf_is_entered_again_or_waits(void) {
 void test_outputs(void) {
     the_defaults_are_left_to_the_host();
     a_failed_output_keeps_everything_but_its_requests();
-    what_is_passed_on_is_found_again();
+    arguments_reach_the_next_phase();
     statuses_and_events_name_their_object();
     a_leaf_is_entered_again_or_waits();
 }

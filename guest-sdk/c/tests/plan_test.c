@@ -48,7 +48,7 @@ static void a_handler_reads_before_it_plans(void) {
     CFGR_EXPECT(output.outcome.kind == CFGR_AGAIN && output.outcome.again_after_ms == 0);
 }
 
-static void the_plan_loses_what_is_named(void) {
+static void names_to_remove_from_the_plan_are_copied(void) {
     cfgr_output output = {0};
     char name[] = "old";
     cfgr_output_remove_from_plan(&output, name);
@@ -61,5 +61,5 @@ static void the_plan_loses_what_is_named(void) {
 void test_plans(void) {
     requests_and_entries_of_a_plan_are_added_again();
     a_handler_reads_before_it_plans();
-    the_plan_loses_what_is_named();
+    names_to_remove_from_the_plan_are_copied();
 }

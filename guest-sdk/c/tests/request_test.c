@@ -7,7 +7,7 @@
 #include "configurator_test.h"
 #include "tests.h"
 
-/* The line of a request. */
+/* Checks the line that a request prints. */
 #define check(what, expected)                                    \
     do {                                                         \
         cfgr_output output = {0};                                \
@@ -33,7 +33,7 @@ static void each_verb_of_kubernetes_has_its_options(void) {
     CFGR_EXPECT_TEXT(cfgr_api_version(CFGR_CRON_JOB), "batch/v1");
 }
 
-static void each_entry_of_the_config_store_has_its_place(void) {
+static void each_config_request_names_its_key(void) {
     check(cfgr_entry_get(cfgr_pod_entry("shop", "web-1", .uid = "u")), "r: config get pod shop/web-1 (u)");
     check(cfgr_entry_create(cfgr_node_entry("n-1"), "1"), "r: config create node n-1 = 1");
     check(cfgr_entry_update(cfgr_namespace_entry("shop"), "1"), "r: config update namespace shop = 1");
@@ -65,7 +65,7 @@ static void a_transaction_keeps_the_order(void) {
     CFGR_EXPECT_TEXT(grown.operations[19].basic, "k19");
 }
 
-static void secrets_and_endpoints_are_asked(void) {
+static void secret_and_http_requests_are_built(void) {
     check(cfgr_secret_get("db"), "r: secret get db");
     check(cfgr_secret_create("db"), "r: secret create db");
     check(cfgr_secret_create_with("db", cfgr_string("hush")), "r: secret create db = (a value)");
@@ -83,7 +83,7 @@ static void secrets_and_endpoints_are_asked(void) {
     CFGR_EXPECT(cfgr_http_post("https://a.example/").body == NULL);
 }
 
-static void extensions_are_asked(void) {
+static void extension_requests_are_built(void) {
     char target[] = "example.org/www";
     cfgr_extension upsert = cfgr_extension_request_with("dns", "upsert", target, CFGR_OBJECT({"a", cfgr_string("192.0.2.1")}));
     strcpy(target, "no");
@@ -104,14 +104,14 @@ static void content_without_value(void) {
     cfgr_secret_content_with("db", cfgr_get(CFGR_OBJECT(), "password"));
 }
 
-static void a_secret_with_a_value_that_is_absent_is_a_mistake(void) {
-    void (*const mistakes[])(void) = {create_without_value, update_without_value, content_without_value};
-    for (size_t i = 0; i < sizeof mistakes / sizeof *mistakes; i++) {
+static void an_absent_secret_value_aborts_the_call(void) {
+    void (*const invalid_calls[])(void) = {create_without_value, update_without_value, content_without_value};
+    for (size_t i = 0; i < sizeof invalid_calls / sizeof *invalid_calls; i++) {
         pid_t child = fork();
         if (child == 0) {
-            /* Its last message must not appear among the lines of the test. */
+            /* Keep the panic message out of the test output. */
             close(STDERR_FILENO);
-            mistakes[i]();
+            invalid_calls[i]();
             _exit(0);
         }
         int status = 0;
@@ -121,7 +121,7 @@ static void a_secret_with_a_value_that_is_absent_is_a_mistake(void) {
     CFGR_EXPECT_TEXT(cfgr_secret_create_with("db", cfgr_null()).value, "null");
 }
 
-static void options_are_said_by_name(void) {
+static void options_are_set_by_name(void) {
     cfgr_output output = {0};
     char name[] = "a";
     cfgr_output_request(&output, name, cfgr_basic_get("k"), .group_by = "g", .of = {"shop", "web"}, .on_error = CFGR_DROP_ERROR,
@@ -140,10 +140,10 @@ static void options_are_said_by_name(void) {
 
 void test_requests(void) {
     each_verb_of_kubernetes_has_its_options();
-    each_entry_of_the_config_store_has_its_place();
+    each_config_request_names_its_key();
     a_transaction_keeps_the_order();
-    secrets_and_endpoints_are_asked();
-    extensions_are_asked();
-    a_secret_with_a_value_that_is_absent_is_a_mistake();
-    options_are_said_by_name();
+    secret_and_http_requests_are_built();
+    extension_requests_are_built();
+    an_absent_secret_value_aborts_the_call();
+    options_are_set_by_name();
 }

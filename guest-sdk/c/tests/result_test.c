@@ -39,7 +39,7 @@ static void a_list_may_be_empty_but_an_object_may_not(void) {
     CFGR_EXPECT_TEXT(cfgr_json_text(object), "[{\"n\": 1},{\"n\": 2}]");
 }
 
-static void an_endpoint_answers(void) {
+static void an_http_response_has_a_status_headers_and_a_body(void) {
     const cfgr_http_response *response = NULL;
     cfgr_result result = cfgr_test_responded("hook", 404, "{\"a\": 1}");
     CFGR_EXPECT(cfgr_result_response(&result, &response) == NULL && response->status == 404);
@@ -59,5 +59,5 @@ void test_results(void) {
     absence_is_not_a_failure_for_found();
     a_failure_is_fatal_unless_a_retry_may_help();
     a_list_may_be_empty_but_an_object_may_not();
-    an_endpoint_answers();
+    an_http_response_has_a_status_headers_and_a_body();
 }

@@ -3,9 +3,9 @@
 
 const cfgr_error *cleanup(const cfgr_input *input, cfgr_output *output) {
     for (size_t i = 0; i < input->object_count; i++) {
-        identity of;
-        CFGR_TRY(identity_of(cfgr_watched_object(&input->objects[i]), &of));
-        cfgr_output_request(output, request_name("config", of), cfgr_entry_delete(entry_of(of)), .of = {of.namespace, of.name});
+        identity id;
+        CFGR_TRY(identity_of(cfgr_watched_object(&input->objects[i]), &id));
+        cfgr_output_request(output, request_name("config", id), cfgr_entry_delete(entry_of(id)), .of = {id.namespace, id.name});
     }
     return NULL;
 }

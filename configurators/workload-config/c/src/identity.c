@@ -7,10 +7,10 @@ const cfgr_error *identity_of(cfgr_json object, identity *result) {
     return cfgr_need_string(object, "/metadata/uid", &result->uid);
 }
 
-cfgr_entry entry_of(identity of) {
-    return cfgr_workload_entry(of.namespace, "Deployment", of.name, .uid = of.uid);
+cfgr_entry entry_of(identity id) {
+    return cfgr_workload_entry(id.namespace, "Deployment", id.name, .uid = id.uid);
 }
 
-const char *request_name(const char *what, identity of) {
-    return cfgr_concat(what, "/", of.namespace, "/", of.name);
+const char *request_name(const char *prefix, identity id) {
+    return cfgr_concat(prefix, "/", id.namespace, "/", id.name);
 }

@@ -16,9 +16,9 @@ const cfgr_error *root(const cfgr_input *input, cfgr_output *output) {
         cfgr_output_request(output, cfgr_concat(NAMESPACE_REQUEST, name), get, .group_by = NAMESPACES);
     }
     for (size_t i = 0; i < input->object_count; i++) {
-        identity of = identities[i];
-        cfgr_output_request(output, request_name("entry", of), cfgr_entry_get(entry_of(of)), .group_by = ENTRIES,
-                            .of = {of.namespace, of.name});
+        identity id = identities[i];
+        cfgr_output_request(output, request_name("entry", id), cfgr_entry_get(entry_of(id)), .group_by = ENTRIES,
+                            .of = {id.namespace, id.name});
     }
     return NULL;
 }

@@ -5,7 +5,7 @@
 #define PREFIX "config.configurator.dev/"
 
 /* Overlays the existing configuration with the configuration in the annotations. */
-static void lay(cfgr_members *config, cfgr_json annotations) {
+static void overlay(cfgr_members *config, cfgr_json annotations) {
     for (size_t i = 0; i < annotations.count; i++) {
         cfgr_member annotation = cfgr_member_at(annotations, i);
         const char *key = cfgr_after(annotation.key, PREFIX);
@@ -73,8 +73,8 @@ const cfgr_error *summary_of(cfgr_json deployment, cfgr_json namespace_annotatio
         cfgr_items_add(&containers, container);
     }
     cfgr_members config = {0};
-    lay(&config, namespace_annotations);
-    lay(&config, cfgr_at(deployment, "/metadata/annotations"));
+    overlay(&config, namespace_annotations);
+    overlay(&config, cfgr_at(deployment, "/metadata/annotations"));
     cfgr_members_sort(&config);
     *result = cfgr_json_text(CFGR_OBJECT(
         {"replicas", cfgr_unsigned(replicas)},

@@ -8,7 +8,7 @@
 #define NAMESPACES "namespaces"
 #define ENTRIES "entries"
 
-/* The name of the request for a Namespace. */
+/* The name prefix of the request for a Namespace. */
 #define NAMESPACE_REQUEST "namespace/"
 
 cfgr_handle root, write_entries, cleanup;
@@ -24,10 +24,10 @@ typedef struct identity {
 CFGR_MUST_USE const cfgr_error *identity_of(cfgr_json object, identity *result);
 
 /* Returns the object's entry in the config store. */
-cfgr_entry entry_of(identity of);
+cfgr_entry entry_of(identity id);
 
 /* Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name. */
-const char *request_name(const char *what, identity of);
+const char *request_name(const char *prefix, identity id);
 
 /*
  * Builds the value of a Deployment's entry. The same Deployment and Namespace annotations give the same text. Fails fatally if the object

@@ -28,7 +28,7 @@ static cfgr_output call(const char *handler, const cfgr_input *input) {
     return output;
 }
 
-static void root_asks_for_each_namespace_once(void) {
+static void root_requests_each_namespace_once(void) {
     cfgr_input input = cfgr_test_batch(CFGR_ARRAY(deployment("shop", "web"), deployment("shop", "cart"), deployment("ads", "web")));
     cfgr_output output = call("root", &input);
     CFGR_EXPECT_TEXT(cfgr_test_lines(&output),
@@ -39,7 +39,7 @@ static void root_asks_for_each_namespace_once(void) {
                      "entry/ads/web: config get workload ads/Deployment/web (u-web), group-by entries, of ads/web\n");
 }
 
-static void write_summarises_each_deployment_over_its_namespace(void) {
+static void a_summary_overlays_the_namespace_configuration(void) {
     cfgr_json namespace = cfgr_test_json(
         "{'metadata': {'annotations': {'config.configurator.dev/zone': 'a', 'config.configurator.dev/tier': 'tin'}}}");
     cfgr_input input = cfgr_test_batch(CFGR_ARRAY(deployment("shop", "web")));
@@ -67,7 +67,7 @@ static void only_entries_that_changed_are_written(void) {
     CFGR_EXPECT_TEXT(second.requests.items[0].of.name, "cart");
 }
 
-static void a_namespace_that_cannot_be_read_is_not_taken_for_absent(void) {
+static void an_unreadable_namespace_is_not_treated_as_absent(void) {
     cfgr_output output = {0};
     cfgr_input input = cfgr_test_batch(CFGR_ARRAY(deployment("shop", "web")));
     cfgr_input other = input;
@@ -95,21 +95,21 @@ static void cleanup_needs_nothing_but_the_identity(void) {
                      "config/shop/web: config delete workload shop/Deployment/web (u-web), of shop/web\n");
 }
 
-static void what_is_none_of_the_api_is_refused(void) {
+static void an_object_without_a_uid_is_refused(void) {
     cfgr_output output = {0};
     cfgr_input input = cfgr_test_batch(cfgr_test_json("[{'metadata': {'namespace': 'shop', 'name': 'web'}}]"));
     const cfgr_error *error = cfgr_call("root", &input, &output);
     CFGR_EXPECT(error != NULL && error->fatal);
-    CFGR_EXPECT_TEXT(error->message, "there is no string at /metadata/uid");
+    CFGR_EXPECT_TEXT(error->message, "expected a string at /metadata/uid");
 }
 
 int main(void) {
-    root_asks_for_each_namespace_once();
-    write_summarises_each_deployment_over_its_namespace();
+    root_requests_each_namespace_once();
+    a_summary_overlays_the_namespace_configuration();
     only_entries_that_changed_are_written();
-    a_namespace_that_cannot_be_read_is_not_taken_for_absent();
+    an_unreadable_namespace_is_not_treated_as_absent();
     an_entry_that_cannot_be_read_is_written();
     cleanup_needs_nothing_but_the_identity();
-    what_is_none_of_the_api_is_refused();
+    an_object_without_a_uid_is_refused();
     return cfgr_test_end();
 }

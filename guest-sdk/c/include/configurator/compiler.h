@@ -11,6 +11,6 @@
 /* The function never returns. */
 #define CFGR_NO_RETURN __attribute__((noreturn))
 /* The compiler checks the arguments against the format. */
-#define CFGR_FORMAT(place, first) __attribute__((format(printf, place, first)))
+#define CFGR_FORMAT(format_index, first) __attribute__((format(printf, format_index, first)))
 
 #endif

@@ -78,12 +78,12 @@ typedef struct cfgr_content_options {
 #define cfgr_secret_content_with(name, value, ...) cfgr_secret_content_given((name), (value), (cfgr_content_options){__VA_ARGS__})
 
 /* Converts a cfgr_json, a cfgr_config_content, a cfgr_secret_content or a cfgr_content to a cfgr_content. */
-#define CFGR_CONTENT(what)                            \
-    _Generic((what),                                  \
+#define CFGR_CONTENT(source)                          \
+    _Generic((source),                                \
         cfgr_json: cfgr_content_of_kubernetes,        \
         cfgr_config_content: cfgr_content_of_config,  \
         cfgr_secret_content: cfgr_content_of_secret,  \
-        cfgr_content: cfgr_content_of_content)(what)
+        cfgr_content: cfgr_content_of_content)(source)
 
 /* Used by the macros above. */
 cfgr_config_content cfgr_entry_content_of(cfgr_entry entry, const char *value, cfgr_content_options options);

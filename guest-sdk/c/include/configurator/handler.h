@@ -17,7 +17,7 @@ typedef enum cfgr_view {
     CFGR_VIEW_OBJECT_DETAIL,
 } cfgr_view;
 
-/* Declares if the handler accepts one object, a batch, or both. */
+/* Declares whether the handler accepts one object, a batch, or both. */
 typedef enum cfgr_accepts {
     CFGR_ACCEPTS_ONE,
     CFGR_ACCEPTS_BATCH,
@@ -48,8 +48,8 @@ typedef struct cfgr_handler {
  * Declares the handlers of the module. Use it once, at file scope.
  *
  *     CFGR_MODULE(
- *         {"root", root, .description = "Asks for the Node."},
- *         {"write", write, .description = "Writes what has changed.", .accepts = CFGR_ACCEPTS_BATCH});
+ *         {"root", root, .description = "Requests the Node."},
+ *         {"write", write, .description = "Writes the changes.", .accepts = CFGR_ACCEPTS_BATCH});
  */
 #define CFGR_MODULE(...)                                    \
     const cfgr_handler cfgr_handlers[] = {__VA_ARGS__};     \

@@ -74,10 +74,10 @@ cfgr_json cfgr_get(cfgr_json object, const char *key);
 cfgr_json cfgr_at(cfgr_json value, const char *pointer);
 
 /* Returns the item at this zero-based index. */
-cfgr_json cfgr_item(cfgr_json array, size_t place);
+cfgr_json cfgr_item(cfgr_json array, size_t index);
 
-/* Returns the member at this zero-based index. Its key is NULL if there is no such member. */
-cfgr_member cfgr_member_at(cfgr_json object, size_t place);
+/* Returns the member at this zero-based index. Its key is NULL if the member does not exist. */
+cfgr_member cfgr_member_at(cfgr_json object, size_t index);
 
 static inline bool cfgr_is_absent(cfgr_json value) {
     return value.type == CFGR_TYPE_ABSENT;
@@ -98,7 +98,7 @@ bool cfgr_as_uint64(cfgr_json value, uint64_t *result);
 bool cfgr_as_double(cfgr_json value, double *result);
 bool cfgr_as_bool(cfgr_json value, bool *result);
 
-/* Reads the string at the pointer. Fails fatally if there is none. */
+/* Reads the string at the pointer. Fails fatally if it is missing. */
 CFGR_MUST_USE const cfgr_error *cfgr_need_string(cfgr_json value, const char *pointer, const char **result);
 
 /* --- Building --- */

@@ -7,7 +7,7 @@
  * - in a machine: cfgr_output_desired, cfgr_output_desired_entry and cfgr_output_pre_terminate from a node with `once`, and from all but
  *   one of several parallel nodes;
  * - outside a pipeline: cfgr_output_stop, cfgr_output_read, cfgr_output_remove_from_plan;
- * - everywhere: `once`. Mark a node of a machine as `once` instead.
+ * - outside a node with `once`: the field `once` of a request.
  *
  * `depends_on` and `ready_when` of a request need the strategy `graph`, and make any other output invalid.
  *

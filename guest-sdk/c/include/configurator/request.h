@@ -54,13 +54,13 @@ typedef struct cfgr_readiness {
     const char *expression;
 } cfgr_readiness;
 
-/* It exists. */
+/* The object exists. */
 cfgr_readiness cfgr_when_exists(void);
-/* It exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests. */
+/* The object exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests. */
 cfgr_readiness cfgr_when_observed(void);
 /*
- * It is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a volume claim is
- * bound.
+ * The object is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, or a
+ * volume claim is bound.
  */
 cfgr_readiness cfgr_when_healthy(void);
 /* A CEL expression over `object` is true. */
@@ -150,14 +150,14 @@ typedef enum cfgr_batch_error_strategy {
 } cfgr_batch_error_strategy;
 
 /* Converts an operation for any sink into the operation of a request. */
-#define CFGR_OPERATION(what)                             \
-    _Generic((what),                                     \
+#define CFGR_OPERATION(source)                           \
+    _Generic((source),                                   \
         cfgr_kubernetes: cfgr_operation_of_kubernetes,   \
         cfgr_config: cfgr_operation_of_config,           \
         cfgr_transaction: cfgr_operation_of_transaction, \
         cfgr_secret: cfgr_operation_of_secret,           \
         cfgr_http_request: cfgr_operation_of_http,       \
-        cfgr_extension: cfgr_operation_of_extension)(what)
+        cfgr_extension: cfgr_operation_of_extension)(source)
 
 /* Used by the macro above. */
 cfgr_operation cfgr_operation_of_kubernetes(cfgr_kubernetes kubernetes);

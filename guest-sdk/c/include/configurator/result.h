@@ -38,7 +38,7 @@ typedef struct cfgr_request_error {
     cfgr_error_kind kind;
     const char *message;
     bool retryable;
-    /* The server's HTTP status or gRPC code, or 0 if there is none. */
+    /* The server's HTTP status or gRPC code, or 0 if it sent neither. */
     uint16_t status;
 } cfgr_request_error;
 
