@@ -77,13 +77,13 @@ const (
 )
 
 func (k CauseKind) String() string {
-	return word(k, "entered", "retry", "again", "timer", "signal", "changed", "recovered")
+	return enumName(k, "entered", "retry", "again", "timer", "signal", "changed", "recovered")
 }
 
 // Returns the contract's name for an enum case.
-func word[K ~uint8](kind K, words ...string) string {
-	if int(kind) < len(words) {
-		return words[kind]
+func enumName[K ~uint8](kind K, cases ...string) string {
+	if int(kind) < len(cases) {
+		return cases[kind]
 	}
 	return "unknown"
 }

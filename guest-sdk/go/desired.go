@@ -121,7 +121,7 @@ const (
 // TerminationPolicy determines what happens to the members when the owner is deleted.
 type TerminationPolicy uint8
 
-// The policy for the members when the owner is deleted.
+// The policies for the members when the owner is deleted.
 const (
 	TerminationDefault TerminationPolicy = iota
 	// TerminationDoNotTerminate: owner and members are kept.

@@ -29,13 +29,13 @@ func (e DesiredEntry) String() string {
 	line.readiness(e.ReadyWhen)
 	line.option("failed-when", e.FailedWhen)
 	line.timeout(e.Timeout)
-	line.option("on-existing", word(e.OnExisting, "", "refuse", "adopt", "create-only"))
-	line.option("on-conflict", word(e.OnConflict, "", "fail", "force"))
-	line.option("on-immutable", word(e.OnImmutable, "", "fail", "recreate"))
+	line.option("on-existing", enumName(e.OnExisting, "", "refuse", "adopt", "create-only"))
+	line.option("on-conflict", enumName(e.OnConflict, "", "fail", "force"))
+	line.option("on-immutable", enumName(e.OnImmutable, "", "fail", "recreate"))
 	for _, path := range e.IgnoredPaths {
 		line.option("ignores", path)
 	}
-	line.option("on-delete", word(e.OnDelete, "", "with-owner", "retain", "only-under-wipe-out"))
+	line.option("on-delete", enumName(e.OnDelete, "", "with-owner", "retain", "only-under-wipe-out"))
 	return line.String()
 }
 
@@ -45,7 +45,7 @@ func (s *DesiredSet) options() []string {
 	if s.AllowEmpty {
 		options = append(options, "allow-empty")
 	}
-	policy := word(s.TerminationPolicy, "", "do-not-terminate", "keep-volumes", "delete", "wipe-out")
+	policy := enumName(s.TerminationPolicy, "", "do-not-terminate", "keep-volumes", "delete", "wipe-out")
 	if s.TerminationPolicyAt != "" {
 		policy = "at " + s.TerminationPolicyAt
 	}
@@ -77,7 +77,7 @@ func (s *DesiredSet) options() []string {
 func (l *line) content(content Content) {
 	switch content := content.(type) {
 	case KubernetesContent:
-		l.add("kubernetes " + shown(content.Object))
+		l.add("kubernetes " + formatDocument(content.Object))
 	case ConfigContent:
 		l.add("config ")
 		l.configKey(content.Key)
@@ -97,7 +97,7 @@ func (l *line) content(content Content) {
 func (l *line) configKey(key ConfigKey) {
 	switch key := key.(type) {
 	case ConfigResourceKey:
-		l.add(word(key.Type, "pod", "node", "namespace", "workload") + " ")
+		l.add(enumName(key.Type, "pod", "node", "namespace", "workload") + " ")
 		for _, part := range []string{key.Namespace, key.WorkloadKind} {
 			if part != "" {
 				l.add(part + "/")

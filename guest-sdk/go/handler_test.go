@@ -27,7 +27,7 @@ func checkFatal(t *testing.T, err error, expected string) {
 	}
 }
 
-func TestAnUnknownNameIsAnsweredWithTheKnownOnes(t *testing.T) {
+func TestTheErrorForAnUnknownHandlerListsTheKnownOnes(t *testing.T) {
 	_, err := Call("rooot", &Input{})
 	checkFatal(t, err, "this module has no handler `rooot`; it has: root, write-all, either, silent")
 }
@@ -48,7 +48,7 @@ func TestAHandlerGetsOnlyWhatItAccepts(t *testing.T) {
 	checkFatal(t, err, "handler `write-all` takes a batch, and got one object: add `chain.batch` to the Configurator")
 }
 
-func TestAHandlerSaysSomething(t *testing.T) {
+func TestAHandlerMustReturnAnOutputOrAnError(t *testing.T) {
 	_, err := Call("silent", &Input{})
 	checkFatal(t, err, "handler `silent` returned neither an output nor an error")
 }
@@ -63,12 +63,12 @@ func TestHandlersKeepTheirOrder(t *testing.T) {
 	}
 }
 
-func TestANameIsUsedOnce(t *testing.T) {
+func TestRegisterRejectsDuplicateAndIncompleteHandlers(t *testing.T) {
 	for _, handler := range []Handler{{Name: "root", Run: nothing}, {Run: nothing}, {Name: "none"}} {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("%q was taken", handler.Name)
+					t.Errorf("Register accepted %q", handler.Name)
 				}
 			}()
 			Register(handler)
@@ -76,12 +76,12 @@ func TestANameIsUsedOnce(t *testing.T) {
 	}
 }
 
-func TestAnErrorSaysWhenAndWhy(t *testing.T) {
+func TestAnErrorKeepsItsDelayAndCode(t *testing.T) {
 	err := Retry("no quota").After(30 * time.Second).WithCode("QUOTA")
 	if err.Fatal || err.RetryAfter != 30*time.Second || err.Code != "QUOTA" || err.Error() != "no quota" {
 		t.Errorf("got %+v", err)
 	}
 	if !Fatal("no such class").Fatal {
-		t.Error("it is fatal")
+		t.Error("Fatal returned a retryable error")
 	}
 }

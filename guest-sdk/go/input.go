@@ -53,7 +53,7 @@ const (
 	WatchResync
 )
 
-func (e WatchEvent) String() string { return word(e, "added", "modified", "deleted", "resync") }
+func (e WatchEvent) String() string { return enumName(e, "added", "modified", "deleted", "resync") }
 
 // HandlerState is the state that the previous entry of the same handler stored.
 type HandlerState struct {
@@ -194,10 +194,10 @@ func names(documents []Named) []string {
 	return names
 }
 
-// Returns the error message for a missing key. who names the producer, and what names the kind of value.
-func missing(who, what, key string, known []string) *HandlerError {
+// Returns the error for a missing key. kind is the kind of value, such as "result".
+func missing(producer, kind, key string, known []string) *HandlerError {
 	if len(known) == 0 {
-		return Fatal(fmt.Sprintf("no %s `%s`: %s left no %ss", what, key, who, what))
+		return Fatal(fmt.Sprintf("no %s `%s`: %s left no %ss", kind, key, producer, kind))
 	}
-	return Fatal(fmt.Sprintf("no %s `%s`: %s left %s", what, key, who, strings.Join(known, ", ")))
+	return Fatal(fmt.Sprintf("no %s `%s`: %s left %s", kind, key, producer, strings.Join(known, ", ")))
 }

@@ -49,14 +49,14 @@ func TestResultsAndGroupsAreFoundByName(t *testing.T) {
 		t.Errorf("got %v, %v", layers, err)
 	}
 	if input.ArgJSON("layers") != `["node","namespace"]` || input.ArgJSON("layer") != "" {
-		t.Error("an argument is handed on as it is")
+		t.Error("ArgJSON must return an argument verbatim, and nothing for a missing one")
 	}
 	if input.ResultOpt("pods") != nil || input.GroupOpt("node") != nil {
-		t.Error("a group is not a result")
+		t.Error("a group was returned as a result, or a result as a group")
 	}
 }
 
-func TestWhatIsMissingIsNamedWithWhatIsThere(t *testing.T) {
+func TestTheErrorForAMissingKeyListsTheAvailableKeys(t *testing.T) {
 	input := input()
 	_, err := input.Result("nod")
 	checkFatal(t, err, "no result `nod`: the previous phase left node, pods")
@@ -69,10 +69,10 @@ func TestWhatIsMissingIsNamedWithWhatIsThere(t *testing.T) {
 	checkFatal(t, err, "`node` is the result of one request, not a group: read it as a result")
 }
 
-func TestALeafFindsWhatItAskedForAndNoted(t *testing.T) {
+func TestALeafReceivesItsResultsAndNotes(t *testing.T) {
 	first := configuratortest.Input(object{})
 	if has, err := first.Notes(new(any)); has || err != nil || first.Answer("pod") != nil || first.Answers("pods") != nil {
-		t.Error("on the first entry there is nothing")
+		t.Error("the first entry must have no notes or results")
 	}
 	output := &configurator.Output{Data: object{"tries": 2}}
 	next := configuratortest.Again(first, output, configuratortest.Answered("pod", configurator.SinkKubernetes, object{"n": 1}))
@@ -82,10 +82,10 @@ func TestALeafFindsWhatItAskedForAndNoted(t *testing.T) {
 		t.Errorf("got %t, %+v, %v", has, notes, err)
 	}
 	if next.Context.Entry != 2 || next.Context.Cause.Kind != configurator.CauseAgain || first.Context.Entry != 1 {
-		t.Error("it is another entry")
+		t.Error("Again must return the next entry and leave the first unchanged")
 	}
 	if next.Answer("pod").QueryObjects[0].At("n").Int() != 1 {
-		t.Error("the answer is there")
+		t.Error("the result of the previous entry is wrong")
 	}
 	var prepared struct{ Size int }
 	if err := next.OutputOf("prepare", &prepared); err != nil || prepared.Size != 3 {
@@ -97,7 +97,7 @@ func TestALeafFindsWhatItAskedForAndNoted(t *testing.T) {
 func TestABatchHasObjects(t *testing.T) {
 	batch := configuratortest.Batch(1, 2)
 	if configuratortest.Input(object{}).Event() != configurator.WatchModified || batch.Event() != configurator.WatchModified {
-		t.Error("the event is that of the first object")
+		t.Error("Event must return the event of the first object")
 	}
 	if !batch.IsBatch || len(batch.Objects) != 2 || batch.ObjectJSON() != "1" {
 		t.Errorf("got %+v", batch)

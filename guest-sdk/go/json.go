@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// JSON is a document as JSON text. The empty string means that there is no document.
+// JSON is a document as JSON text. The empty string means that the document is absent.
 //
 // You can read it in two ways. [JSON.Read] parses it into a value, like encoding/json. [JSON.At] scans the text in place, which is much
 // faster and is enough if you need only a few fields:
@@ -19,11 +19,11 @@ type JSON string
 // It returns a fatal [HandlerError] if the document does not fit the value.
 func (j JSON) Read(into any) error { return j.read(into, "the document") }
 
-func (j JSON) read(into any, what string) error {
+func (j JSON) read(into any, subject string) error {
 	decoder := json.NewDecoder(strings.NewReader(string(j)))
 	decoder.UseNumber()
 	if err := decoder.Decode(into); err != nil {
-		return Fatal(fmt.Sprintf("cannot read %s as %T: %s", what, into, err))
+		return Fatal(fmt.Sprintf("cannot read %s as %T: %s", subject, into, err))
 	}
 	return nil
 }

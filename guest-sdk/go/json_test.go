@@ -12,7 +12,7 @@ import (
 const document JSON = ` { "name" : "web", "nested": {"list": [1, "two", {"three": 3}, [], true, null], "empty": {}},
 	"\u006eumber": -12, "big": 9223372036854775807, "fraction": 0.5, "text": "a \"b\" \\ \/ \n \ud834\udd1e \ud800 é", "":"no name" } `
 
-func TestMembersAreFoundWhereTheyLie(t *testing.T) {
+func TestMembersAreFoundByPath(t *testing.T) {
 	for path, expected := range map[string]JSON{
 		"name":         `"web"`,
 		"nested empty": `{}`,
@@ -30,7 +30,7 @@ func TestMembersAreFoundWhereTheyLie(t *testing.T) {
 		}
 	}
 	if got, want := document.At().JSON(), strings.TrimSpace(string(document)); string(got) != want {
-		t.Errorf("no path is the document itself, got %s", got)
+		t.Errorf("got %s for an empty path, want the whole document", got)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestScalarsAreRead(t *testing.T) {
 		t.Errorf("got %g", got)
 	}
 	if !JSON(" true ").At().Bool() || JSON("false").At().Bool() || JSON(`"true"`).At().Bool() {
-		t.Error("only true is true")
+		t.Error("Bool must accept only the literal true")
 	}
 	other := document.At("nested")
 	if other.Text() != "" || other.Int() != 0 || other.Float() != 0 || other.Bool() {
@@ -65,7 +65,7 @@ func TestScalarsAreRead(t *testing.T) {
 	}
 }
 
-func TestOfANameThatComesTwiceTheLastCounts(t *testing.T) {
+func TestTheLastDuplicateNameWins(t *testing.T) {
 	twice := JSON(`{"a": {"b": 1, "b": {"c": 2}}, "a": {"b": 3, "\u0062": [4]}, "z": 0}`)
 	if got := twice.At("a", "b").JSON(); got != "[4]" {
 		t.Errorf("got %s", got)
@@ -92,13 +92,13 @@ func TestItemsAndMembersKeepTheirOrder(t *testing.T) {
 		t.Errorf("got %q, want %q", names, want)
 	}
 	for range document.At("name").Items() {
-		t.Error("a text has no items")
+		t.Error("a string yielded items")
 	}
 	for range document.At().Items() {
-		t.Error("an object has no items")
+		t.Error("an object yielded items")
 	}
 	for range JSON("[1]").At().Members() {
-		t.Error("a list has no members")
+		t.Error("a list yielded members")
 	}
 }
 
@@ -124,7 +124,7 @@ func TestDocumentsOfAHundredLevelsAreRead(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoJSONIsNoPanic(t *testing.T) {
+func TestInvalidJSONDoesNotPanic(t *testing.T) {
 	texts := []JSON{"", "{", "[", `"`, `"\`, `"\u`, `"\ud800\u1`, "{]", "[}", `{"a`, `{"a"`, `{"a":`, `{"a":1`, `{"a" 1}`, "[1 2]", "[,]", "]", "}", "nul", `{"a":]}`, "[[", `{"a":"\`}
 	for _, text := range texts {
 		value := text.At()
@@ -196,8 +196,8 @@ func rebuilt(t *testing.T, found Value) JSON {
 func TestAValueThatDoesNotFitIsAFatalError(t *testing.T) {
 	var wanted struct{ Name int }
 	err := document.Read(&wanted)
-	refusal, is := err.(*HandlerError)
-	if !is || !refusal.Fatal || !strings.HasPrefix(refusal.Message, "cannot read the document as *struct { Name int }: ") {
+	refusal, ok := err.(*HandlerError)
+	if !ok || !refusal.Fatal || !strings.HasPrefix(refusal.Message, "cannot read the document as *struct { Name int }: ") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -213,7 +213,7 @@ func TestNumbersKeepTheirDigits(t *testing.T) {
 	}
 }
 
-func TestADocumentIsAFieldOfAStruct(t *testing.T) {
+func TestADocumentCanBeAStructField(t *testing.T) {
 	var read struct{ Spec, Status JSON }
 	if err := JSON(`{"spec": {"b": 1,  "a": 1e400}}`).Read(&read); err != nil {
 		t.Fatal(err)

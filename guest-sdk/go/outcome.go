@@ -2,7 +2,7 @@ package configurator
 
 import "time"
 
-// Outcome is the way a call ends. It is one of the types below. A chain supports only Done and Failed, and refuses the others.
+// Outcome is the way a call ends. It is one of the types below. A chain without a pipeline supports only Done and Failed.
 type Outcome interface{ isOutcome() }
 
 // Done means that the handler's work is complete.

@@ -82,7 +82,7 @@ func WhenExists() Readiness { return Readiness{Kind: ReadinessExists} }
 func WhenObserved() Readiness { return Readiness{Kind: ReadinessObserved} }
 
 // WhenHealthy is met when the object is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job
-// is complete, a volume claim is bound.
+// is complete, or a volume claim is bound.
 func WhenHealthy() Readiness { return Readiness{Kind: ReadinessHealthy} }
 
 // When is met when this CEL expression over `object` is true.

@@ -24,7 +24,7 @@ func (o *Output) String() string {
 		text.WriteString("remove-from-plan " + name + "\n")
 	}
 	for _, arg := range o.Args {
-		fmt.Fprintf(&text, "pass %s = %s\n", arg.Name, shown(arg.Value))
+		fmt.Fprintf(&text, "pass %s = %s\n", arg.Name, formatDocument(arg.Value))
 	}
 	return text.String()
 }
@@ -38,7 +38,7 @@ func (r Request) String() string {
 	if r.Of != nil {
 		line.add(", of " + r.Of.Namespace + "/" + r.Of.Name)
 	}
-	line.option("on-error", word(r.OnError, "", "fail", "catch-error", "drop-error"))
+	line.option("on-error", enumName(r.OnError, "", "fail", "catch-error", "drop-error"))
 	for _, name := range r.DependsOn {
 		line.option("depends-on", name)
 	}
@@ -61,14 +61,14 @@ func (l *line) option(name, value string) {
 	}
 }
 
-func (l *line) flag(name string, is bool) {
-	if is {
+func (l *line) flag(name string, isSet bool) {
+	if isSet {
 		l.add(", " + name)
 	}
 }
 
 func (l *line) readiness(when Readiness) {
-	l.option("ready-when", word(when.Kind, "", "exists", "observed", "healthy", when.Expression))
+	l.option("ready-when", enumName(when.Kind, "", "exists", "observed", "healthy", when.Expression))
 }
 
 func (l *line) timeout(timeout time.Duration) {
@@ -96,7 +96,7 @@ func (l *line) operation(operation Operation) {
 			l.config(one)
 		}
 	case SecretOperation:
-		l.add("secret " + word(operation.Verb, "get", "create", "update", "delete") + " " + operation.Name)
+		l.add("secret " + enumName(operation.Verb, "get", "create", "update", "delete") + " " + operation.Name)
 		if operation.Value != nil {
 			l.add(" = (a value)")
 		}
@@ -108,7 +108,7 @@ func (l *line) operation(operation Operation) {
 	case ExtensionOperation:
 		l.add("extension " + operation.Extension + " " + operation.Verb + " " + operation.Target)
 		if operation.Body != nil {
-			l.add(" " + shown(operation.Body))
+			l.add(" " + formatDocument(operation.Body))
 		}
 	default:
 		l.add("no operation")
@@ -116,9 +116,9 @@ func (l *line) operation(operation Operation) {
 }
 
 func (l *line) kubernetes(operation KubernetesOperation) {
-	verb := word(operation.Verb, "get", "list", "patch", "delete", "create", "replace", "apply")
+	verb := enumName(operation.Verb, "get", "list", "patch", "delete", "create", "replace", "apply")
 	if operation.Verb == KubernetesPatch {
-		verb = word(operation.PatchType, "patch", "patch", "json-patch", "strategic-patch")
+		verb = enumName(operation.PatchType, "patch", "patch", "json-patch", "strategic-patch")
 	}
 	l.add("kubernetes " + verb + " " + operation.Plural)
 	if operation.Group != "" {
@@ -134,7 +134,7 @@ func (l *line) kubernetes(operation KubernetesOperation) {
 		l.add(" " + operation.Name)
 	}
 	if operation.Body != nil {
-		l.add(" " + shown(operation.Body))
+		l.add(" " + formatDocument(operation.Body))
 	}
 	l.option("fields", operation.FieldSelector)
 	l.option("labels", operation.LabelSelector)
@@ -143,12 +143,12 @@ func (l *line) kubernetes(operation KubernetesOperation) {
 	l.flag("no precheck", operation.MustNotExist)
 	l.option("uid", operation.UID)
 	l.option("resource-version", operation.ResourceVersion)
-	l.option("propagation", word(operation.Propagation, "", "background", "foreground", "orphan"))
+	l.option("propagation", enumName(operation.Propagation, "", "background", "foreground", "orphan"))
 }
 
 func (l *line) config(operation ConfigOperation) {
 	add := func(verb ConfigVerb, key ConfigKey, value *string) {
-		l.add("config " + word(verb, "get", "delete", "update", "create", "put") + " ")
+		l.add("config " + enumName(verb, "get", "delete", "update", "create", "put") + " ")
 		l.configKey(key)
 		l.value(value)
 	}
@@ -168,7 +168,7 @@ func (l *line) config(operation ConfigOperation) {
 }
 
 // Returns the document, or the reason why it cannot be serialized.
-func shown(document any) string {
+func formatDocument(document any) string {
 	text, err := JSONOf(document)
 	if err != nil {
 		return "(" + err.Error() + ")"

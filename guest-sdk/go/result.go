@@ -19,7 +19,7 @@ type ResultEntry struct {
 
 // RequestResult is the response to a request, or the request's failure.
 type RequestResult struct {
-	// RequestName is the name of the request that this answers, or of the entry of a set. It distinguishes the results of a group.
+	// RequestName names the request or set entry that this result belongs to. It distinguishes the results of a group.
 	RequestName string
 	// Sink is the server that the request went to.
 	Sink RequestSink
@@ -51,7 +51,7 @@ const (
 )
 
 func (s RequestSink) String() string {
-	return word(s, "kubernetes", "configstore", "secretstore", "http", "extension")
+	return enumName(s, "kubernetes", "configstore", "secretstore", "http", "extension")
 }
 
 // RequestError describes why a request failed.
@@ -60,7 +60,7 @@ type RequestError struct {
 	Kind      ErrorKind
 	Message   string
 	Retryable bool
-	// Status is the server's HTTP status or gRPC code, or nil if there is none.
+	// Status is the server's HTTP status or gRPC code, or nil if it sent neither.
 	Status *uint16
 }
 
@@ -100,7 +100,7 @@ const (
 )
 
 func (k ErrorKind) String() string {
-	return word(k, "retry-exceed-limit", "resource-generic", "resource-not-found", "resource-conflict", "resource-mutation",
+	return enumName(k, "retry-exceed-limit", "resource-generic", "resource-not-found", "resource-conflict", "resource-mutation",
 		"resource-permission", "unsupported-resource-operation", "api-server-unavailable", "configstore-unavailable",
 		"secretstore-unavailable", "http-unavailable", "extension-unavailable", "outcome-unknown", "not-sent")
 }

@@ -17,7 +17,7 @@ func answered(objects ...any) *configurator.RequestResult {
 	return &result
 }
 
-func TestAbsenceIsNoFailureForFound(t *testing.T) {
+func TestFoundAcceptsAnAbsentObject(t *testing.T) {
 	for _, check := range []struct {
 		result   *configurator.RequestResult
 		expected configurator.JSON
@@ -37,7 +37,7 @@ func TestAFailureIsFatalUnlessARetryMayHelp(t *testing.T) {
 	checkFatal(t, err, "the request `node` failed: it said no")
 	for _, kind := range []configurator.ErrorKind{configurator.APIServerUnavailable, configurator.ResourceNotFound} {
 		err := failed(kind).Succeeded()
-		if refusal, is := err.(*configurator.HandlerError); !is || refusal.Fatal {
+		if refusal, ok := err.(*configurator.HandlerError); !ok || refusal.Fatal {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -49,11 +49,11 @@ func TestAListMayBeEmptyButAnObjectMayNot(t *testing.T) {
 	}
 	checkFatal(t, answered().Object(new(any)), "the result `pods` has no object")
 	if _, err := failed(configurator.ResourceConflict).Objects(); err == nil {
-		t.Error("it has failed")
+		t.Error("Objects returned no error for a failed request")
 	}
 }
 
-func TestAnAnswerOfAnEndpointIsRead(t *testing.T) {
+func TestAnHTTPResponseIsRead(t *testing.T) {
 	result := configuratortest.Responded("hook", 418, map[string]any{"tea": true})
 	result.HTTPResponse.Headers = [][2]string{{"content-type", "application/json"}}
 	response, err := result.Response()
@@ -72,7 +72,7 @@ func TestAnAnswerOfAnEndpointIsRead(t *testing.T) {
 	checkFatal(t, err, "the result `pods` is not the result of an HTTP request")
 }
 
-func TestKindsAreInTheContractsWords(t *testing.T) {
+func TestKindsPrintTheirContractNames(t *testing.T) {
 	if got := configurator.NotSent.String(); got != "not-sent" {
 		t.Error(got)
 	}

@@ -36,7 +36,7 @@ func (o Object) MarshalJSON() ([]byte, error) { return appendObject(nil, o) }
 //
 // It returns a fatal [HandlerError] if JSON cannot represent the value.
 func JSONOf(value any) (JSON, error) {
-	if text, is := value.(JSON); is && text != "" {
+	if text, ok := value.(JSON); ok && text != "" {
 		return text, nil
 	}
 	text, err := appendJSON(make([]byte, 0, 256), value)
@@ -152,15 +152,15 @@ func appendText(text []byte, value string) []byte {
 	text = append(text, '"')
 	written := 0
 	for at := 0; at < len(value); at++ {
-		sign := value[at]
-		if sign >= ' ' && sign != '"' && sign != '\\' {
+		char := value[at]
+		if char >= ' ' && char != '"' && char != '\\' {
 			continue
 		}
 		text = append(text, value[written:at]...)
 		written = at + 1
-		switch sign {
+		switch char {
 		case '"', '\\':
-			text = append(text, '\\', sign)
+			text = append(text, '\\', char)
 		case '\b':
 			text = append(text, `\b`...)
 		case '\f':
@@ -173,7 +173,7 @@ func appendText(text []byte, value string) []byte {
 			text = append(text, `\t`...)
 		default:
 			const digits = "0123456789abcdef"
-			text = append(text, '\\', 'u', '0', '0', digits[sign>>4], digits[sign&15])
+			text = append(text, '\\', 'u', '0', '0', digits[char>>4], digits[char&15])
 		}
 	}
 	text = append(text, value[written:]...)
@@ -182,7 +182,7 @@ func appendText(text []byte, value string) []byte {
 
 func appendFloat(text []byte, value float64) ([]byte, error) {
 	if math.IsNaN(value) || math.IsInf(value, 0) {
-		return nil, errors.New("JSON has no such number")
+		return nil, errors.New("the number is not finite")
 	}
 	format := byte('f')
 	if size := math.Abs(value); size != 0 && (size < 1e-6 || size >= 1e21) {

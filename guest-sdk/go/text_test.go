@@ -46,20 +46,20 @@ func TestValuesAreWritten(t *testing.T) {
 	}
 }
 
-func TestWhatHasNoFormInJSONIsAFatalError(t *testing.T) {
+func TestAnUnserializableValueIsAFatalError(t *testing.T) {
 	for value, expected := range map[any]string{
-		math.NaN(): "cannot write float64 as JSON: JSON has no such number",
+		math.NaN(): "cannot write float64 as JSON: the number is not finite",
 		"":         "",
 	} {
 		_, err := JSONOf(value)
-		switch refusal, is := err.(*HandlerError); {
+		switch refusal, ok := err.(*HandlerError); {
 		case expected == "" && err != nil:
 			t.Error(err)
-		case expected != "" && (!is || !refusal.Fatal || refusal.Message != expected):
+		case expected != "" && (!ok || !refusal.Fatal || refusal.Message != expected):
 			t.Errorf("got %v, want %s", err, expected)
 		}
 	}
 	if _, err := JSONOf(map[string]any{"a": []any{func() {}}}); err == nil {
-		t.Error("a function has no form in JSON")
+		t.Error("JSONOf accepted a function")
 	}
 }

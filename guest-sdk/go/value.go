@@ -144,14 +144,14 @@ func (v Value) Members() iter.Seq2[string, Value] {
 
 // Returns the offset of the first item or member of the array or object that starts here with this character. Returns the end of the text
 // if none starts here.
-func begin(text string, at int, sign byte) int {
-	if at == len(text) || text[at] != sign {
+func begin(text string, at int, char byte) int {
+	if at == len(text) || text[at] != char {
 		return len(text)
 	}
 	return skipSpace(text, at+1)
 }
 
-// Returns the raw name of the member that starts here, without quotes, and the offset of its value. The offset is -1 if there is no member.
+// Returns the raw name of the member that starts here, without quotes, and the offset of its value. Without a member, the offset is -1.
 func member(text string, at int) (string, int) {
 	if at == len(text) || text[at] != '"' {
 		return "", -1
@@ -186,8 +186,8 @@ func skipSpace(text string, at int) int {
 	return at
 }
 
-func isSpace(sign byte) bool {
-	return sign <= ' ' && (sign == ' ' || sign == '\n' || sign == '\t' || sign == '\r')
+func isSpace(char byte) bool {
+	return char <= ' ' && (char == ' ' || char == '\n' || char == '\t' || char == '\r')
 }
 
 // Advances from the end of an item to the next item, or to the end of the array or object.
@@ -213,22 +213,22 @@ func skipText(text string, at int) int {
 }
 
 // The characters that start or end a token.
-var marks = [256]bool{'"': true, '{': true, '[': true, '}': true, ']': true}
+var delimiters = [256]bool{'"': true, '{': true, '[': true, '}': true, ']': true}
 
 // Advances past a value. It advances at least one byte, except at the end of the text.
 func skipValue(text string, at int) int {
-	if at < len(text) && !marks[text[at]] {
-		for at++; at < len(text) && !ends(text[at]); at++ {
+	if at < len(text) && !delimiters[text[at]] {
+		for at++; at < len(text) && !endsScalar(text[at]); at++ {
 		}
 		return at
 	}
 	for depth := 0; at < len(text); {
-		sign := text[at]
-		if !marks[sign] {
+		char := text[at]
+		if !delimiters[char] {
 			at++
 			continue
 		}
-		switch sign {
+		switch char {
 		case '"':
 			at = skipText(text, at)
 		case '{', '[':
@@ -246,8 +246,8 @@ func skipValue(text string, at int) int {
 }
 
 // Reports whether this character ends a number or a literal.
-func ends(sign byte) bool {
-	switch sign {
+func endsScalar(char byte) bool {
+	switch char {
 	case ',', '}', ']', ' ', '\n', '\t', '\r', ':':
 		return true
 	}
@@ -275,9 +275,9 @@ func unquoted(quoted string) string {
 		if quoted == "" {
 			break
 		}
-		sign := quoted[0]
+		char := quoted[0]
 		quoted = quoted[1:]
-		switch sign {
+		switch char {
 		case 'b':
 			text = append(text, '\b')
 		case 'f':
@@ -293,7 +293,7 @@ func unquoted(quoted string) string {
 			point, quoted = codePoint(quoted)
 			text = utf8.AppendRune(text, point)
 		default:
-			text = append(text, sign)
+			text = append(text, char)
 		}
 		escape = strings.IndexByte(quoted, '\\')
 	}
@@ -307,9 +307,9 @@ func codePoint(quoted string) (rune, string) {
 		return first, rest
 	}
 	if digits, follows := strings.CutPrefix(rest, `\u`); follows {
-		second, behind := codeUnit(digits)
+		second, after := codeUnit(digits)
 		if point := utf16.DecodeRune(first, second); point != utf8.RuneError {
-			return point, behind
+			return point, after
 		}
 	}
 	return utf8.RuneError, rest

@@ -12,16 +12,16 @@ func TestTheCoreGroupHasNoSlash(t *testing.T) {
 	}
 }
 
-func TestAnObjectIsNamedToWaitForIt(t *testing.T) {
+func TestKeyIdentifiesAnObject(t *testing.T) {
 	want := configurator.ObjectKey{Group: "apps", Version: "v1", Plural: "deployments", Namespace: "shop", Name: "web"}
 	if got := Deployment.Key("shop", "web"); got != want {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestWhatIsNotSaidIsLeftToTheHost(t *testing.T) {
-	got, is := Pod.Create("shop", "p", "{}").(configurator.KubernetesOperation)
-	if !is || got.PatchType != configurator.PatchDefault || got.Propagation != configurator.PropagationDefault || got.Force || got.MustNotExist {
+func TestUnsetOptionsKeepTheirDefaults(t *testing.T) {
+	got, ok := Pod.Create("shop", "p", "{}").(configurator.KubernetesOperation)
+	if !ok || got.PatchType != configurator.PatchDefault || got.Propagation != configurator.PropagationDefault || got.Force || got.MustNotExist {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -12,7 +12,7 @@ func TestALineShowsItsFieldsInOrder(t *testing.T) {
 	}
 }
 
-func TestNamesAndValuesComeByTurns(t *testing.T) {
+func TestFieldNamesAndValuesAlternate(t *testing.T) {
 	before := send
 	defer Connect(before)
 	var sent [][2]string

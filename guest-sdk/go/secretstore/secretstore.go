@@ -18,7 +18,7 @@ func (s Secret) Create() configurator.Operation { return s.operation(configurato
 // CreateWith creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value. A nil value is
 // stored as null.
 func (s Secret) CreateWith(value any) configurator.Operation {
-	return s.operation(configurator.SecretCreate, given(value))
+	return s.operation(configurator.SecretCreate, orNull(value))
 }
 
 // Update replaces this version with a value that the host generates. Use version 0 for an absent secret. A different stored version is a
@@ -31,7 +31,7 @@ func (s Secret) Update(version uint64) configurator.Operation {
 // already has this value. A nil value is stored as null.
 func (s Secret) UpdateWith(version uint64, value any) configurator.Operation {
 	return configurator.SecretOperation{
-		Name: string(s), Verb: configurator.SecretUpdate, Value: given(value), Version: &version,
+		Name: string(s), Verb: configurator.SecretUpdate, Value: orNull(value), Version: &version,
 	}
 }
 
@@ -42,7 +42,7 @@ func (s Secret) Content() configurator.SecretContent {
 
 // ContentWith returns the content for an entry of a desired set, with this value. A nil value is stored as null.
 func (s Secret) ContentWith(value any) configurator.SecretContent {
-	return configurator.SecretContent{Name: string(s), Value: given(value)}
+	return configurator.SecretContent{Name: string(s), Value: orNull(value)}
 }
 
 // Delete deletes the secret. The request also succeeds if it is absent.
@@ -53,7 +53,7 @@ func (s Secret) operation(verb configurator.SecretVerb, value any) configurator.
 }
 
 // Returns a non-nil value, because the host generates a value if it is missing.
-func given(value any) any {
+func orNull(value any) any {
 	if value == nil {
 		return configurator.JSON("null")
 	}

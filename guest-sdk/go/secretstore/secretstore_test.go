@@ -6,7 +6,7 @@ import (
 	configurator "configurator.dev/sdk"
 )
 
-func TestTheHostMakesAValueOnlyWhereItIsAskedTo(t *testing.T) {
+func TestTheHostGeneratesAValueOnlyOnRequest(t *testing.T) {
 	for _, one := range []struct {
 		operation configurator.Operation
 		value     any
