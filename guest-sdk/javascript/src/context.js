@@ -23,7 +23,7 @@ export class Context {
   }
 
   /** Creates the wire form for a test, as the host would send it. */
-  static wireOf({ parameters = {}, cause = 'entered', phase = 'root', ...facts } = {}) {
+  static wireOf({ parameters = {}, cause = 'entered', phase = 'root', ...fields } = {}) {
     return {
       configurator: 'test',
       phase,
@@ -33,7 +33,7 @@ export class Context {
       now: '2026-01-01T00:00:00.000Z',
       seed: 0,
       runId: 'run',
-      ...facts,
+      ...fields,
       cause: wireCause(cause),
       parameters: text(parameters),
     };
@@ -44,7 +44,7 @@ export class Context {
 export class Signal {
   constructor({ name, data }) {
     this.name = name;
-    // The host sends `null` if there is no payload.
+    // The host sends `null` for a signal without a payload.
     this.dataJson = data == null ? undefined : new Json(data);
   }
 

@@ -69,7 +69,7 @@ export function desiredSet(entries, options = {}) {
 
 function termination({ terminationPolicy, terminationPolicyAt }) {
   if (terminationPolicy !== undefined && terminationPolicyAt !== undefined) {
-    throw new TypeError('a set has either a termination policy or the path of one');
+    throw new TypeError('set only one of terminationPolicy and terminationPolicyAt');
   }
   if (terminationPolicy !== undefined) {
     return { tag: 'policy', val: terminationPolicy };

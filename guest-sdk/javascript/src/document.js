@@ -1,7 +1,7 @@
 // The JSON documents that a module exchanges with the host.
 
 /** True if `text` has found a `Json` in the document that it is writing. Undefined while nothing is being written. */
-let met;
+let foundJson;
 
 /**
  * A document that is already serialized as JSON. It is passed on byte for byte, alone or inside another document. Any other string becomes
@@ -24,10 +24,10 @@ export class Json {
 
   /** Supports your own calls of `JSON.stringify`, which cannot embed the text verbatim. */
   toJSON() {
-    if (met === undefined) {
+    if (foundJson === undefined) {
       return this.exact;
     }
-    met = true;
+    foundJson = true;
     return null;
   }
 
@@ -41,29 +41,29 @@ export function text(document) {
   if (document instanceof Json) {
     return document.text;
   }
-  const json = stringified(document) ?? written(document, '', []);
+  const json = tryStringify(document) ?? serialize(document, '', []);
   if (json === undefined) {
-    throw new TypeError(`${typeof document} has no form in JSON`);
+    throw new TypeError(`cannot write ${typeof document} as JSON`);
   }
   return json;
 }
 
 /** Serializes with JSON.stringify, which is fast. Returns undefined if JSON.stringify cannot write the document or a part of it. */
-function stringified(document) {
-  const outer = met;
-  met = false;
+function tryStringify(document) {
+  const outer = foundJson;
+  foundJson = false;
   try {
     const json = JSON.stringify(document);
-    return met ? undefined : json;
+    return foundJson ? undefined : json;
   } catch {
     return undefined;
   } finally {
-    met = outer;
+    foundJson = outer;
   }
 }
 
 /** Like JSON.stringify, but writes a Json verbatim and a BigInt as an integer. */
-function written(value, key, around) {
+function serialize(value, key, ancestors) {
   const document = typeof value?.toJSON === 'function' && !(value instanceof Json) ? value.toJSON(key) : value;
   if (document instanceof Json) {
     return document.text;
@@ -75,16 +75,16 @@ function written(value, key, around) {
   if (typeof document !== 'object' || document === null || isSimple) {
     return JSON.stringify(document);
   }
-  if (around.includes(document)) {
-    throw new TypeError('the document holds itself');
+  if (ancestors.includes(document)) {
+    throw new TypeError('the document contains a circular reference');
   }
-  const within = [...around, document];
+  const path = [...ancestors, document];
   if (Array.isArray(document)) {
-    return `[${Array.from(document, (one, index) => written(one, String(index), within) ?? 'null').join(',')}]`;
+    return `[${Array.from(document, (one, index) => serialize(one, String(index), path) ?? 'null').join(',')}]`;
   }
-  const members = Object.entries(document).map(([name, one]) => [name, written(one, name, within)]);
-  const there = members.filter(([, one]) => one !== undefined);
-  return `{${there.map(([name, one]) => `${JSON.stringify(name)}:${one}`).join(',')}}`;
+  const members = Object.entries(document).map(([name, one]) => [name, serialize(one, name, path)]);
+  const present = members.filter(([, one]) => one !== undefined);
+  return `{${present.map(([name, one]) => `${JSON.stringify(name)}:${one}`).join(',')}}`;
 }
 
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
@@ -94,7 +94,7 @@ const PRIVATE_RUN = /(?:\uf8ff|\\uf8ff)+/gi;
 function exact(json) {
   // A prefix that no string in the document starts with: more repetitions of a private-use character than the document contains.
   const lengths = (json.match(PRIVATE_RUN) ?? []).map((run) => run.replace(/\\uf8ff/gi, PRIVATE).length);
-  const mark = PRIVATE.repeat(1 + lengths.reduce((most, length) => Math.max(most, length), 0));
+  const mark = PRIVATE.repeat(1 + lengths.reduce((max, length) => Math.max(max, length), 0));
   const marked = json.replace(STRING_OR_NUMBER, (token) => {
     const isLarge = /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
     return isLarge ? `"${mark}${token}"` : token;

@@ -3,8 +3,8 @@
 
 import { log } from './log.js';
 
-/** Adds the missing globals. Other engines, such as Node.js, lack none of them. */
-export function complete(global = globalThis) {
+/** Adds the missing globals. Other engines, such as Node.js, already have them. */
+export function installPolyfills(global = globalThis) {
   global.TextEncoder ??= Utf8Encoder;
   global.TextDecoder ??= Utf8Decoder;
   global.console ??= console();
@@ -26,11 +26,11 @@ export function reseed(seed) {
 
 /** A console that writes to the host's log. */
 function console() {
-  const at = (level) => (...values) => log.line(level, values.map(shown).join(' '));
+  const at = (level) => (...values) => log.line(level, values.map(format).join(' '));
   return { debug: at('debug'), log: at('info'), info: at('info'), warn: at('warn'), error: at('error'), trace: at('trace') };
 }
 
-function shown(value) {
+function format(value) {
   if (value instanceof Error) {
     return `${value}\n${value.stack}`;
   }
@@ -82,7 +82,7 @@ export class Utf8Decoder {
 
   constructor(label = 'utf-8', { fatal = false, ignoreBOM = false } = {}) {
     if (!/^\s*utf-?8\s*$/i.test(label)) {
-      throw new RangeError(`the encoding ${label} is not there: only utf-8 is`);
+      throw new RangeError(`the encoding ${label} is unsupported; use utf-8`);
     }
     this.#fatal = fatal;
     this.#ignoreBOM = ignoreBOM;
@@ -102,7 +102,7 @@ export class Utf8Decoder {
     while (at < bytes.length) {
       const { point, length } = character(bytes, at);
       if (point < 0 && this.#fatal) {
-        throw new TypeError(`no UTF-8 at byte ${at}`);
+        throw new TypeError(`invalid UTF-8 at byte ${at}`);
       }
       points.push(point < 0 ? 0xfffd : point);
       at += length;

@@ -11,7 +11,7 @@ export interface HandlerDeclaration {
   description?: string;
   /** How the handler's progress is displayed, in a machine. Default: `none`. */
   view?: 'none' | 'check-list' | 'object-detail';
-  /** Declares if the handler accepts one object, a batch, or both. Default: `one`. */
+  /** Declares whether the handler accepts one object, a batch, or both. Default: `one`. */
   accepts?: 'one' | 'batch' | 'either';
   /**
    * The JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it. The host does not validate the

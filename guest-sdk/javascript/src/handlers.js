@@ -30,7 +30,7 @@ export class Handlers {
         throw new TypeError(`the handler "${name}" needs a name and a function`);
       }
       const documents = { parametersSchema: optional(parametersSchema), capabilities: optional(capabilities) };
-      this.#all.set(name, { run, said: { name, description, view, accepts, ...documents } });
+      this.#all.set(name, { run, metadata: { name, description, view, accepts, ...documents } });
     }
     if (this.#all.size === 0) {
       throw new TypeError('a module needs at least one handler');
@@ -39,7 +39,7 @@ export class Handlers {
 
   /** Describes the module's handlers, in the order of declaration. */
   describe() {
-    return { handlers: [...this.#all.values()].map(({ said }) => said) };
+    return { handlers: [...this.#all.values()].map(({ metadata }) => metadata) };
   }
 
   /** Calls the handler with this name, as the host does. Anything that it throws becomes a `HandlerError`. */
@@ -49,12 +49,12 @@ export class Handlers {
       const known = [...this.#all.keys()].join(', ');
       throw new HandlerError(`this module has no handler \`${name}\`; it has: ${known}`, { fatal: true });
     }
-    const { run, said } = found;
-    if (said.accepts === 'one' && input.isBatch) {
+    const { run, metadata } = found;
+    if (metadata.accepts === 'one' && input.isBatch) {
       const message = `handler \`${name}\` takes one object, and got a batch: remove \`chain.batch\` from the Configurator`;
       throw new HandlerError(message, { fatal: true });
     }
-    if (said.accepts === 'batch' && !input.isBatch) {
+    if (metadata.accepts === 'batch' && !input.isBatch) {
       const message = `handler \`${name}\` takes a batch, and got one object: add \`chain.batch\` to the Configurator`;
       throw new HandlerError(message, { fatal: true });
     }

@@ -26,28 +26,28 @@ export class WatchedObject {
  * Documents are parsed on access. Names that end in `Json` return the JSON text, which you can pass on unchanged.
  */
 export class Input {
-  #wired;
+  #wire;
   #objects;
   #plan;
 
-  constructor(wired) {
-    this.#wired = wired;
+  constructor(wire) {
+    this.#wire = wire;
   }
 
   /** Information about this call. */
   get context() {
-    return new Context(this.#wired.context);
+    return new Context(this.#wire.context);
   }
 
   /** True if the run handles a batch. */
   get isBatch() {
-    return this.#wired.resourceObject.tag === 'batch';
+    return this.#wire.resourceObject.tag === 'batch';
   }
 
   /** All objects of the run: the single object, or the objects of the batch. Never empty. */
   get objects() {
     if (!this.#objects) {
-      const { val } = this.#wired.resourceObject;
+      const { val } = this.#wire.resourceObject;
       this.#objects = (this.isBatch ? val : [val]).map((one) => new WatchedObject(one));
     }
     return this.#objects;
@@ -75,12 +75,12 @@ export class Input {
 
   /** The parameters as text. */
   get parametersJson() {
-    return new Json(this.#wired.context.parameters);
+    return new Json(this.#wire.context.parameters);
   }
 
   /** The results of the previous phase's requests. Empty in the root phase. */
   get results() {
-    return new Results('the previous phase', this.#wired.requestResults);
+    return new Results('the previous phase', this.#wire.requestResults);
   }
 
   /**
@@ -109,26 +109,26 @@ export class Input {
 
   /** The keys of the arguments that the previous phase passed on. Empty in the root phase. */
   get args() {
-    return this.#wired.passThroughArgs.map(([key]) => key);
+    return this.#wire.passThroughArgs.map(([key]) => key);
   }
 
   /** Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
   arg(key) {
     const found = this.argJson(key);
     if (!found) {
-      throw new HandlerError(missing('the previous phase', 'argument', key, this.#wired.passThroughArgs), { fatal: true });
+      throw new HandlerError(missing('the previous phase', 'argument', key, this.#wire.passThroughArgs), { fatal: true });
     }
     return found.value;
   }
 
   /** Returns the argument that the previous phase passed under this key, as text, or `undefined`. */
   argJson(key) {
-    return find(this.#wired.passThroughArgs, key);
+    return find(this.#wire.passThroughArgs, key);
   }
 
   /** In a machine: the state that the previous entry of this handler stored, if there was one. */
   get last() {
-    const { last } = this.#wired;
+    const { last } = this.#wire;
     return last && new State(last);
   }
 
@@ -157,7 +157,7 @@ export class Input {
 
   /** In a machine: the paths of the steps that have stored an output. */
   get outputs() {
-    return this.#wired.outputs.map(([path]) => path);
+    return this.#wire.outputs.map(([path]) => path);
   }
 
   /**
@@ -168,14 +168,14 @@ export class Input {
   outputOf(path) {
     const found = this.outputJson(path);
     if (!found) {
-      throw new HandlerError(missing('earlier steps', 'output', path, this.#wired.outputs), { fatal: true });
+      throw new HandlerError(missing('earlier steps', 'output', path, this.#wire.outputs), { fatal: true });
     }
     return found.value;
   }
 
   /** In a machine: returns the output that the step at this path stored, as text, or `undefined`. */
   outputJson(path) {
-    return find(this.#wired.outputs, path);
+    return find(this.#wire.outputs, path);
   }
 
   /**
@@ -185,7 +185,7 @@ export class Input {
    * text, `entry.content.val`, which `Json` parses and `kubernetes.content` creates.
    */
   get plan() {
-    this.#plan ??= given(this.#wired.plan);
+    this.#plan ??= withoutNulls(this.#wire.plan);
     return this.#plan;
   }
 
@@ -213,14 +213,14 @@ export class Input {
 }
 
 /** Converts a wire value so that absent options are `undefined`, as `request` and `desiredEntry` write them. The host sends `null`. */
-function given(value) {
+function withoutNulls(value) {
   if (Array.isArray(value)) {
-    return value.map(given);
+    return value.map(withoutNulls);
   }
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) {
     return value ?? undefined;
   }
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, given(one)]));
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withoutNulls(one)]));
 }
 
 function find(documents, key) {

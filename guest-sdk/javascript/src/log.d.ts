@@ -11,14 +11,14 @@ export type Fields = Record<string, unknown>;
 export const log: {
   /** Logs a line with fields. */
   line(level: Level, message: string, fields?: Fields): void;
-  /** For following every step. */
+  /** Logs a line for following every step. */
   trace(message: string, fields?: Fields): void;
-  /** For troubleshooting. */
+  /** Logs a line for troubleshooting. */
   debug(message: string, fields?: Fields): void;
-  /** Normal operation. */
+  /** Logs a line about normal operation. */
   info(message: string, fields?: Fields): void;
-  /** Something unexpected but harmless so far. */
+  /** Logs a line about something unexpected but harmless so far. */
   warn(message: string, fields?: Fields): void;
-  /** A failure. */
+  /** Logs a line about a failure. */
   error(message: string, fields?: Fields): void;
 };

@@ -4,8 +4,8 @@
 // per call, and 4 KiB per line. Outside a module, lines go to the console's error output.
 
 let send = (level, message, fields) => {
-  const known = fields.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
-  console.error(`${level.toUpperCase()} ${message}${known.join('')}`);
+  const pairs = fields.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
+  console.error(`${level.toUpperCase()} ${message}${pairs.join('')}`);
 };
 
 /** Sets the destination of log lines. The module's entry point connects the host's log. */
@@ -20,14 +20,14 @@ function line(level, message, fields = {}) {
 export const log = {
   /** Logs a line with fields, which stay separate from the message in structured logs. */
   line,
-  /** For following every step. */
+  /** Logs a line for following every step. */
   trace: (message, fields) => line('trace', message, fields),
-  /** For troubleshooting. */
+  /** Logs a line for troubleshooting. */
   debug: (message, fields) => line('debug', message, fields),
-  /** Normal operation. */
+  /** Logs a line about normal operation. */
   info: (message, fields) => line('info', message, fields),
-  /** Something unexpected but harmless so far. */
+  /** Logs a line about something unexpected but harmless so far. */
   warn: (message, fields) => line('warn', message, fields),
-  /** A failure. */
+  /** Logs a line about a failure. */
   error: (message, fields) => line('error', message, fields),
 };

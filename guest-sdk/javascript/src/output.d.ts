@@ -19,7 +19,7 @@ export type EventType = 'normal' | 'warning';
  */
 export class Output {
   constructor(...requests: Request[]);
-  /** Adds requests. Each name must be unique within the output and must differ from every `groupBy`. */
+  /** The requests. Each name must be unique within the output and must differ from every `groupBy`. */
   readonly requests: Request[];
   /** Adds requests. */
   request(...requests: Request[]): this;

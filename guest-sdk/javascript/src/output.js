@@ -29,7 +29,7 @@ export class Output {
     };
   }
 
-  /** Adds requests. Each name must be unique within the output and must differ from every `groupBy`. */
+  /** The requests. Each name must be unique within the output and must differ from every `groupBy`. */
   get requests() {
     return this.#wire.requests.resourceRequests;
   }

@@ -22,10 +22,10 @@ export type OnError = 'fail' | 'catch-error' | 'drop-error';
 /**
  * The condition that a request or an entry must meet before its dependents proceed:
  *
- * - `exists`: it exists.
- * - `observed`: it exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests.
- * - `healthy`: it is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a
- *   volume claim is bound.
+ * - `exists`: the object exists.
+ * - `observed`: the object exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests.
+ * - `healthy`: the object is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete,
+ *   or a volume claim is bound.
  * - `expression`: a CEL expression over `object` is true.
  */
 export type Readiness = 'exists' | 'observed' | 'healthy' | { expression: string };

@@ -148,7 +148,7 @@ export class Result {
   }
 }
 
-function wireResult(requestName, requestSink, answer) {
+function wireResult(requestName, requestSink, fields) {
   const now = '2026-01-01T00:00:00.000Z';
   return {
     requestName,
@@ -159,11 +159,11 @@ function wireResult(requestName, requestSink, answer) {
     finishedTimestamp: now,
     error: undefined,
     httpResponse: undefined,
-    ...answer,
+    ...fields,
   };
 }
 
-/** The contract's table. */
+/** The error kinds that the contract defines as retryable. */
 const RETRYABLE = new Set([
   'resource-not-found',
   'resource-conflict',

@@ -3,11 +3,11 @@ import { Result } from './result.js';
 
 /** Results by the name of their request, and groups of them by their key, in the order of the requests. */
 export class Results {
-  #who;
+  #producer;
   #entries;
 
-  constructor(who, entries) {
-    this.#who = who;
+  constructor(producer, entries) {
+    this.#producer = producer;
     this.#entries = entries;
   }
 
@@ -57,16 +57,16 @@ export class Results {
   #entry(key) {
     const found = this.#find(key);
     if (!found) {
-      throw new HandlerError(missing(this.#who, 'result', key, this.#entries), { fatal: true });
+      throw new HandlerError(missing(this.#producer, 'result', key, this.#entries), { fatal: true });
     }
     return found;
   }
 }
 
-/** Returns the error message for a missing key. `who` names the producer, and `what` the kind of value. */
-export function missing(who, what, key, known) {
-  const names = known.map(([name]) => name).join(', ') || `no ${what}s`;
-  return `no ${what} \`${key}\`: ${who} left ${names}`;
+/** Returns the error message for a missing key. `kind` is the kind of value, such as `result`. */
+export function missing(producer, kind, key, known) {
+  const names = known.map(([name]) => name).join(', ') || `no ${kind}s`;
+  return `no ${kind} \`${key}\`: ${producer} left ${names}`;
 }
 
 /** Converts results and groups to the wire format. */

@@ -7,10 +7,10 @@ import { content, POD } from 'configurator-sdk/kubernetes';
 import { Secret } from 'configurator-sdk/secretstore';
 
 /** The fields of a record that are set, instead of being left to the host's defaults. */
-const said = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
+const definedFields = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
 
-test('what an entry does not say is left to the host', () => {
-  assert.deepEqual(said(desiredEntry('a', { kind: 'Pod' })), {
+test('unset options of an entry use the host defaults', () => {
+  assert.deepEqual(definedFields(desiredEntry('a', { kind: 'Pod' })), {
     name: 'a',
     content: { tag: 'kubernetes', val: '{"kind":"Pod"}' },
     dependsOn: [],
@@ -18,7 +18,7 @@ test('what an entry does not say is left to the host', () => {
   });
 });
 
-test('every option of an entry is said', () => {
+test('every option of an entry can be set', () => {
   const options = {
     dependsOn: ['b', 'c'],
     failedWhen: 'object.failed',
@@ -39,11 +39,11 @@ test('every option of an entry is said', () => {
   assert.deepEqual(ready.readyWhen, { tag: 'expression', val: 'object.ready' });
 });
 
-test('an object is written once', () => {
+test('an object is serialized only once', () => {
   assert.deepEqual(content({ kind: 'Pod' }), { tag: 'kubernetes', val: '{"kind":"Pod"}' });
   assert.deepEqual(desiredEntry('a', new Json('{ }')).content, { tag: 'kubernetes', val: '{ }' });
-  const made = content({ kind: 'Pod' });
-  assert.equal(desiredEntry('a', made).content, made);
+  const serialized = content({ kind: 'Pod' });
+  assert.equal(desiredEntry('a', serialized).content, serialized);
 });
 
 test('an object that has a tag is still an object', () => {
@@ -51,7 +51,7 @@ test('an object that has a tag is still an object', () => {
   assert.deepEqual(desiredEntry('a', tagged).content, content(tagged));
 });
 
-test('each key of the config store has its place', () => {
+test('each kind of config key can be content', () => {
   const contents = [
     Entry.workload('shop', 'Deployment', 'web', { uid: 'u' }).content('a'),
     Entry.node('n').content('b'),
@@ -73,16 +73,16 @@ test('each key of the config store has its place', () => {
   assert.deepEqual(contents.map(({ val }) => val.partition), [undefined, undefined, undefined, 'team-a', undefined]);
 });
 
-test('a secret of a set has the value that the host or the handler makes', () => {
+test('a secret of a set has a generated or a given value', () => {
   const db = new Secret('db');
   assert.deepEqual(db.content({ partition: 'team-a' }).val, { secretName: 'db', value: undefined, partition: 'team-a' });
   assert.deepEqual(db.contentWith({ user: 'a' }).val, { secretName: 'db', value: '{"user":"a"}', partition: undefined });
 });
 
-test('what a set does not say is left to the host', () => {
-  const nothing = { entries: [], allowEmpty: false, terminationPolicy: undefined, orders: undefined, preTerminate: [] };
-  assert.deepEqual(desiredSet([]), nothing);
-  assert.deepEqual(desiredSet([], { allowEmpty: true }), { ...nothing, allowEmpty: true });
+test('unset options of a set use the host defaults', () => {
+  const empty = { entries: [], allowEmpty: false, terminationPolicy: undefined, orders: undefined, preTerminate: [] };
+  assert.deepEqual(desiredSet([]), empty);
+  assert.deepEqual(desiredSet([], { allowEmpty: true }), { ...empty, allowEmpty: true });
 });
 
 test('a termination policy is named or read from the owner', () => {
@@ -98,7 +98,7 @@ test('an order that is not given is empty', () => {
   assert.deepEqual(desiredSet([], { provision, update }).orders, { provision, update, terminate: [] });
 });
 
-test('requests go before a deletion', () => {
+test('a set keeps its termination requests', () => {
   const pod = request('pod', POD.delete('shop', 'web'));
   assert.deepEqual(desiredSet([], { preTerminate: [pod] }).preTerminate, [pod]);
 });

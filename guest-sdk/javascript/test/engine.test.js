@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { complete, reseed, Utf8Decoder, Utf8Encoder } from '../src/engine.js';
+import { installPolyfills, reseed, Utf8Decoder, Utf8Encoder } from '../src/engine.js';
 
 const TEXTS = ['', 'plain', 'é', '日本語', '🦀 and 🐍', 'a\0b', '\ufeffmarked', '\uffff', '\u{10ffff}', 'lone \ud800 half', '\udc00\ud800'];
 
-test('texts become the bytes that Node.js makes of them', () => {
+test('the encoder matches Node.js', () => {
   for (const text of TEXTS) {
     assert.deepEqual(new Utf8Encoder().encode(text), new TextEncoder().encode(text), text);
   }
 });
 
-test('bytes become the texts that Node.js makes of them', () => {
+test('the decoder matches Node.js', () => {
   const long = new TextEncoder().encode('é🦀'.repeat(5000));
   const wrong = [[0xff], [0xc3], [0xc0, 0x80], [0xe0, 0x80, 0x80], [0xed, 0xa0, 0x80], [0xf0, 0x9f, 0xa6], [0xf4, 0x90, 0x80, 0x80], [0xf5], [0x80]];
   const mixed = wrong.map((bytes) => Uint8Array.from([0x61, ...bytes, 0x62]));
@@ -27,16 +27,16 @@ test('bytes become the texts that Node.js makes of them', () => {
   assert.equal(new Utf8Decoder().decode(long.subarray(2, 6)), '🦀');
 });
 
-test('what is there is kept, and what is missing is added', () => {
+test('polyfills add only the missing globals', () => {
   const engine = {};
-  complete(engine);
+  installPolyfills(engine);
   assert.deepEqual(Object.keys(engine), ['TextEncoder', 'TextDecoder', 'console']);
   const { console } = globalThis;
-  complete();
+  installPolyfills();
   assert.equal(globalThis.console, console);
 });
 
-test('chance follows from the seed', () => {
+test('the seed determines the random numbers', () => {
   const original = Math.random;
   const numbers = (seed) => {
     reseed(seed);

@@ -21,7 +21,7 @@ const declared = handlers({
 const lines = [];
 connect((level, message, fields) => lines.push({ level, message, fields }));
 
-test('an unknown name is answered with the known ones', () => {
+test('the error for an unknown handler lists the known ones', () => {
   assert.throws(() => declared.call('rooot', Input.of()), {
     message: 'this module has no handler `rooot`; it has: root, write-all, either, plain, broken, promising, refusing',
     fatal: true,
@@ -43,7 +43,7 @@ test('a handler gets only what it accepts', () => {
   });
 });
 
-test('a mistake is a failure that is retried and logged', () => {
+test('an unexpected exception is logged and retryable', () => {
   assert.throws(() => declared.call('broken', Input.of()), (error) => {
     assert.ok(error instanceof HandlerError);
     assert.equal(error.fatal, false);
@@ -53,7 +53,7 @@ test('a mistake is a failure that is retried and logged', () => {
   assert.match(lines.at(-1).message, /^TypeError: .*handlers\.test\.js/s);
 });
 
-test('a handler is not async', () => {
+test('an async handler is refused', () => {
   assert.throws(() => declared.call('promising', Input.of()), {
     message: 'TypeError: handler `promising` returned Promise, not an Output',
     fatal: false,
@@ -61,8 +61,8 @@ test('a handler is not async', () => {
 });
 
 test('the description lists every handler', () => {
-  const told = declared.describe().handlers.map(({ name, accepts, view }) => [name, accepts, view]);
-  assert.deepEqual(told.slice(0, 4), [
+  const described = declared.describe().handlers.map(({ name, accepts, view }) => [name, accepts, view]);
+  assert.deepEqual(described.slice(0, 4), [
     ['root', 'one', 'none'],
     ['write-all', 'batch', 'check-list'],
     ['either', 'either', 'none'],
@@ -79,12 +79,12 @@ test('a module has handlers, and each is a function with a name', () => {
   assert.throws(() => handlers({ root: {} }), TypeError);
 });
 
-test('the host gets records', () => {
+test('the component returns outputs and errors in wire format', () => {
   const { describe, handle } = component(declared);
   assert.equal(describe().handlers.length, 7);
-  const wired = { resourceObject: { tag: 'one', val: { object: '{}', event: 'added' } }, context: { seed: 1 } };
-  assert.deepEqual(handle('root', wired), new Output().toWire());
-  assert.throws(() => handle('refusing', wired), (error) => {
+  const wire = { resourceObject: { tag: 'one', val: { object: '{}', event: 'added' } }, context: { seed: 1 } };
+  assert.deepEqual(handle('root', wire), new Output().toWire());
+  assert.throws(() => handle('refusing', wire), (error) => {
     assert.deepEqual(error, { message: 'no', fatal: true, retryAfter: undefined, code: undefined });
     return true;
   });

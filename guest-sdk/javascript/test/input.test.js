@@ -13,7 +13,7 @@ function isFatal(message) {
   };
 }
 
-test('an object is read and handed on untouched', () => {
+test('an object is parsed and passed on verbatim', () => {
   const input = Input.of({ object: { metadata: { name: 'web-1' } } });
   assert.equal(input.object.metadata.name, 'web-1');
   assert.equal(input.object, input.object);
@@ -49,7 +49,7 @@ test('results and groups are found by name', () => {
   assert.deepEqual(input.args, ['layers']);
 });
 
-test('what is missing is named with what is there', () => {
+test('the error for a missing key lists the available keys', () => {
   const input = phase();
   assert.throws(() => input.result('nod'), isFatal('no result `nod`: the previous phase left node, pods'));
   assert.throws(() => input.arg('layer'), isFatal('no argument `layer`: the previous phase left layers'));
@@ -65,11 +65,11 @@ test('a group is not a result', () => {
   assert.throws(() => input.group('node'), isFatal(one));
 });
 
-test('what one phase passes on the next one reads', () => {
+test('arguments reach the next phase', () => {
   assert.equal(Input.of({ argsOf: new Output().pass('count', 3) }).arg('count'), 3);
 });
 
-test('a leaf finds what it asked for and noted', () => {
+test('a leaf receives its results and notes', () => {
   const first = Input.of();
   assert.deepEqual([first.last, first.answer('pod'), first.notes], [undefined, undefined, undefined]);
   assert.deepEqual(first.answers('pods'), []);
@@ -92,7 +92,7 @@ test('there is a plan only in a pipeline', () => {
   assert.equal(Input.of().plan, undefined);
 });
 
-test('what is planned can be put back whole or changed', () => {
+test('planned items can be returned with or without changes', () => {
   const map = { kind: 'ConfigMap', metadata: { name: 'a' } };
   const key = desiredEntry('key', new Basic('region').content('north', { partition: 'team-a' }));
   const set = desiredSet([desiredEntry('map', map, { onDelete: 'retain', timeout: 30_000 }), key], { terminationPolicyAt: '.spec.policy' });
@@ -129,7 +129,7 @@ test('an option that is absent in a plan is undefined', () => {
   assert.deepEqual(new Input({ plan: sent }).plan, plan);
 });
 
-test('facts of the call are read', () => {
+test('the context describes the call', () => {
   const input = Input.of({ parameters: { a: [1] }, attempt: 2, phase: 'install', seed: 2 ** 53 - 1 });
   const { attempt, entry, phase, node, seed, cause } = input.context;
   assert.deepEqual([attempt, entry, phase, node, cause], [2, 1, 'install', 'install', { kind: 'entered' }]);
@@ -138,10 +138,10 @@ test('facts of the call are read', () => {
   assert.equal(input.parametersJson.text, '{"a":[1]}');
 });
 
-test('a cause tells what belongs to it', () => {
+test('a cause has its signal or changed object', () => {
   assert.equal(Input.of({ cause: 'retry' }).context.cause.kind, 'retry');
-  const told = Input.of({ cause: { signal: { name: 'go', data: { by: 'me' } } } }).context.cause;
-  assert.deepEqual([told.kind, told.signal.name, told.signal.data], ['signal', 'go', { by: 'me' }]);
+  const cause = Input.of({ cause: { signal: { name: 'go', data: { by: 'me' } } } }).context.cause;
+  assert.deepEqual([cause.kind, cause.signal.name, cause.signal.data], ['signal', 'go', { by: 'me' }]);
   assert.equal(Input.of({ cause: { signal: { name: 'go' } } }).context.cause.signal.data, undefined);
   const key = { group: '', version: 'v1', plural: 'pods', namespace: 'shop', name: 'web' };
   assert.deepEqual(Input.of({ cause: { changed: key } }).context.cause, { kind: 'changed', changed: key });
@@ -166,7 +166,7 @@ test('a list may be empty but an object may not', () => {
   assert.throws(() => Result.answered('pods').object, isFatal('the result `pods` has no object'));
 });
 
-test('an HTTP answer has status, headers and body', () => {
+test('an HTTP response has status, headers and body', () => {
   const { response } = Result.responded('hook', 418, { tea: true }, { 'x-a': 'b' });
   assert.deepEqual([response.status, response.header('x-a'), response.header('x')], [418, 'b', undefined]);
   assert.deepEqual([response.json(), response.text()], [{ tea: true }, '{"tea":true}']);

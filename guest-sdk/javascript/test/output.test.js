@@ -5,7 +5,7 @@ import { desiredEntry, desiredSet, HandlerError, Output, request } from 'configu
 import { Basic } from 'configurator-sdk/configstore';
 import { POD } from 'configurator-sdk/kubernetes';
 
-const ask = (name) => request(name, new Basic('k').get());
+const getRequest = (name) => request(name, new Basic('k').get());
 
 test('the defaults are left to the host', () => {
   const { requests, outcome, desired, removeFromPlan, reads } = new Output().toWire();
@@ -15,12 +15,12 @@ test('the defaults are left to the host', () => {
 });
 
 test('requests keep their order', () => {
-  const output = new Output(ask('a')).request(ask('b'));
+  const output = new Output(getRequest('a')).request(getRequest('b'));
   assert.deepEqual(output.requests.map(({ requestName }) => requestName), ['a', 'b']);
   assert.equal(output.toWire().requests.resourceRequests, output.requests);
 });
 
-test('strategies', () => {
+test('each strategy can be set', () => {
   const strategy = (output) => output.toWire().requests.executeStrategy;
   assert.deepEqual([new Output().serial(), new Output().parallel(), new Output().graph()].map(strategy), ['serial', 'parallel', 'graph']);
   assert.equal(new Output().batchErrorStrategy('drop-error').toWire().requests.batchErrorStrategy, 'drop-error');
@@ -41,13 +41,13 @@ test('statuses and Events name their object', () => {
   ]);
 });
 
-test('what stays is written as JSON', () => {
+test('stored values are serialized as JSON', () => {
   const { data, output, details, progress } = new Output().data({ n: 1 }).output([]).details(null).progress(250, 'half').toWire();
   assert.deepEqual([data, output, details], ['{"n":1}', '[]', 'null']);
   assert.deepEqual(progress, { percent: 100, message: 'half' });
 });
 
-test('outcomes', () => {
+test('each outcome can be set', () => {
   const outcome = (output) => output.toWire().outcome;
   assert.deepEqual(outcome(new Output().again()), { tag: 'again', val: undefined });
   assert.deepEqual(outcome(new Output().again(1500.5)), { tag: 'again', val: 1500 });
@@ -59,23 +59,23 @@ test('outcomes', () => {
 });
 
 test('a failed output keeps everything but its requests', () => {
-  const { requests, statuses, outcome } = new Output(ask('a')).status(1).failed(new HandlerError('not yet')).toWire();
+  const { requests, statuses, outcome } = new Output(getRequest('a')).status(1).failed(new HandlerError('not yet')).toWire();
   assert.deepEqual([requests.resourceRequests, statuses.length], [[], 1]);
   assert.deepEqual(outcome, { tag: 'failed', val: new HandlerError('not yet').toWire() });
 });
 
-test('a set is all that an owner is to have', () => {
+test('an output keeps its desired set', () => {
   const set = desiredSet([desiredEntry('a', { kind: 'Pod' })]);
   assert.equal(new Output().desired(set).toWire().desired, set);
 });
 
-test('a plan loses what is removed by name', () => {
+test('names to remove from the plan keep their order', () => {
   const { removeFromPlan } = new Output().removeFromPlan('a').removeFromPlan('b', 'c').toWire();
   assert.deepEqual(removeFromPlan, ['a', 'b', 'c']);
 });
 
 test('a handler that reads is entered again', () => {
-  const { reads, outcome, requests } = new Output().read(ask('a')).read(ask('b')).toWire();
-  assert.deepEqual(reads, [ask('a'), ask('b')]);
+  const { reads, outcome, requests } = new Output().read(getRequest('a')).read(getRequest('b')).toWire();
+  assert.deepEqual(reads, [getRequest('a'), getRequest('b')]);
   assert.deepEqual([outcome, requests.resourceRequests], [{ tag: 'again', val: undefined }, []]);
 });

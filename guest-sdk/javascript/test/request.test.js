@@ -8,10 +8,10 @@ import { DEPLOYMENT, NODE, POD } from 'configurator-sdk/kubernetes';
 import { Secret } from 'configurator-sdk/secretstore';
 
 /** The fields of a record that are set, instead of being left to the host's defaults. */
-const said = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
+const definedFields = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
 
-test('what is not said is left to the host', () => {
-  assert.deepEqual(said(request('a', new Basic('key').get())), {
+test('unset options use the host defaults', () => {
+  assert.deepEqual(definedFields(request('a', new Basic('key').get())), {
     requestName: 'a',
     isDeclarative: false,
     bootstrapDep: false,
@@ -21,7 +21,7 @@ test('what is not said is left to the host', () => {
   });
 });
 
-test('every option is said', () => {
+test('every option can be set', () => {
   const full = request('a', new Basic('key').get(), {
     declarative: true,
     groupBy: 'all',
@@ -52,8 +52,8 @@ test('every option is said', () => {
 });
 
 function check({ val }, verb, options = {}) {
-  const { group, plural, kind, version, ...told } = said(val);
-  assert.deepEqual(told, { namespace: 'shop', name: 'web', verb, ...options });
+  const { group, plural, kind, version, ...actual } = definedFields(val);
+  assert.deepEqual(actual, { namespace: 'shop', name: 'web', verb, ...options });
 }
 
 test('each verb has its options', () => {
@@ -85,7 +85,7 @@ test('each verb has its options', () => {
   });
 });
 
-test('what a verb does not say is left to the host', () => {
+test('unset options of a verb use the host defaults', () => {
   check(POD.get('shop', 'web'), 'get');
   check(POD.create('shop', 'web', {}), 'create', { resourceBody: '{}' });
   check(POD.apply('shop', 'web', {}, { force: false }), 'apply', { resourceBody: '{}' });
@@ -99,14 +99,14 @@ test('a key names an object', () => {
   assert.deepEqual(NODE.key('', 'n'), { group: '', version: 'v1', plural: 'nodes', namespace: '', name: 'n' });
 });
 
-test('each type of entry has its place', () => {
+test('each type of entry addresses its own key', () => {
   const entries = [
     Entry.pod('shop', 'web', { uid: 'u' }).get(),
     Entry.node('n').create('1'),
     Entry.namespace('shop').update('1'),
     Entry.workload('shop', 'Deployment', 'web').delete(),
   ];
-  assert.deepEqual(entries.map(({ val }) => said(val)), [
+  assert.deepEqual(entries.map(({ val }) => definedFields(val)), [
     { configType: 'pod', configVerb: 'get', resourceName: 'web', resourceUid: 'u', namespace: 'shop' },
     { configType: 'node', configVerb: 'create', resourceName: 'n', value: '1' },
     { configType: 'namespace', configVerb: 'update', resourceName: 'shop', value: '1' },
@@ -132,7 +132,7 @@ test('a transaction keeps the order and takes only the config store', () => {
   assert.throws(() => transaction(new Secret('db').get()), TypeError);
 });
 
-test('a secret has the value that the host or the handler makes', () => {
+test('a secret has a generated or a given value', () => {
   const db = new Secret('db');
   assert.equal(db.create().val.value, undefined);
   assert.equal(db.createWith({ a: 1 }).val.value, '{"a":1}');
@@ -141,8 +141,8 @@ test('a secret has the value that the host or the handler makes', () => {
 
 test('an update of a secret names the version that is stored', () => {
   const db = new Secret('db');
-  assert.deepEqual(said(db.update(3).val), { secretName: 'db', verb: 'update', version: 3 });
-  assert.deepEqual(said(db.updateWith(0, 'p').val), { secretName: 'db', verb: 'update', value: '"p"', version: 0 });
+  assert.deepEqual(definedFields(db.update(3).val), { secretName: 'db', verb: 'update', version: 3 });
+  assert.deepEqual(definedFields(db.updateWith(0, 'p').val), { secretName: 'db', verb: 'update', value: '"p"', version: 0 });
   assert.equal(db.get().val.version, undefined);
 });
 
@@ -152,11 +152,11 @@ test('an HTTP request has method, headers and body', () => {
   const cookies = [['cookie', 'a=1'], ['cookie', 'b=2']];
   assert.deepEqual(get('https://a/', { headers: cookies }).val.headers, cookies);
   assert.deepEqual(get('https://a/', { headers: new Map([['x', 'y']]) }).val.headers, [['x', 'y']]);
-  assert.deepEqual(said(get('https://a/').val), { method: 'GET', url: 'https://a/', headers: [] });
+  assert.deepEqual(definedFields(get('https://a/').val), { method: 'GET', url: 'https://a/', headers: [] });
   assert.deepEqual(send('PUT', 'https://a/', { body: new Uint8Array([0]) }).val.body, new Uint8Array([0]));
 });
 
-test('an error says when and what', () => {
+test('an error keeps its delay and code', () => {
   const error = new HandlerError('no quota', { retryAfter: 30_000, code: 'QUOTA' });
   assert.deepEqual(error.toWire(), { message: 'no quota', fatal: false, retryAfter: 30_000, code: 'QUOTA' });
   assert.deepEqual(HandlerError.ofWire(error.toWire()).toWire(), error.toWire());

@@ -54,7 +54,7 @@ function wait(input: Input): Output {
   const pod = input.answer<{ status: { phase: string } }>('pod');
   const phase: string | undefined = pod?.found?.status.phase;
   const seed: number = input.context.seed;
-  const who: string = told(input.context.cause) + seed;
+  const trigger: string = describeCause(input.context.cause) + seed;
   const count: number = input.arg<number>('count');
   const untouched: Json | undefined = input.argJson('raw');
   const members = [
@@ -64,7 +64,7 @@ function wait(input: Input): Output {
   ];
   const preTerminate = [request('pod', POD.delete('shop', 'web'))];
   return new Output()
-    .data({ phase, who, count, untouched })
+    .data({ phase, trigger, count, untouched })
     .wait({ after: 1000, signals: ['go'], objects: [DEPLOYMENT.key('shop', 'web')] })
     .desired(desiredSet(members, { terminationPolicy: 'wipe-out', terminate: [['b'], ['a']], preTerminate }))
     .progress(50, 'half');
@@ -87,7 +87,7 @@ function plan(input: Input): Output {
   return output.desired({ ...planned.desired, entries });
 }
 
-function told(cause: Cause): string {
+function describeCause(cause: Cause): string {
   switch (cause.kind) {
     case 'signal':
       return cause.signal.name;
@@ -101,16 +101,16 @@ function told(cause: Cause): string {
 // @ts-expect-error A handler returns an output.
 const nothing = handlers({ root: () => undefined });
 
-// @ts-expect-error There is no such verb.
+// @ts-expect-error The verb does not exist.
 new Resource('', 'v1', 'pods', 'Pod').watch('a', 'b');
 
 // @ts-expect-error The failure strategy is misspelled.
 request('a', new Basic('k').get(), { onError: 'catchError' });
 
-// @ts-expect-error A set is made by `desiredSet`.
+// @ts-expect-error A set must come from `desiredSet`.
 new Output().desired([]);
 
-// @ts-expect-error There is no such policy.
+// @ts-expect-error The policy does not exist.
 desiredSet([], { terminationPolicy: 'halt' });
 
 const declared = handlers({
