@@ -35,8 +35,8 @@ class ErrorKind(Enum):
     - `RESOURCE_MUTATION`: the server refused or failed to make the change. Retryable.
     - `RESOURCE_PERMISSION`: the server or the Configurator's capabilities forbid it. Not retryable.
     - `UNSUPPORTED_RESOURCE_OPERATION`: the sink has no such operation on this resource. Not retryable.
-    - `API_SERVER_UNAVAILABLE`, `CONFIGSTORE_UNAVAILABLE`, `SECRETSTORE_UNAVAILABLE`, `HTTP_UNAVAILABLE`, `EXTENSION_UNAVAILABLE`: it cannot be
-      reached. Retryable.
+    - `API_SERVER_UNAVAILABLE`, `CONFIGSTORE_UNAVAILABLE`, `SECRETSTORE_UNAVAILABLE`, `HTTP_UNAVAILABLE`, `EXTENSION_UNAVAILABLE`: the
+      server cannot be reached. Retryable.
     - `OUTCOME_UNKNOWN`: a request with `once` was sent and its response was lost. Not retryable. A person must decide what to do.
     - `NOT_SENT`: an earlier request, or one that it depends on, failed. Not retryable by itself.
     """
@@ -785,7 +785,7 @@ class Progress:
 
 
 class EventType(Enum):
-    """Whether a Kubernetes Event is about something ordinary, or a warning."""
+    """The severity of a Kubernetes Event."""
 
     NORMAL = 0
     WARNING = 1
@@ -831,7 +831,7 @@ class View(Enum):
 
 
 class Accepts(Enum):
-    """Whether a handler takes one object, a batch, or either."""
+    """The input that a handler takes: one object, a batch, or either."""
 
     ONE = 0
     BATCH = 1

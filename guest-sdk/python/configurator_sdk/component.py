@@ -1,7 +1,7 @@
 """The interface through which the host calls the module. `configurator build` makes it the component's entry point."""
 
 import gc
-import random  # noqa: F401 - componentize-py would import it when all is prepared, and leave holes
+import random  # noqa: F401 - componentize-py would otherwise import it after `prepare`, and leave holes in the heap
 from types import CodeType
 from typing import Any
 
@@ -40,17 +40,17 @@ def prepare() -> None:
     """
     # Python specialises code after it has run several times.
     for _ in range(16):
-        _run_through()
+        _warm_up()
     # The current objects never become garbage. An instance rarely lives long enough to collect any.
     gc.collect()
-    _note_lasting()
+    _record_permanent_objects()
     gc.collect()
     gc.freeze()
     gc.set_threshold(100_000)
     _fill_holes()
 
 
-def _run_through() -> None:
+def _warm_up() -> None:
     """Runs the code paths of a typical handler call, including the host's side."""
     object = {"metadata": {"namespace": "shop", "name": "web", "uid": "6e2d", "annotations": {"a": "é"}}}
     input = Input.of(object, event=wire.WatchEvent(1))
@@ -67,13 +67,13 @@ def _run_through() -> None:
     output.pass_on("uid", input.object_json).status(metadata).event(name, namespace).to_wire()
 
 
-_LASTING: list[Any] = [None] * 131_072
-# Written in capitals, so that a search does not match this source text.
+_PERMANENT: list[Any] = [None] * 131_072
+# Converted to upper case, so that a search does not match this source text.
 _FRAME = b"configurator: what lasts".upper()
 _NOTE = bytearray(2 * len(_FRAME) + 16)
 
 
-def _note_lasting() -> None:
+def _record_permanent_objects() -> None:
     """Leaves a note with the addresses of all existing objects. `configurator build` finds it and makes those objects immortal. Updating a
     reference count changes the object's page, and none of these objects is ever freed.
     """
@@ -81,12 +81,12 @@ def _note_lasting() -> None:
     seen: set[int] = set()
     count = 0
     rest = gc.get_objects()
-    while rest and count < len(_LASTING):
+    while rest and count < len(_PERMANENT):
         each = rest.pop()
         if id(each) in seen:
             continue
         seen.add(id(each))
-        _LASTING[count] = each
+        _PERMANENT[count] = each
         count += 1
         rest += gc.get_referents(each)
         # The collector does not always track names, or the objects that code refers to.
@@ -94,8 +94,8 @@ def _note_lasting() -> None:
             rest += each
         elif isinstance(each, CodeType):
             rest += (each.co_consts, each.co_names, each.co_filename, each.co_name, each.co_qualname)
-    del _LASTING[count:]
-    numbers = (count, id(_LASTING), id(_LASTING[0]), id(_LASTING[-1]))
+    del _PERMANENT[count:]
+    numbers = (count, id(_PERMANENT), id(_PERMANENT[0]), id(_PERMANENT[-1]))
     _NOTE[:] = b"".join([_FRAME, *(number.to_bytes(4, "little") for number in numbers), _FRAME])
 
 

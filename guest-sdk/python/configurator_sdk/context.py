@@ -66,7 +66,7 @@ class Context:
         self.now: str = context.now
         """The time when this entry began, such as `2026-01-31T08:00:00.000Z`. It is the same on a retry."""
         self.seed: int = context.seed
-        """A 64-bit random seed. It is derived from the run's id, the node and the entry, so it is the same on a retry."""
+        """A random seed below 2^53. It is derived from the run's id, the node and the entry, so it is the same on a retry."""
         self.run_id: str = context.run_id
         """Stable for one run of one object. Use it in names that must not change on a retry."""
 
@@ -76,13 +76,13 @@ class Context:
         return Cause(self._context.cause)
 
     @staticmethod
-    def wire_of(parameters: Any = None, **facts: Any) -> wire.Context:
-        """Creates the wire form for a test. `facts` are fields. `cause` is the name of a kind, or a cause of the contract."""
-        phase = facts.get("phase", "root")
-        cause = facts.pop("cause", "entered")
+    def wire_of(parameters: Any = None, **fields: Any) -> wire.Context:
+        """Creates the wire form for a test. `fields` override the defaults. `cause` is the name of a kind, or a cause of the contract."""
+        phase = fields.get("phase", "root")
+        cause = fields.pop("cause", "entered")
         if isinstance(cause, str):
             cause = next(kind for kind, name in _KINDS.items() if name == cause)()
-        every: dict[str, Any] = {
+        defaults: dict[str, Any] = {
             "configurator": "test",
             "phase": phase,
             "node": phase,
@@ -94,7 +94,7 @@ class Context:
             "parameters": document.text({} if parameters is None else parameters),
             "run_id": "run",
         }
-        return wire.Context(**{**every, **facts})
+        return wire.Context(**{**defaults, **fields})
 
 
 _KINDS = {

@@ -90,7 +90,7 @@ def desired_set(
       its dependencies in `depends_on`.
     """
     if termination_policy is not None and termination_policy_at is not None:
-        raise ValueError("a set has either a termination policy or the path of one")
+        raise ValueError("set only one of termination_policy and termination_policy_at")
     termination: wire.Termination | None = None
     if termination_policy is not None:
         termination = wire.Termination_Policy(termination_policy)

@@ -35,7 +35,7 @@ def text(document: Any) -> str:
             # UTF-8 cannot encode an unpaired surrogate, so it needs an escape.
             encode = _encode_ascii
             written = encode(document)
-    return _written(document, encode) if _holds_json(document) else written
+    return _serialize(document, encode) if _holds_json(document) else written
 
 
 def value(document: str) -> Any:
@@ -76,16 +76,16 @@ def _holds_json(document: Any) -> bool:
     return False
 
 
-def _written(document: Any, encode: Callable[[Any], str]) -> str:
+def _serialize(document: Any, encode: Callable[[Any], str]) -> str:
     """Serializes an encodable document, and copies the parts that are already JSON text verbatim."""
     if type(document) is Json:
         return str(document)
     if isinstance(document, dict):
         # A key need not be a `str`, so the encoder converts it.
-        members = (encode({key: 0})[1:-2] + _written(part, encode) for key, part in document.items())
+        members = (encode({key: 0})[1:-2] + _serialize(part, encode) for key, part in document.items())
         return "{" + ",".join(members) + "}"
     if isinstance(document, (list, tuple)):
-        return "[" + ",".join([_written(part, encode) for part in document]) + "]"
+        return "[" + ",".join([_serialize(part, encode) for part in document]) + "]"
     return encode(document)
 
 

@@ -1,4 +1,4 @@
-"""How a handler fails."""
+"""The error of a handler."""
 
 from datetime import timedelta
 

@@ -45,23 +45,23 @@ class Input:
     """
 
     def __init__(self, wired: wire.HandlerInput) -> None:
-        self._wired = wired
+        self._wire = wired
 
     @cached_property
     def context(self) -> Context:
         """Information about this call."""
-        return Context(self._wired.context)
+        return Context(self._wire.context)
 
     @property
     def is_batch(self) -> bool:
         """True if the run handles a batch."""
-        return isinstance(self._wired.resource_object, wire.ResourceObject_Batch)
+        return isinstance(self._wire.resource_object, wire.ResourceObject_Batch)
 
     @cached_property
     def objects(self) -> list[WatchedObject]:
         """All objects of the run: the single object, or the objects of the batch. Never empty."""
-        held = self._wired.resource_object
-        watched = held.value if isinstance(held, wire.ResourceObject_Batch) else [held.value]
+        resource = self._wire.resource_object
+        watched = resource.value if isinstance(resource, wire.ResourceObject_Batch) else [resource.value]
         return [WatchedObject(one) for one in watched]
 
     @property
@@ -92,12 +92,12 @@ class Input:
     @property
     def parameters_json(self) -> Json:
         """The parameters as text."""
-        return Json(self._wired.context.parameters)
+        return Json(self._wire.context.parameters)
 
     @cached_property
     def results(self) -> Results:
         """The results of the previous phase's requests. Empty in the root phase."""
-        return Results("the previous phase", self._wired.request_results)
+        return Results("the previous phase", self._wire.request_results)
 
     def result(self, name: str) -> Result:
         """Returns the result of the request with this name. Fails fatally if it is missing. The message lists the available results.
@@ -121,24 +121,24 @@ class Input:
     @property
     def args(self) -> list[str]:
         """The keys of the arguments that the previous phase passed on. Empty in the root phase."""
-        return [key for key, _ in self._wired.pass_through_args]
+        return [key for key, _ in self._wire.pass_through_args]
 
     def arg(self, key: str) -> Any:
         """Returns the argument that the previous phase passed under this key. Fails fatally if it is missing."""
         found = self.arg_json(key)
         if found is None:
-            known = self._wired.pass_through_args
+            known = self._wire.pass_through_args
             raise HandlerError(missing("the previous phase", "argument", key, known), fatal=True)
         return document.value(found)
 
     def arg_json(self, key: str) -> Json | None:
         """Returns the argument that the previous phase passed under this key, as text, or `None`."""
-        return _find(self._wired.pass_through_args, key)
+        return _find(self._wire.pass_through_args, key)
 
     @cached_property
     def last(self) -> State | None:
         """In a machine: the state that the previous entry of this handler stored, if there was one."""
-        return None if self._wired.last is None else State(self._wired.last)
+        return None if self._wire.last is None else State(self._wire.last)
 
     def answer(self, name: str) -> Result | None:
         """In a machine: returns the result of the request with this name from the previous entry.
@@ -162,7 +162,7 @@ class Input:
     @property
     def outputs(self) -> list[str]:
         """In a machine: the paths of the steps that have stored an output."""
-        return [path for path, _ in self._wired.outputs]
+        return [path for path, _ in self._wire.outputs]
 
     def output_of(self, path: str) -> Any:
         """In a machine: returns the output that the step at this path stored with `Output.output`. Fails fatally if the step has no output.
@@ -171,13 +171,13 @@ class Input:
         """
         found = self.output_json(path)
         if found is None:
-            known = self._wired.outputs
+            known = self._wire.outputs
             raise HandlerError(missing("earlier steps", "output", path, known), fatal=True)
         return document.value(found)
 
     def output_json(self, path: str) -> Json | None:
         """In a machine: returns the output that the step at this path stored, as text, or `None`."""
-        return _find(self._wired.outputs, path)
+        return _find(self._wire.outputs, path)
 
     @property
     def plan(self) -> wire.Plan | None:
@@ -186,7 +186,7 @@ class Input:
         Its requests and entries are in wire format. You can add them to an output unchanged, or changed with `dataclasses.replace`. The
         object of an entry is text, `entry.content.value`, which `document.value` parses and `kubernetes.content` creates.
         """
-        return self._wired.plan
+        return self._wire.plan
 
     @classmethod
     def of(

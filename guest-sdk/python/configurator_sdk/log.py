@@ -15,8 +15,8 @@ try:
 except ImportError:
 
     def _send(level: Level, message: str, fields: list[tuple[str, str]]) -> None:
-        known = "".join(f" {name}={value!r}" for name, value in fields)
-        print(f"{level.name} {message}{known}", file=sys.stderr)
+        pairs = "".join(f" {name}={value!r}" for name, value in fields)
+        print(f"{level.name} {message}{pairs}", file=sys.stderr)
 
 
 def line(level: Level, message: str, /, **fields: object) -> None:
@@ -25,25 +25,25 @@ def line(level: Level, message: str, /, **fields: object) -> None:
 
 
 def trace(message: str, /, **fields: object) -> None:
-    """For following every step."""
+    """Logs a line for following every step."""
     line(Level.TRACE, message, **fields)
 
 
 def debug(message: str, /, **fields: object) -> None:
-    """For troubleshooting."""
+    """Logs a line for troubleshooting."""
     line(Level.DEBUG, message, **fields)
 
 
 def info(message: str, /, **fields: object) -> None:
-    """Normal operation."""
+    """Logs a line about normal operation."""
     line(Level.INFO, message, **fields)
 
 
 def warn(message: str, /, **fields: object) -> None:
-    """Something unexpected but harmless so far."""
+    """Logs a line about something unexpected but harmless so far."""
     line(Level.WARN, message, **fields)
 
 
 def error(message: str, /, **fields: object) -> None:
-    """A failure."""
+    """Logs a line about a failure."""
     line(Level.ERROR, message, **fields)

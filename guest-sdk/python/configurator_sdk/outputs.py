@@ -22,7 +22,7 @@ class Output:
 
     def __init__(self, *requests: wire.ResourceRequest) -> None:
         self.requests: list[wire.ResourceRequest] = list(requests)
-        """Adds requests. Each name must be unique within the output and must differ from every `group_by`."""
+        """The requests. Each name must be unique within the output and must differ from every `group_by`."""
         self._wire = wire.HandlerOutput(
             wire.Requests(None, self.requests, None),
             [],

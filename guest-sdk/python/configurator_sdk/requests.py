@@ -14,14 +14,14 @@ class Readiness:
     """The conditions that a request or an entry must meet before its dependents proceed."""
 
     EXISTS: wire.Readiness = wire.Readiness_Exists()
-    """It exists."""
+    """The object exists."""
 
     OBSERVED: wire.Readiness = wire.Readiness_Observed()
-    """It exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests."""
+    """The object exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests."""
 
     HEALTHY: wire.Readiness = wire.Readiness_Healthy()
-    """It is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a volume claim
-    is bound.
+    """The object is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, or a
+    volume claim is bound.
     """
 
     @staticmethod

@@ -157,8 +157,8 @@ class Result:
 class Results:
     """Results by the name of their request, and groups of them by their key, in the order of the requests."""
 
-    def __init__(self, who: str, entries: list[tuple[str, wire.ResultEntry]]) -> None:
-        self._who = who
+    def __init__(self, producer: str, entries: list[tuple[str, wire.ResultEntry]]) -> None:
+        self._producer = producer
         self._entries = entries
 
     def result(self, name: str) -> Result:
@@ -202,14 +202,14 @@ class Results:
     def _entry(self, key: str) -> wire.ResultEntry:
         entry = self._find(key)
         if entry is None:
-            raise HandlerError(missing(self._who, "result", key, self._entries), fatal=True)
+            raise HandlerError(missing(self._producer, "result", key, self._entries), fatal=True)
         return entry
 
 
-def missing(who: str, what: str, key: str, known: list[tuple[str, Any]]) -> str:
-    """Returns the error message for a missing key. `who` names the producer, and `what` the kind of value."""
-    names = ", ".join(name for name, _ in known) or f"no {what}s"
-    return f"no {what} `{key}`: {who} left {names}"
+def missing(producer: str, kind: str, key: str, known: list[tuple[str, Any]]) -> str:
+    """Returns the error message for a missing key. `kind` is the kind of value, such as `result`."""
+    names = ", ".join(name for name, _ in known) or f"no {kind}s"
+    return f"no {kind} `{key}`: {producer} left {names}"
 
 
 def entries(
@@ -237,4 +237,4 @@ _RETRYABLE = {
     ErrorKind.HTTP_UNAVAILABLE,
     ErrorKind.EXTENSION_UNAVAILABLE,
 }
-"""The contract's table."""
+"""The error kinds that the contract defines as retryable."""

@@ -20,20 +20,20 @@ from configurator_sdk.kubernetes import POD
 from configurator_sdk.secretstore import Secret
 
 
-def said(record):
+def defined_fields(record):
     """The fields of a record that are set, instead of being left to the host's defaults."""
     return {name: value for name, value in vars(record).items() if value is not None}
 
 
 class TestEntries(unittest.TestCase):
-    def test_what_is_not_said_is_left_to_the_host(self):
+    def test_unset_options_use_the_host_defaults(self):
         content = wire.Content_Kubernetes('{"kind":"Pod"}')
         self.assertEqual(
-            said(desired_entry("a", {"kind": "Pod"})),
+            defined_fields(desired_entry("a", {"kind": "Pod"})),
             {"name": "a", "content": content, "depends_on": [], "ignored_paths": []},
         )
 
-    def test_every_option_is_set(self):
+    def test_every_option_can_be_set(self):
         full = desired_entry(
             "a",
             Secret("db").content(),
@@ -47,7 +47,7 @@ class TestEntries(unittest.TestCase):
             ignored_paths=(".spec.replicas",),
             on_delete=OnDelete.ONLY_UNDER_WIPE_OUT,
         )
-        wanted = wire.DesiredEntry(
+        expected = wire.DesiredEntry(
             "a",
             wire.Content_Secret(wire.SecretContent("db", None, None)),
             ["b", "c"],
@@ -60,17 +60,17 @@ class TestEntries(unittest.TestCase):
             [".spec.replicas"],
             OnDelete.ONLY_UNDER_WIPE_OUT,
         )
-        self.assertEqual(full, wanted)
+        self.assertEqual(full, expected)
 
 
 class TestContents(unittest.TestCase):
-    def test_an_object_is_written_once(self):
+    def test_an_object_is_serialized_only_once(self):
         self.assertEqual(kubernetes.content({"kind": "Pod"}), wire.Content_Kubernetes('{"kind":"Pod"}'))
         self.assertEqual(desired_entry("a", Json("{ }")).content, wire.Content_Kubernetes("{ }"))
         content = kubernetes.content({"kind": "Pod"})
         self.assertIs(desired_entry("a", content).content, content)
 
-    def test_each_key_of_the_config_store_has_its_place(self):
+    def test_each_kind_of_config_key_can_be_content(self):
         contents = [
             Entry.workload("shop", "Deployment", "web", uid="u").content("a"),
             Entry.node("n").content("b"),
@@ -91,7 +91,7 @@ class TestContents(unittest.TestCase):
         self.assertEqual([one.value.value for one in contents], ["a", "b", "c", "d", "e"])
         self.assertEqual([one.value.partition for one in contents], [None, None, None, "team-a", None])
 
-    def test_a_secret_has_the_value_that_the_host_or_the_handler_makes(self):
+    def test_a_secret_has_a_generated_or_a_given_value(self):
         generated = Secret("db").content(partition="team-a")
         self.assertEqual(generated, wire.Content_Secret(wire.SecretContent("db", None, "team-a")))
         given = Secret("db").content_with({"user": "a"})
@@ -99,7 +99,7 @@ class TestContents(unittest.TestCase):
 
 
 class TestSets(unittest.TestCase):
-    def test_what_is_not_said_is_left_to_the_host(self):
+    def test_unset_options_use_the_host_defaults(self):
         self.assertEqual(desired_set(), wire.DesiredSet([], False, None, None, []))
         self.assertTrue(desired_set(allow_empty=True).allow_empty)
 
@@ -118,9 +118,9 @@ class TestSets(unittest.TestCase):
     def test_an_order_that_is_not_given_is_empty(self):
         terminated = desired_set(terminate=[["b"], ["a"]])
         self.assertEqual(terminated.orders, wire.Orders([], [], [["b"], ["a"]]))
-        every = desired_set(provision=[["a"], ["b", "c"]], update=[["c"]])
-        self.assertEqual(every.orders, wire.Orders([["a"], ["b", "c"]], [["c"]], []))
+        ordered = desired_set(provision=[["a"], ["b", "c"]], update=[["c"]])
+        self.assertEqual(ordered.orders, wire.Orders([["a"], ["b", "c"]], [["c"]], []))
 
-    def test_requests_go_before_a_deletion(self):
+    def test_a_set_keeps_its_termination_requests(self):
         delete = request("pod", POD.delete("shop", "web"))
         self.assertEqual(desired_set(pre_terminate=[delete]).pre_terminate, [delete])

@@ -5,30 +5,30 @@ from configurator_sdk import Json, document
 
 
 class TestDocuments(unittest.TestCase):
-    def test_what_is_read_is_written_again(self):
+    def test_documents_survive_a_round_trip(self):
         texts = ['{"b":1,"a":[true,false,null,"é","\\"",0.5]}', "[]", "{}", '""', "12345678901234567890"]
         for text in texts:
             self.assertEqual(document.text(document.value(text)), text)
 
-    def test_text_that_is_json_already_is_handed_on_untouched(self):
+    def test_serialized_json_is_passed_on_verbatim(self):
         self.assertEqual(document.text(Json('{ "a" : 1E400 }')), '{ "a" : 1E400 }')
         self.assertEqual(document.text("{}"), '"{}"')
 
-    def test_text_that_is_json_already_stays_as_it_is_within_a_document(self):
+    def test_serialized_json_is_embedded_verbatim(self):
         part = Json('{ "n" : 1E400, "é": 0.10 }')
         self.assertEqual(document.text({"a": part}), '{"a":{ "n" : 1E400, "é": 0.10 }}')
         self.assertEqual(document.text([{"a": (part, "é\ud834")}, 1]), '[{"a":[%s,"\\u00e9\\ud834"]},1]' % part)
         self.assertEqual(document.text({1: part, None: "x", False: 0.5}), '{"1":%s,"null":"x","false":0.5}' % part)
         self.assertEqual(document.text({Json("key"): part, "b": "{}"}), '{"key":%s,"b":"{}"}' % part)
 
-    def test_what_is_before_a_member_is_skipped_and_what_is_behind_it_not_read(self):
+    def test_member_stops_parsing_at_the_match(self):
         text = '{"kind":"Pod","nothing":null,"metadata":{"name":"é"},"spec":{"metadata":1}}'
         self.assertEqual(document.member(text, "metadata"), {"name": "é"})
         self.assertEqual(document.member(text, "spec"), {"metadata": 1})
         self.assertIsNone(document.member(text, "nothing"))
         self.assertEqual(document.member('{"a":1,"b":half', "a"), 1)
 
-    def test_a_member_is_found_whatever_stands_around_it(self):
+    def test_a_member_is_found_despite_whitespace_and_escapes(self):
         for text in ['{"a":1,"b":2}', ' { "a" : 1 , "b" : 2 } ', '{"a":1,"b": 2}', '{"a":1 ,"b":2}', '{"a":1, "b":2}', '{"\\u0062":2}']:
             self.assertEqual(document.member(text, "b"), 2, text)
             self.assertIsNone(document.member(text, "c"), text)
@@ -37,7 +37,7 @@ class TestDocuments(unittest.TestCase):
             with self.assertRaises(ValueError, msg=text):
                 document.member(text, "c")
 
-    def test_what_is_no_json_is_not_read(self):
+    def test_invalid_json_is_refused(self):
         for text in ["NaN", "[-Infinity]", "\ufeff{}", "{'a': 1}", "", "1 2", "{}x"]:
             with self.assertRaises(ValueError):
                 document.value(text)
@@ -47,14 +47,14 @@ class TestDocuments(unittest.TestCase):
         with self.assertRaises(ValueError):
             document.value("9" * 4301)
 
-    def test_what_has_no_form_in_json_is_refused(self):
-        for nothing in [math.nan, math.inf]:
+    def test_unserializable_values_are_refused(self):
+        for number in [math.nan, math.inf]:
             with self.assertRaises(ValueError):
-                document.text(nothing)
+                document.text(number)
         with self.assertRaises(TypeError):
             document.text({"body": b"bytes"})
 
-    def test_half_of_a_surrogate_pair_stays_an_escape(self):
+    def test_an_unpaired_surrogate_stays_escaped(self):
         self.assertEqual(document.text(document.value('["é\\ud834"]')), '["\\u00e9\\ud834"]')
 
     def test_documents_may_be_a_hundred_levels_deep(self):

@@ -37,7 +37,7 @@ class TestCalls(unittest.TestCase):
             call(name, input)
         self.assertEqual((raised.exception.message, raised.exception.fatal), (message, fatal))
 
-    def test_an_unknown_name_is_answered_with_the_known_ones(self):
+    def test_the_error_for_an_unknown_handler_lists_the_known_ones(self):
         self.fails(
             "rooot",
             Input.of(),
@@ -59,7 +59,7 @@ class TestCalls(unittest.TestCase):
             "handler `write-all` takes a batch, and got one object: add `chain.batch` to the Configurator",
         )
 
-    def test_a_mistake_is_a_failure_that_is_retried_and_logged(self):
+    def test_an_unexpected_exception_is_logged_and_retryable(self):
         logged = io.StringIO()
         with contextlib.redirect_stderr(logged):
             self.fails("broken", Input.of(), "KeyError: 'metadata'", fatal=False)
@@ -68,9 +68,9 @@ class TestCalls(unittest.TestCase):
         self.assertIn("Traceback", logged.getvalue())
 
     def test_the_description_lists_every_handler(self):
-        told = [(one.name, one.accepts, one.view) for one in describe().handlers[:3]]
+        described = [(one.name, one.accepts, one.view) for one in describe().handlers[:3]]
         self.assertEqual(
-            told,
+            described,
             [
                 ("root", Accepts.ONE, View.NONE),
                 ("write-all", Accepts.BATCH, View.CHECK_LIST),
@@ -81,7 +81,7 @@ class TestCalls(unittest.TestCase):
         self.assertEqual(describe().handlers[0].capabilities, '{"secretstore":[]}')
         self.assertIsNone(describe().handlers[1].capabilities)
 
-    def test_names_are_used_once(self):
+    def test_empty_and_duplicate_names_are_refused(self):
         for name in ["", "root"]:
             with self.assertRaises(ValueError):
                 handler(name)(root)

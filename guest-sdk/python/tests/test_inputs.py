@@ -31,7 +31,7 @@ def check(self, read, message):
 
 
 class TestObjects(unittest.TestCase):
-    def test_an_object_is_read_and_handed_on_untouched(self):
+    def test_an_object_is_parsed_and_passed_on_verbatim(self):
         input = Input.of({"metadata": {"name": "web-1"}})
         self.assertEqual(input.object["metadata"]["name"], "web-1")
         self.assertEqual(input.object_json, '{"metadata":{"name":"web-1"}}')
@@ -40,7 +40,7 @@ class TestObjects(unittest.TestCase):
         output = Output().pass_on("object", input.object_json)
         self.assertEqual(output.to_wire().pass_through_args, [("object", input.object_json)])
 
-    def test_the_metadata_is_that_of_the_object(self):
+    def test_the_metadata_comes_from_the_object(self):
         input = Input.of({"kind": "Pod", "metadata": {"name": "web-1"}, "spec": {}})
         self.assertEqual(input.metadata, {"name": "web-1"})
         self.assertEqual(input.metadata, input.object["metadata"])
@@ -73,15 +73,15 @@ class TestResults(unittest.TestCase):
         self.assertEqual([key for key, _ in self.input.results.all()], ["node", "pods"])
         self.assertEqual(self.input.args, ["layers"])
 
-    def test_what_is_missing_is_named_with_what_is_there(self):
+    def test_the_error_for_a_missing_key_lists_the_available_keys(self):
         read = self.input
         check(self, lambda: read.result("nod"), "no result `nod`: the previous phase left node, pods")
         check(self, lambda: read.arg("layer"), "no argument `layer`: the previous phase left layers")
         self.assertIsNone(read.arg_json("layer"))
-        nothing = Input.of()
+        empty = Input.of()
         check(
             self,
-            lambda: nothing.result("node"),
+            lambda: empty.result("node"),
             "no result `node`: the previous phase left no results",
         )
 
@@ -97,13 +97,13 @@ class TestResults(unittest.TestCase):
             "`node` is the result of one request, not a group: read it as a result",
         )
 
-    def test_what_one_phase_passes_on_the_next_one_reads(self):
+    def test_arguments_reach_the_next_phase(self):
         first = Output().pass_on("count", 3)
         self.assertEqual(Input.of(args_of=first).arg("count"), 3)
 
 
 class TestState(unittest.TestCase):
-    def test_a_leaf_finds_what_it_asked_for_and_noted(self):
+    def test_a_leaf_receives_its_results_and_notes(self):
         first = Input.of()
         self.assertIsNone(first.last)
         self.assertIsNone(first.answer("pod"))
@@ -132,7 +132,7 @@ class TestPlan(unittest.TestCase):
     def test_there_is_a_plan_only_in_a_pipeline(self):
         self.assertIsNone(Input.of().plan)
 
-    def test_what_is_planned_can_be_put_back_whole_or_changed(self):
+    def test_planned_items_can_be_returned_with_or_without_changes(self):
         map = {"kind": "ConfigMap", "metadata": {"name": "a"}}
         wanted = desired_set(
             desired_entry("map", map, on_delete=OnDelete.RETAIN, timeout=timedelta(seconds=30)),
@@ -160,7 +160,7 @@ class TestPlan(unittest.TestCase):
 
 
 class TestContext(unittest.TestCase):
-    def test_facts_of_the_call_are_read(self):
+    def test_the_context_describes_the_call(self):
         input = Input.of(parameters={"a": [1]}, attempt=2, phase="install", seed=2**64 - 1)
         context = input.context
         self.assertEqual((context.attempt, context.entry), (2, 1))
@@ -170,10 +170,10 @@ class TestContext(unittest.TestCase):
         self.assertEqual(input.parameters, {"a": [1]})
         self.assertEqual(input.parameters_json, '{"a":[1]}')
 
-    def test_a_cause_tells_what_belongs_to_it(self):
+    def test_a_cause_has_its_signal_or_changed_object(self):
         self.assertEqual(Input.of(cause="retry").context.cause.kind, "retry")
-        told = wire.Cause_Signal(wire.Signal("go", '{"by":"me"}'))
-        signal = Input.of(cause=told).context.cause
+        cause = wire.Cause_Signal(wire.Signal("go", '{"by":"me"}'))
+        signal = Input.of(cause=cause).context.cause
         self.assertEqual((signal.kind, signal.signal.name), ("signal", "go"))
         self.assertEqual(signal.signal.data, {"by": "me"})
         self.assertIsNone(signal.changed)
@@ -200,11 +200,11 @@ class TestResult(unittest.TestCase):
             self.assertFalse(raised.exception.fatal)
 
     def test_a_list_may_be_empty_but_an_object_may_not(self):
-        nothing = Result.answered("pods")
-        self.assertEqual(nothing.objects, [])
-        check(self, lambda: nothing.object, "the result `pods` has no object")
+        empty = Result.answered("pods")
+        self.assertEqual(empty.objects, [])
+        check(self, lambda: empty.object, "the result `pods` has no object")
 
-    def test_an_http_answer_has_status_headers_and_body(self):
+    def test_an_http_response_has_status_headers_and_body(self):
         answer = Result.responded("hook", 418, {"tea": True}, [("x-a", "b")]).response
         self.assertEqual((answer.status, answer.header("x-a"), answer.header("x")), (418, "b", None))
         self.assertEqual(answer.json(), {"tea": True})

@@ -29,7 +29,7 @@ class TestOutput(unittest.TestCase):
         self.assertEqual([one.request_name for one in output.requests], ["a", "b"])
         self.assertIs(output.to_wire().requests.resource_requests, output.requests)
 
-    def test_strategies(self):
+    def test_each_strategy_can_be_set(self):
         def strategy(output):
             return output.to_wire().requests.execute_strategy.name
 
@@ -58,12 +58,12 @@ class TestOutput(unittest.TestCase):
             ],
         )
 
-    def test_what_stays_is_written_as_json(self):
+    def test_stored_values_are_serialized_as_json(self):
         output = Output().data({"n": 1}).output([]).details(None).progress(250, "half").to_wire()
         self.assertEqual((output.data, output.output, output.details), ('{"n":1}', "[]", "null"))
         self.assertEqual(output.progress, wire.Progress(100, "half"))
 
-    def test_outcomes(self):
+    def test_each_outcome_can_be_set(self):
         def outcome(output):
             return output.to_wire().outcome
 
@@ -82,11 +82,11 @@ class TestOutput(unittest.TestCase):
         failed = wire.Outcome_Failed(wire.HandlerError("not yet", False, None, None))
         self.assertEqual(output.to_wire().outcome, failed)
 
-    def test_a_set_is_all_that_an_owner_is_to_have(self):
+    def test_an_output_keeps_its_desired_set(self):
         members = desired_set(desired_entry("a", {"kind": "Pod"}))
         self.assertIs(Output().desired(members).to_wire().desired, members)
 
-    def test_a_plan_loses_what_is_removed_by_name(self):
+    def test_names_to_remove_from_the_plan_keep_their_order(self):
         output = Output().remove_from_plan("a").remove_from_plan("b", "c").to_wire()
         self.assertEqual(output.remove_from_plan, ["a", "b", "c"])
 

@@ -24,16 +24,16 @@ from configurator_sdk.kubernetes import (
 from configurator_sdk.secretstore import Secret
 
 
-def said(record):
+def defined_fields(record):
     """The fields of a record that are set, instead of being left to the host's defaults."""
     return {name: value for name, value in vars(record).items() if value is not None}
 
 
 class TestOptions(unittest.TestCase):
-    def test_what_is_not_said_is_left_to_the_host(self):
+    def test_unset_options_use_the_host_defaults(self):
         plain = request("a", Basic("key").get())
         self.assertEqual(
-            said(plain),
+            defined_fields(plain),
             {
                 "request_name": "a",
                 "is_declarative": False,
@@ -44,7 +44,7 @@ class TestOptions(unittest.TestCase):
             },
         )
 
-    def test_every_option_is_set(self):
+    def test_every_option_can_be_set(self):
         full = request(
             "a",
             Basic("key").get(),
@@ -70,10 +70,10 @@ class TestOptions(unittest.TestCase):
 class TestKubernetes(unittest.TestCase):
     def check(self, operation, verb, **options):
         at = {"namespace": "shop", "name": "web", "version": "v1", "verb": wire.KubernetesVerb[verb]}
-        told = said(operation.value)
+        actual = defined_fields(operation.value)
         for name in ["group", "plural", "kind"]:
-            del told[name]
-        self.assertEqual(told, at | options)
+            del actual[name]
+        self.assertEqual(actual, at | options)
 
     def test_each_verb_has_its_options(self):
         at = ("shop", "web")
@@ -121,7 +121,7 @@ class TestKubernetes(unittest.TestCase):
             precondition=wire.Precondition("u", None),
         )
 
-    def test_what_is_not_said_is_left_to_the_host(self):
+    def test_unset_options_use_the_host_defaults(self):
         self.check(POD.get("shop", "web"), "GET")
         self.check(POD.create("shop", "web", {}), "CREATE", resource_body="{}")
         self.check(POD.apply("shop", "web", {}), "APPLY", resource_body="{}")
@@ -135,18 +135,18 @@ class TestKubernetes(unittest.TestCase):
 
 
 class TestStores(unittest.TestCase):
-    def test_each_type_of_entry_has_its_place(self):
+    def test_each_type_of_entry_addresses_its_own_key(self):
         entries = [
             Entry.pod("shop", "web", uid="u").get(),
             Entry.node("n").create("1"),
             Entry.of_namespace("shop").update("1"),
             Entry.workload("shop", "Deployment", "web").delete(),
         ]
-        told = [said(entry.value) for entry in entries]
-        self.assertEqual([one.pop("config_type").name for one in told], ["POD", "NODE", "NAMESPACE", "WORKLOAD"])
-        self.assertEqual([one.pop("config_verb").name for one in told], ["GET", "CREATE", "UPDATE", "DELETE"])
+        actual = [defined_fields(entry.value) for entry in entries]
+        self.assertEqual([one.pop("config_type").name for one in actual], ["POD", "NODE", "NAMESPACE", "WORKLOAD"])
+        self.assertEqual([one.pop("config_verb").name for one in actual], ["GET", "CREATE", "UPDATE", "DELETE"])
         self.assertEqual(
-            told,
+            actual,
             [
                 {"resource_name": "web", "namespace": "shop", "resource_uid": "u"},
                 {"resource_name": "n", "value": "1"},
@@ -163,8 +163,8 @@ class TestStores(unittest.TestCase):
         self.assertEqual(Basic("k").put("v").value.value, "v")
         self.assertEqual(Basic("k").delete().value.verb.name, "DELETE")
         leaf = TwoLayers("a", "b")
-        told = [one.value.verb.name for one in [leaf.get(), leaf.create("1"), leaf.update("2"), leaf.delete()]]
-        self.assertEqual(told, ["GET", "CREATE", "UPDATE", "DELETE"])
+        actual = [one.value.verb.name for one in [leaf.get(), leaf.create("1"), leaf.update("2"), leaf.delete()]]
+        self.assertEqual(actual, ["GET", "CREATE", "UPDATE", "DELETE"])
 
     def test_a_transaction_keeps_the_order_and_takes_only_the_config_store(self):
         operations = [
@@ -178,7 +178,7 @@ class TestStores(unittest.TestCase):
         with self.assertRaises(TypeError):
             configstore.transaction(Secret("db").get())
 
-    def test_a_secret_has_the_value_that_the_host_or_the_handler_makes(self):
+    def test_a_secret_has_a_generated_or_a_given_value(self):
         self.assertIsNone(Secret("db").create().value.value)
         self.assertEqual(Secret("db").create_with({"a": 1}).value.value, '{"a":1}')
         self.assertEqual(Secret("db").get().value.verb.name, "GET")
@@ -195,12 +195,12 @@ class TestStores(unittest.TestCase):
         self.assertEqual((post.method, post.headers, post.body), ("POST", [("x", "y")], "é".encode()))
         cookies = [("cookie", "a=1"), ("cookie", "b=2")]
         self.assertEqual(http.get("https://a/", headers=cookies).value.headers, cookies)
-        self.assertEqual(said(http.get("https://a/").value), {"method": "GET", "url": "https://a/", "headers": []})
+        self.assertEqual(defined_fields(http.get("https://a/").value), {"method": "GET", "url": "https://a/", "headers": []})
         self.assertEqual(http.send("PUT", "https://a/", body=b"\0").value.body, b"\0")
 
 
 class TestErrors(unittest.TestCase):
-    def test_an_error_says_when_and_what(self):
+    def test_an_error_keeps_its_delay_and_code(self):
         error = HandlerError("no quota", retry_after=timedelta(seconds=30), code="QUOTA")
         self.assertEqual(error.to_wire(), wire.HandlerError("no quota", False, 30_000, "QUOTA"))
         again = HandlerError.of_wire(error.to_wire())
