@@ -90,7 +90,7 @@ impl DesiredSet {
         self
     }
 
-    /// Sets the order of updates, as [`provision`](DesiredSet::provision).
+    /// Sets the order of updates, like [`provision`](DesiredSet::provision).
     #[must_use]
     pub fn update(mut self, groups: &[&[&str]]) -> DesiredSet {
         self.orders().update = owned(groups);
@@ -153,7 +153,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets when the entry is ready. Default: healthy for a Kubernetes object, exists for all else.
+    /// Sets when the entry is ready. Default: healthy for a Kubernetes object, exists for anything else.
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> DesiredEntry {
         self.ready_when = Some(readiness);

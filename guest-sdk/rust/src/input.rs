@@ -218,13 +218,13 @@ impl WatchedObject {
     /// Parses the object as `T`, like [`Input::object`].
     ///
     /// # Errors
-    /// Fatal, when the object is not a `T`.
+    /// Fails fatally if the object is not a `T`.
     pub fn parse<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(&self.object, "the object")
     }
 }
 
-/// Returns the error message for a missing key. `producer` names the producer, and `kind` the kind of value.
+/// Returns the error message for a missing key. `kind` is the kind of value, such as `result`.
 fn missing_message<'a>(
     producer: &str,
     kind: &str,
