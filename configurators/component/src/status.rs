@@ -13,7 +13,7 @@ use crate::workload::HASH;
 
 /// The time between two reads during a rollout. A failing Pod does not change its StatefulSet.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// The reasons for which a Pod counts as failing.
+/// The status reasons that mark a Pod as failing.
 const FAILURES: [&str; 6] = [
     "CrashLoopBackOff",
     "CreateContainerConfigError",

@@ -1,4 +1,4 @@
-//! The handler is called like any function.
+//! Calls the handler natively.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use configurator_sdk::Input;

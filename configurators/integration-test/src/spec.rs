@@ -1,4 +1,4 @@
-//! The spec of an IntegrationTest, and its check.
+//! The spec of an IntegrationTest, and its validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::task::Poll;

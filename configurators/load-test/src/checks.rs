@@ -101,7 +101,7 @@ impl Checks {
         context.set_status("expectationsStatus", &status);
     }
 
-    /// Returns the conclusion of a test whose time is over.
+    /// Returns the conclusion of a test whose duration has elapsed.
     pub fn conclusion(&self) -> Conclusion {
         let Status {
             pass_count,

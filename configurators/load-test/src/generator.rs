@@ -46,7 +46,7 @@ pub struct Generator {
     /// The number of writes that were skipped because no object was ready.
     skipped: u64,
     session: Option<String>,
-    /// The number of events of the host that are counted.
+    /// The number of host events processed so far.
     cursor: usize,
     statistics: Statistics,
     conclusion: Option<Conclusion>,

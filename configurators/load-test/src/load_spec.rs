@@ -21,7 +21,7 @@ const NUMBERS: [&str; 5] = [
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LoadSpec {
-    /// The template of the objects. Its name is the prefix of theirs.
+    /// The template of the objects. Their names start with its name.
     pub manifest: Value,
     pub ready_when: Option<String>,
     /// The Configurators whose requests and queues are measured.

@@ -1,4 +1,4 @@
-//! The spec of a LoadTest, and its check.
+//! The spec of a LoadTest, and its validation.
 
 use std::task::Poll;
 

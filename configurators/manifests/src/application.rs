@@ -78,7 +78,7 @@ pub struct Rule {
     pub on_immutable: Option<OnImmutable>,
     /// The policy for objects that are no longer desired.
     pub on_delete: Option<OnDelete>,
-    /// Fields that are left alone.
+    /// The fields that the host ignores.
     #[serde(default)]
     pub ignored_paths: Vec<String>,
     /// The objects that must be ready first.

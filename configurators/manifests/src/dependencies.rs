@@ -3,7 +3,7 @@
 //! | object | comes after |
 //! |---|---|
 //! | a workload | the ServiceAccount, ConfigMaps and Secrets that its Pods use |
-//! | a workload | the Services that its environment variables have addresses of, and the workloads behind them |
+//! | a workload | the Services whose addresses are in its environment variables, and the workloads behind them |
 //! | a role binding | the role |
 //! | an APIService, a webhook configuration | its Services, and the workloads behind them |
 //!
@@ -34,7 +34,7 @@ impl Dependencies {
     /// Reads the dependencies among the objects.
     ///
     /// # Errors
-    /// Fatal, if an address names a host that is neither among the objects nor external.
+    /// Fails fatally if an address names a host that is neither among the objects nor external.
     pub fn of(objects: &[Object], addresses: Option<&Addresses>) -> Result<Self, HandlerError> {
         let index = Index::of(objects);
         let mut dependencies = Self::default();
@@ -139,7 +139,7 @@ impl<'a> Index<'a> {
         found
     }
 
-    /// Returns the Services that a workload has addresses of, and the workloads behind them.
+    /// Returns the Services whose addresses a workload uses, and the workloads behind them.
     fn services_called_by(
         &self,
         object: &Object,

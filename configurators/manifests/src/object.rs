@@ -27,7 +27,7 @@ impl Object {
     /// `RoleList`, may omit their kind.
     ///
     /// # Errors
-    /// Fatal, if the document is not an object, or has no kind or name.
+    /// Fails fatally if the document is not an object, or has no kind or name.
     pub fn read(
         document: Value,
         namespace: &str,

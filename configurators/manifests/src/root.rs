@@ -92,7 +92,7 @@ struct Owner {
 /// `rules` are as in the spec of an Application.
 ///
 /// # Errors
-/// Fatal, if the parameters cannot be read.
+/// Fails fatally if the parameters cannot be read.
 pub fn parameters(input: &Input) -> Result<Output, HandlerError> {
     let owner: Owner = input.object()?;
     let Parameters { manifests, options } = input.parameters()?;

@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// again, which does not affect those already attached.
 ///
 /// # Errors
-/// As [`execute`](crate::operations::execute).
+/// Fails like [`execute`](crate::operations::execute).
 pub fn attach_enis(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let moves = plan.moves.iter().filter(|one| !one.interfaces.is_empty());

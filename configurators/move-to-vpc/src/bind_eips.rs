@@ -13,7 +13,7 @@ use crate::plan::Plan;
 /// bound.
 ///
 /// # Errors
-/// As [`execute`].
+/// Fails like [`execute`].
 pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let cloud = Cloud::of(input)?;

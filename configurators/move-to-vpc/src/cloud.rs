@@ -233,7 +233,7 @@ impl<'a> CloudResponse<'a> {
     /// Parses the body of a successful response. Returns `None` if the resource does not exist.
     ///
     /// # Errors
-    /// As [`read`](Self::read).
+    /// Fails like [`read`](Self::read).
     pub fn found<T: Deserialize<'a>>(&self) -> Result<Option<T>, HandlerError> {
         match self.response.status {
             404 => Ok(None),
@@ -244,7 +244,10 @@ impl<'a> CloudResponse<'a> {
     fn refusal(&self) -> Refusal {
         self.response.json().unwrap_or_else(|_| Refusal {
             code: String::new(),
-            message: format!("the cloud answered with {}", self.response.status),
+            message: format!(
+                "the cloud responded with the status {}",
+                self.response.status
+            ),
         })
     }
 }

@@ -9,7 +9,7 @@ use crate::plan::Plan;
 /// Detaches the old interfaces, so that the instances can be moved.
 ///
 /// # Errors
-/// As [`execute`](crate::operations::execute).
+/// Fails like [`execute`](crate::operations::execute).
 pub fn detach_enis(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let jobs = plan.replacements().map(|one| Job {

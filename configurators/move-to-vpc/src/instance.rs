@@ -20,10 +20,10 @@ pub fn state_running(input: &Input) -> Result<Output, HandlerError> {
         let stopped: Vec<&str> = stopped.collect();
         match (absent.as_slice(), stopped.as_slice()) {
             ([], []) => None,
-            ([], stopped) => Some(format!("not running: {}", stopped.join(", "))),
-            (absent, []) => Some(format!("not found: {}", absent.join(", "))),
+            ([], stopped) => Some(format!("instances not running: {}", stopped.join(", "))),
+            (absent, []) => Some(format!("instances not found: {}", absent.join(", "))),
             (absent, stopped) => Some(format!(
-                "not found: {}; not running: {}",
+                "instances not found: {}; not running: {}",
                 absent.join(", "),
                 stopped.join(", ")
             )),

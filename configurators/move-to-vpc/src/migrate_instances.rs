@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// Moves the instances into the target network.
 ///
 /// # Errors
-/// As [`execute`](crate::operations::execute).
+/// Fails like [`execute`](crate::operations::execute).
 pub fn migrate_instances(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let target = Cloud::of(input)?.spec.dst_vpc_id;

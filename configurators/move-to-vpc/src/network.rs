@@ -18,7 +18,7 @@ pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
             .zip([&spec.src_vpc_id, &spec.dst_vpc_id])
         {
             let Some(vpc) = response.found::<Vpc>()? else {
-                return Ok(Some(format!("there is no network {id}")));
+                return Ok(Some(format!("the network {id} does not exist")));
             };
             if vpc.app_id != spec.app_id {
                 return Ok(Some(format!("{id} belongs to the account {}", vpc.app_id)));
@@ -81,7 +81,7 @@ pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
             .filter(|ip| addresses.iter().any(|taken| taken == ip));
         let taken: Vec<&str> = taken.collect();
         Ok((!taken.is_empty())
-            .then(|| format!("{} are taken in the target network", taken.join(", "))))
+            .then(|| format!("the target network already uses {}", taken.join(", "))))
     })
 }
 

@@ -209,7 +209,7 @@ pub fn execute(
 /// Runs these jobs as a step. When they have finished, sets each instance to this state in the status.
 ///
 /// # Errors
-/// As [`execute`].
+/// Fails like [`execute`].
 pub fn step(
     input: &Input,
     plan: &Plan,

@@ -11,7 +11,7 @@ pub const APPROVED: &str = "approved";
 /// Waits until a person approves the move. Completes immediately if the move needs no approval.
 ///
 /// # Errors
-/// Fatal, when the object lacks a field.
+/// Fails fatally if the object lacks a field.
 pub fn pause(input: &Input) -> Result<Output, HandlerError> {
     let spec = MoveToVpc::of(input)?.spec;
     let is_confirmed =

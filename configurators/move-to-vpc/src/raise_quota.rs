@@ -9,7 +9,7 @@ use crate::operations::{Job, Notes, StepOutcome, execute};
 /// Requests a higher quota.
 ///
 /// # Errors
-/// As [`execute`].
+/// Fails like [`execute`].
 pub fn raise_quota(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let job = Job {

@@ -56,7 +56,7 @@ impl MoveToVpc {
     /// Parses the object of the call.
     ///
     /// # Errors
-    /// Fatal, when it lacks a field.
+    /// Fails fatally if it lacks a field.
     pub fn of(input: &Input) -> Result<MoveToVpc, HandlerError> {
         input.object()
     }

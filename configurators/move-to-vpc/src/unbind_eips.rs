@@ -9,7 +9,7 @@ use crate::plan::Plan;
 /// Unbinds the public addresses. Unbinding an address that is already unbound has no effect.
 ///
 /// # Errors
-/// As [`execute`](crate::operations::execute).
+/// Fails like [`execute`](crate::operations::execute).
 pub fn unbind_eips(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let jobs = plan.public_addresses().map(|(address, _)| Job {

@@ -101,7 +101,7 @@ impl<'a> Effective<'a> {
     /// Composes the layers.
     ///
     /// # Errors
-    /// Fatal, when there are more than [`MAX_KEYS`] keys.
+    /// Fails fatally if there are more than [`MAX_KEYS`] keys.
     pub fn compose(
         namespace: &'a Layered<'_>,
         node: &'a Layered<'_>,

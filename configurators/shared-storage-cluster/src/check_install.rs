@@ -7,7 +7,7 @@ use crate::cluster::Cluster;
 /// Completes if the cluster has not been created yet.
 ///
 /// # Errors
-/// Fatal, when the object lacks a field.
+/// Fails fatally if the object lacks a field.
 pub fn check_install(input: &Input) -> Result<Output, HandlerError> {
     let status = Cluster::of(input)?.status;
     Ok(match status.cluster_status.as_str() {

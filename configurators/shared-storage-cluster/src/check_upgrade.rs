@@ -7,7 +7,7 @@ use crate::cluster::Cluster;
 /// Completes if the cluster has a version that differs from the desired one.
 ///
 /// # Errors
-/// Fatal, when the object lacks a field.
+/// Fails fatally if the object lacks a field.
 pub fn check_upgrade(input: &Input) -> Result<Output, HandlerError> {
     let Cluster { spec, status, .. } = Cluster::of(input)?;
     Ok(match status.version {

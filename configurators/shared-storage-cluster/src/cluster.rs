@@ -105,7 +105,7 @@ impl Cluster {
     /// Parses the object of the call.
     ///
     /// # Errors
-    /// Fatal, when it lacks a field.
+    /// Fails fatally if it lacks a field.
     pub fn of(input: &Input) -> Result<Cluster, HandlerError> {
         input.object()
     }

@@ -11,7 +11,7 @@ use crate::field::text;
 /// Creates the manager's Pod with its settings, and waits until the Pod is ready.
 ///
 /// # Errors
-/// As [`pod_is_ready`].
+/// Fails like [`pod_is_ready`].
 pub fn create_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let parameters: Parameters = input.parameters()?;

@@ -8,7 +8,7 @@ use crate::pod::Pods;
 /// Creates the read-write Pod, and waits until it is ready.
 ///
 /// # Errors
-/// As [`pod_is_ready`].
+/// Fails like [`pod_is_ready`].
 pub fn create_rw_pod(input: &Input) -> Result<Output, HandlerError> {
     create(input, Pods::rw)
 }
@@ -16,7 +16,7 @@ pub fn create_rw_pod(input: &Input) -> Result<Output, HandlerError> {
 /// Creates the read-only Pods, and waits until they are ready.
 ///
 /// # Errors
-/// As [`pod_is_ready`].
+/// Fails like [`pod_is_ready`].
 pub fn create_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     create(input, Pods::ro)
 }

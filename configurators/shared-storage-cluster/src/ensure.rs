@@ -90,7 +90,7 @@ pub fn ensure(
 /// Applies these objects as a step, which completes when they are ready.
 ///
 /// # Errors
-/// As [`ensure`].
+/// Fails like [`ensure`].
 pub fn step(
     input: &Input,
     desired: &[DesiredObject],

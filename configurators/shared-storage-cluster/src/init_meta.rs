@@ -11,7 +11,7 @@ use crate::plan::Plan;
 /// Plans the new cluster, and creates the password and the settings that the Pods read. The plan is the output of the step.
 ///
 /// # Errors
-/// Fatal, when the class is unknown.
+/// Fails fatally if the class is unknown.
 pub fn init_meta(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let plan = Plan::from_spec(&cluster);

@@ -46,7 +46,7 @@ impl Pods {
     /// Returns the manifest of the Pod with this name.
     ///
     /// # Errors
-    /// Fatal, when the class is unknown.
+    /// Fails fatally if the class is unknown.
     pub fn pod(&self, name: &str) -> Result<DesiredObject, HandlerError> {
         let Pods {
             cluster,

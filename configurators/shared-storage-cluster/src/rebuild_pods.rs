@@ -11,7 +11,7 @@ use crate::pod::{Pods, created_for, created_for_annotation};
 /// Recreates the read-only Pods one at a time. Each must be ready before the next is deleted.
 ///
 /// # Errors
-/// As [`pod_is_ready`].
+/// Fails like [`pod_is_ready`].
 pub fn rebuild_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     rebuild(input, Pods::ro)
 }
@@ -19,7 +19,7 @@ pub fn rebuild_ro_pods(input: &Input) -> Result<Output, HandlerError> {
 /// Recreates the read-write Pod.
 ///
 /// # Errors
-/// As [`pod_is_ready`].
+/// Fails like [`pod_is_ready`].
 pub fn rebuild_rw_pod(input: &Input) -> Result<Output, HandlerError> {
     rebuild(input, Pods::rw)
 }

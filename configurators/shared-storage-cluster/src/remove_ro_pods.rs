@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// Deletes the read-only Pods that are not in the plan.
 ///
 /// # Errors
-/// When the Pods cannot be listed.
+/// Fails if the Pods cannot be listed.
 pub fn remove_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     #[derive(Deserialize)]
     struct Pod {

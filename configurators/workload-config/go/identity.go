@@ -22,11 +22,11 @@ func identityOf(object configurator.JSON) (identity, error) {
 	return identity{texts[0], texts[1], texts[2]}, nil
 }
 
-// A required string.
-func text(object configurator.Value, what, field string) (string, error) {
+// Returns a required string field.
+func text(object configurator.Value, parent, field string) (string, error) {
 	found := object.At(field)
 	if found.Kind() != configurator.KindText {
-		return "", configurator.Fatal("the object's " + what + " has no text " + field)
+		return "", configurator.Fatal("the object's " + parent + " has no string field " + field)
 	}
 	return found.Text(), nil
 }
@@ -41,6 +41,6 @@ func (i identity) entry() configstore.Entry {
 }
 
 // Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name.
-func (i identity) request(what string) string {
-	return strings.Join([]string{what, i.namespace, i.name}, "/")
+func (i identity) request(action string) string {
+	return strings.Join([]string{action, i.namespace, i.name}, "/")
 }

@@ -2,7 +2,7 @@
 // same requests for the same objects.
 //
 //	phase       handler   does, for a whole batch
-//	root        root      asks for each Namespace once, and for the entry of each Deployment
+//	root        root      requests each Namespace once, and the entry of each Deployment
 //	write       write     writes the entries that have changed
 //	(deletion)  cleanup   deletes the entries
 package workloadconfig

@@ -55,7 +55,7 @@ func check(t *testing.T, handler string, input *configurator.Input, expected str
 	return output
 }
 
-func TestRootAsksForEachNamespaceOnce(t *testing.T) {
+func TestRootRequestsEachNamespaceOnce(t *testing.T) {
 	batch := configuratortest.Batch(deployment("shop", "web"), deployment("shop", "cart"), deployment("ads", "web"))
 	check(t, "root", batch, `namespace/ads: kubernetes get namespaces ads, cached, group-by namespaces
 namespace/shop: kubernetes get namespaces shop, cached, group-by namespaces
@@ -65,7 +65,7 @@ entry/ads/web: config get workload ads/Deployment/web (u-web), group-by entries,
 `)
 }
 
-func TestWriteSummarisesEachDeploymentOverItsNamespace(t *testing.T) {
+func TestASummaryOverlaysTheNamespaceConfiguration(t *testing.T) {
 	input := configuratortest.Batch(deployment("shop", "web"))
 	annotations := object{"config.configurator.dev/tier": "tin", "config.configurator.dev/zone": "a"}
 	input.Results = configurator.Results{
@@ -78,7 +78,7 @@ func TestWriteSummarisesEachDeploymentOverItsNamespace(t *testing.T) {
 `)
 }
 
-func TestADeploymentThatSaysLittleHasDefaults(t *testing.T) {
+func TestAMinimalDeploymentGetsDefaults(t *testing.T) {
 	bare := object{
 		"metadata": object{"namespace": "shop", "name": "bare", "uid": "u"},
 		"spec":     object{"replicas": nil, "template": object{"spec": object{"containers": []any{object{"name": "a"}}}}},
@@ -88,7 +88,7 @@ func TestADeploymentThatSaysLittleHasDefaults(t *testing.T) {
 `)
 }
 
-func TestOnlyWhatHasChangedIsWritten(t *testing.T) {
+func TestOnlyChangedEntriesAreWritten(t *testing.T) {
 	batch := func() *configurator.Input {
 		return configuratortest.Batch(deployment("shop", "web"), deployment("shop", "cart"), deployment("shop", "ads"))
 	}
@@ -116,7 +116,7 @@ func TestOnlyWhatHasChangedIsWritten(t *testing.T) {
 	}
 }
 
-func TestANamespaceThatCannotBeReadIsNotTakenForAbsent(t *testing.T) {
+func TestAnUnreadableNamespaceIsNotTreatedAsAbsent(t *testing.T) {
 	call := func(kind configurator.ErrorKind) error {
 		input := configuratortest.Batch(deployment("shop", "web"))
 		failed := configuratortest.Failed("namespace/shop", configurator.SinkKubernetes, kind, "no answer")
@@ -138,7 +138,7 @@ func TestCleanupNeedsNothingButTheIdentity(t *testing.T) {
 	check(t, "cleanup", configuratortest.Batch(gone), "config/shop/web: config delete workload shop/Deployment/web (u-web), of shop/web\n")
 }
 
-func TestWhatIsNoDeploymentIsRefused(t *testing.T) {
+func TestAnInvalidDeploymentIsRefused(t *testing.T) {
 	for _, one := range []object{{}, {"metadata": object{"namespace": "shop", "name": 7, "uid": "u"}}, {"metadata": object{"namespace": "shop", "name": "web", "uid": "u"}}} {
 		var failure *configurator.HandlerError
 		if _, err := configurator.Call("write", configuratortest.Batch(one)); !errors.As(err, &failure) || !failure.Fatal {

@@ -23,22 +23,22 @@ func namespaceRequest(name string) string { return "namespace/" + name }
 // normal for a new Deployment.
 func root(input *configurator.Input) (*configurator.Output, error) {
 	seen := map[string]bool{}
-	asked := make([]configurator.Request, 0, len(input.Objects))
+	reads := make([]configurator.Request, 0, len(input.Objects))
 	for _, watched := range input.Objects {
 		id, err := identityOf(watched.JSON)
 		if err != nil {
 			return nil, err
 		}
 		seen[id.namespace] = true
-		asked = append(asked, configurator.Request{
+		reads = append(reads, configurator.Request{
 			Name: id.request("entry"), Operation: id.entry().Get(), GroupBy: entries, Of: id.ref(),
 		})
 	}
-	output := &configurator.Output{Requests: make([]configurator.Request, 0, len(seen)+len(asked))}
+	output := &configurator.Output{Requests: make([]configurator.Request, 0, len(seen)+len(reads))}
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		output.Request(configurator.Request{
 			Name: namespaceRequest(name), Operation: kubernetes.Namespace.Get("", name, kubernetes.Cached()), GroupBy: namespaces,
 		})
 	}
-	return output.Request(asked...), nil
+	return output.Request(reads...), nil
 }

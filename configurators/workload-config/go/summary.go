@@ -35,7 +35,7 @@ func summaryOf(deployment configurator.JSON, namespaceAnnotations configurator.V
 	config := map[string]string{}
 	for _, annotations := range []configurator.Value{namespaceAnnotations, deployment.At("metadata", "annotations")} {
 		for name, value := range annotations.Members() {
-			if key, is := strings.CutPrefix(name, prefix); is {
+			if key, ok := strings.CutPrefix(name, prefix); ok {
 				config[key] = value.Text()
 			}
 		}

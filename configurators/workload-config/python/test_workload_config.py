@@ -44,7 +44,7 @@ def write(*names, **groups):
 
 
 class TestRoot(unittest.TestCase):
-    def test_each_namespace_is_asked_for_once(self):
+    def test_each_namespace_is_requested_once(self):
         batch = [deployment("shop", "web"), deployment("shop", "cart"), deployment("ads", "web")]
         output = call("root", Input.of(*batch, batch=True))
 
@@ -63,14 +63,14 @@ class TestRoot(unittest.TestCase):
         expected = [namespace("ads"), namespace("shop"), get("shop", "web"), get("shop", "cart"), get("ads", "web")]
         self.assertEqual(output.requests, expected)
 
-    def test_an_object_that_is_none_of_the_api_is_refused(self):
+    def test_an_object_with_incomplete_metadata_is_refused(self):
         with self.assertRaises(HandlerError) as raised:
             call("root", Input.of({"metadata": {"name": "web"}}, batch=True))
         self.assertTrue(raised.exception.fatal)
 
 
 class TestWrite(unittest.TestCase):
-    def test_each_deployment_is_summarised_over_its_namespace(self):
+    def test_a_summary_overlays_the_namespace_configuration(self):
         annotations = {"config.configurator.dev/tier": "tin", "config.configurator.dev/zone": "a"}
         namespace = Result.answered("namespace/shop", {"metadata": {"annotations": annotations}})
         absent = Result.failed("entry/shop/web", ErrorKind.RESOURCE_NOT_FOUND, "not found")
@@ -92,7 +92,7 @@ class TestWrite(unittest.TestCase):
         second = write("web", "cart", "ads", entries=entries)
         self.assertEqual([one.of for one in second], [ObjectRef("shop", "cart")])
 
-    def test_a_namespace_that_cannot_be_read_is_not_taken_for_absent(self):
+    def test_an_unreadable_namespace_is_not_treated_as_absent(self):
         def failed(kind):
             return [Result.failed("namespace/shop", kind, "no answer")]
 
@@ -107,7 +107,7 @@ class TestWrite(unittest.TestCase):
 
 
 class TestCleanup(unittest.TestCase):
-    def test_it_needs_nothing_but_the_identity(self):
+    def test_cleanup_needs_nothing_but_the_identity(self):
         gone = {"metadata": {"namespace": "shop", "name": "web", "uid": "u-web"}}
         delete = entry("shop", "web").delete()
         self.assertEqual(

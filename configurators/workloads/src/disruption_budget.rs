@@ -77,7 +77,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             .iter()
             .find(|pod| pod.metadata.name == *name && pod.is_ready());
         pod.is_some_and(|pod| {
-            // A StatefulSet's Pod that is as young as the eviction is probably the replacement, which has the same name.
+            // A StatefulSet's Pod created at or after the eviction is probably the replacement, which has the same name.
             let is_replacement = pod.metadata.creation_timestamp >= *evicted
                 && (pod.metadata.controller()).is_some_and(|owner| owner.kind == STATEFUL_SET.kind);
             let timeout = if is_replacement { 2 } else { EVICTION_TIMEOUT };

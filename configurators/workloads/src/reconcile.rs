@@ -231,7 +231,7 @@ impl<'a> Reconcile<'a> {
         self.requests.insert(0, Request::new("status", patch));
     }
 
-    /// Makes the reconcile fail before its first write, unless the reconciled object is still as the host has cached it.
+    /// Makes the reconcile fail before its first write if the host's cached copy of the reconciled object is stale.
     pub fn require_unchanged(&mut self) {
         self.patch_status(json!([]));
     }

@@ -97,7 +97,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 fn reserve(reconcile: &mut Reconcile, claim: &Claim, volumes: &[Volume], classes: &[Class]) {
     let Claim { metadata, spec, .. } = claim;
     let reference = json!({"apiVersion": "v1", "kind": CLAIM.kind, "namespace": metadata.namespace, "name": metadata.name, "uid": metadata.uid});
-    // The bits of positive floats have the order of their values.
+    // Positive floats sort in the same order as their bit patterns.
     let rank = |volume: &&Volume| {
         (
             volume.spec.claim_ref.name.is_empty(),

@@ -217,7 +217,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
         json!({"instances": ["ins-1", "ins-3"]}),
         |_| {},
         "PreFailed",
-        expect![[r#"{"PreFlight":"not found: ins-3"}"#]],
+        expect![[r#"{"PreFlight":"instances not found: ins-3"}"#]],
     )
     .await?;
     check_failed(
@@ -228,7 +228,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
                 .change("ins-2", |instance| instance.is_running = false)
         },
         "PreFailed",
-        expect![[r#"{"PreFlight":"not running: ins-2"}"#]],
+        expect![[r#"{"PreFlight":"instances not running: ins-2"}"#]],
     )
     .await?;
     check_failed(
@@ -242,7 +242,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
         json!({}),
         |migration| migration.cloud.occupy("vpc-new", "10.0.2.12"),
         "PreFailed",
-        expect![[r#"{"PreFlight":"10.0.2.12 are taken in the target network"}"#]],
+        expect![[r#"{"PreFlight":"the target network already uses 10.0.2.12"}"#]],
     )
     .await?;
     check_failed(

@@ -83,7 +83,7 @@ async fn generic_functions_evaluate_any_object() {
         false FieldCompare: Widget w: spec.image is "web:1.2", expected a number
         true Condition: Widget w: the condition Ready is True, with the reason "Up"
         false Condition: Widget w: the condition Ready is True, with the reason "Up"
-        false Condition: Widget w: the condition Old is of an older generation
+        false Condition: Widget w: the condition Old describes an older generation
         false Labels: Widget w: .metadata.labels.app is "web", expected "db"
         true Finalizers: Widget w: all fields match
         false Finalizers: Widget w: .metadata.finalizers is ["example.org/a"], expected []

@@ -20,7 +20,8 @@ const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 /// Reads everything in one round, and passes it on.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the topology.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the
+/// topology.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

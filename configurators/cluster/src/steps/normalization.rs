@@ -17,7 +17,8 @@ const MAX_SHARDS: u32 = 256;
 /// Passes on one group for each component and sharding.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when a definition is missing or unavailable, names collide, or a limit is exceeded.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when a definition is missing or unavailable, names collide, or a limit is
+/// exceeded.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 use crate::api::cluster::Cluster;
 use crate::api::{CLUSTER_UID, INSTANCE};
 
-/// Replaces each object in the plan with a labeled copy. The labels serve selectors only: the host proves ownership by its inventory.
+/// Replaces each object in the plan with a labeled copy. Only selectors use the labels. The host's inventory proves ownership.
 ///
 /// # Errors
-/// When the input cannot be parsed.
+/// Fails if the input cannot be parsed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     let planned = input.plan.iter().flat_map(|plan| &plan.desired);

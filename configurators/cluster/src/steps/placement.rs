@@ -23,7 +23,7 @@ struct Parameters {
 /// Fills in an empty placement annotation, and copies the annotation to every Component.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when the list of contexts to choose from is empty.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the list of contexts to choose from is empty.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

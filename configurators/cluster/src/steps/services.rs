@@ -12,7 +12,7 @@ use crate::refusal::{invalid, run_and_report};
 /// Plans one Service for each item of `spec.services`. The host prunes those that are no longer listed.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when a Service selects an unknown component.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when a Service selects an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

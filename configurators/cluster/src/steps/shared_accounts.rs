@@ -19,7 +19,7 @@ use crate::refusal::run_and_report;
 /// The first run cannot read the password yet. Its Secret stays unready and blocks the shards until the next run.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when the secret store refuses a read.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when the secret store refuses a read.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

@@ -47,7 +47,7 @@ impl Context<'_> {
     }
 }
 
-/// Removes the fields that are only for machines, and all content of a Secret.
+/// Removes the bookkeeping fields, and all content of a Secret.
 fn strip_fields(object: Value) -> Value {
     let mut object = without_secret(object);
     for (parent, field) in [("metadata", "managedFields"), ("status", "memento")] {
@@ -78,7 +78,7 @@ fn summary(event: &Value) -> Value {
     })
 }
 
-/// Returns the values that fit into a size, and the number of the others.
+/// Returns the values that fit into `remaining` bytes, and the number of omitted values.
 fn take_within_size(mut values: Vec<Value>, mut remaining: usize) -> (Vec<Value>, usize) {
     let total = values.len();
     values.retain(|value| {

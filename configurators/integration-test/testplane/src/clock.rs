@@ -8,7 +8,7 @@ pub type Millis = i64;
 
 /// The maximum lateness of a call. A later call indicates an outage.
 const TOLERANCE: Millis = 15_000;
-/// The time that an outage counts for. Even a test whose calls are all late reaches its deadlines.
+/// The time that an outage adds to the clock. Even a test whose calls are all late reaches its deadlines.
 const OUTAGE_DURATION: Millis = 1_000;
 
 /// Converts a duration of the spec.

@@ -63,7 +63,7 @@ pub(crate) enum SetFunction {
     },
 }
 
-/// The share of the objects for which a per-object function must pass: all, any or none.
+/// The objects for which a per-object function must pass: all, any or none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Quantifier {
     #[default]

@@ -101,7 +101,7 @@ impl Context<'_> {
     /// Asks the host which objects of this test's load have become ready. `cursor` is the number of events that are already known.
     ///
     /// # Errors
-    /// As [`measure`](Self::measure).
+    /// Fails like [`measure`](Self::measure).
     pub fn ready_events(
         &mut self,
         name: &str,

@@ -77,7 +77,7 @@ impl Execution {
 /// Handles one call for a phase.
 ///
 /// # Errors
-/// Fatal, if the input or the notes cannot be read.
+/// Fails fatally if the input or the notes cannot be read.
 pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     let test: Test<'_> = input.object()?;
     let now = input.context.now.parse().map(Timestamp::as_millisecond);
@@ -164,7 +164,7 @@ fn changed_status(
     Ok((before != *written && !context.status.is_empty()).then_some(status))
 }
 
-/// Reads a spec. An error has no line and column, because the text is not the author's.
+/// Reads a spec. An error has no line and column, because they would not match the author's file.
 fn read<T: DeserializeOwned>(spec: &RawValue) -> serde_json::Result<T> {
     serde_json::from_str(spec.get()).or_else(|_| T::deserialize(Value::deserialize(spec)?))
 }
@@ -184,7 +184,7 @@ fn follow_spec<P: Phase>(
         value.clone_from(&live[field]);
     }
     if spec != live {
-        let message = "the test goes on with the spec that it had at its start";
+        let message = "the test continues with the spec that it had at its start";
         context.set_condition("SpecChangedIgnored", true, "SpecChanged", message);
     }
     serde_json::value::to_raw_value(&spec)

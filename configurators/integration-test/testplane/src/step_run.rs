@@ -22,7 +22,7 @@ const MIN_POLL: Millis = 100;
 const MAX_POLL: Millis = 5_000;
 /// The longest wait between two checks of `never` and `holdsSeconds`.
 const MAX_WATCH_POLL: Millis = 1_000;
-/// The time that the API gets to serve a kind whose definition was just applied.
+/// The time within which the API server must serve a kind whose definition was just applied.
 const KIND_TIMEOUT: Millis = 10_000;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

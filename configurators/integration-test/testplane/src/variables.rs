@@ -72,7 +72,7 @@ impl Variables {
                 .ok_or_else(|| format!("the reference in {template:?} lacks its closing brace"))?;
             let value = self.values.get(name).ok_or_else(|| {
                 let known = Vec::from_iter(self.values.keys().map(String::as_str)).join(", ");
-                format!("the variable {name} is not set; these are: {known}")
+                format!("the variable {name} is not set; known variables: {known}")
             })?;
             if before.is_empty() && after.is_empty() && rest == template {
                 return Ok(value.clone());
@@ -115,7 +115,9 @@ mod tests {
         check("a${bindings.loop}", expect![[r#"["a${bindings.loop}"]"#]]);
         check(
             "${steps.a.b}",
-            expect!["the variable steps.a.b is not set; these are: bindings.loop, bindings.size"],
+            expect![
+                "the variable steps.a.b is not set; known variables: bindings.loop, bindings.size"
+            ],
         );
         check(
             "${test.name",

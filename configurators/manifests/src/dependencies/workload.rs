@@ -1,4 +1,4 @@
-//! Workloads: objects with a template of Pods.
+//! Workloads: objects with a Pod template.
 
 use serde_json::{Map, Value};
 

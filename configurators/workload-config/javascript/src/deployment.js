@@ -4,7 +4,7 @@ import { HandlerError } from 'configurator-sdk';
 import { Entry } from 'configurator-sdk/configstore';
 
 /** Returns a field that every API object has. Fails fatally if it is missing, because a retry cannot help. */
-export function needed(document, name) {
+export function required(document, name) {
   const value = document?.[name];
   if (value === undefined || value === null) {
     throw new HandlerError(`the object has no \`${name}\``, { fatal: true });
@@ -15,10 +15,10 @@ export function needed(document, name) {
 /** The fields that every object has, even if only its identity is known. */
 export class Identity {
   constructor(object) {
-    const metadata = needed(object, 'metadata');
-    this.name = needed(metadata, 'name');
-    this.namespace = needed(metadata, 'namespace');
-    this.uid = needed(metadata, 'uid');
+    const metadata = required(object, 'metadata');
+    this.name = required(metadata, 'name');
+    this.namespace = required(metadata, 'namespace');
+    this.uid = required(metadata, 'uid');
     this.annotations = metadata.annotations;
   }
 
@@ -33,7 +33,7 @@ export class Identity {
   }
 
   /** Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name. */
-  requestName(what) {
-    return `${what}/${this.namespace}/${this.name}`;
+  requestName(prefix) {
+    return `${prefix}/${this.namespace}/${this.name}`;
   }
 }

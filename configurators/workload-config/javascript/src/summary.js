@@ -1,6 +1,6 @@
 // The stored summary of a Deployment.
 
-import { needed } from './deployment.js';
+import { required } from './deployment.js';
 import { byText } from './order.js';
 
 /** The key prefix of annotations that hold configuration. */
@@ -8,8 +8,8 @@ const PREFIX = 'config.configurator.dev/';
 
 /** Builds the value of a Deployment's entry, with the configuration in these annotations. The same input gives the same text. */
 export function summary(deployment, ...layers) {
-  const spec = needed(deployment, 'spec');
-  const pod = needed(needed(spec, 'template'), 'spec');
+  const spec = required(deployment, 'spec');
+  const pod = required(required(spec, 'template'), 'spec');
   const replicas = spec.replicas ?? 1;
   const account = JSON.stringify(pod.serviceAccountName ?? 'default');
   const containers = JSON.stringify((pod.containers ?? []).map(container));
@@ -31,9 +31,9 @@ function config(layers) {
 /** Keeps only the names of environment variables, because values may be secrets. */
 function container(one) {
   return {
-    name: needed(one, 'name'),
+    name: required(one, 'name'),
     image: one.image ?? '',
-    ports: (one.ports ?? []).map((port) => needed(port, 'containerPort')),
-    env: (one.env ?? []).map((variable) => needed(variable, 'name')),
+    ports: (one.ports ?? []).map((port) => required(port, 'containerPort')),
+    env: (one.env ?? []).map((variable) => required(variable, 'name')),
   };
 }

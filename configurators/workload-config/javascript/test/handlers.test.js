@@ -28,7 +28,7 @@ const stored = (name, value) => Result.answered(`entry/shop/${name}`, [{ key: 'k
 const call = (handler, objects, groups = {}) => handlers.call(handler, Input.of({ objects, groups })).requests;
 const write = (names, groups) => call('write', names.map((name) => deployment('shop', name)), groups);
 
-test('root asks for each Namespace once', () => {
+test('root requests each Namespace once', () => {
   const batch = [deployment('shop', 'web'), deployment('shop', 'cart'), deployment('ads', 'web')];
   const namespace = (name) =>
     request(`namespace/${name}`, NAMESPACE.get('', name, { cached: true }), { groupBy: 'namespaces' });
@@ -43,11 +43,11 @@ test('root asks for each Namespace once', () => {
   ]);
 });
 
-test('an object that is none of the API is refused', () => {
+test('an object with incomplete metadata is refused', () => {
   assert.throws(() => call('root', [{ metadata: { name: 'web' } }]), { fatal: true });
 });
 
-test('write summarises each Deployment over its Namespace', () => {
+test('a summary overlays the Namespace configuration', () => {
   const annotations = { 'config.configurator.dev/tier': 'tin', 'config.configurator.dev/zone': 'a' };
   const groups = {
     namespaces: [Result.answered('namespace/shop', [{ metadata: { annotations } }])],
@@ -60,7 +60,7 @@ test('write summarises each Deployment over its Namespace', () => {
   assert.deepEqual(write(['web'], groups), [request('config/shop/web', entry('shop', 'web').update(value), { of })]);
 });
 
-test('keys of the configuration are in the order of texts', () => {
+test('keys of the configuration are sorted by code point', () => {
   const keys = ['b', '10', '9', '\u{1f642}', '\uffee', 'a'];
   const annotations = Object.fromEntries(keys.map((key) => [`config.configurator.dev/${key}`, '']));
   const [{ operation }] = call('write', [deployment('shop', 'web', annotations)]);
@@ -77,7 +77,7 @@ test('only entries that changed are written', () => {
   assert.deepEqual(second.map(({ of }) => of), [{ namespace: 'shop', name: 'cart' }]);
 });
 
-test('a Namespace that cannot be read is not taken for absent', () => {
+test('an unreadable Namespace is not treated as absent', () => {
   const failed = (kind) => ({ namespaces: [Result.failed('namespace/shop', kind, 'no answer')] });
   assert.throws(() => write(['web'], failed('api-server-unavailable')), { fatal: false });
   assert.equal(write(['web'], failed('resource-not-found')).length, 1);

@@ -4,7 +4,7 @@ from typing import Any
 
 from configurator_sdk import document
 
-from .deployment import needed
+from .deployment import required
 
 __all__ = ["summary"]
 
@@ -14,8 +14,8 @@ PREFIX = "config.configurator.dev/"
 
 def summary(deployment: Any, *layers: dict[str, str] | None) -> str:
     """Builds the value of a Deployment's entry, with the configuration in these annotations. The same input gives the same text."""
-    spec = needed(deployment, "spec")
-    pod = needed(needed(spec, "template"), "spec")
+    spec = required(deployment, "spec")
+    pod = required(required(spec, "template"), "spec")
     config = {}
     for annotations in layers:
         for key, value in (annotations or {}).items():
@@ -36,8 +36,8 @@ def summary(deployment: Any, *layers: dict[str, str] | None) -> str:
 def _container(container: Any) -> dict[str, Any]:
     """Keeps only the names of environment variables, because values may be secrets."""
     return {
-        "name": needed(container, "name"),
+        "name": required(container, "name"),
         "image": container.get("image") or "",
-        "ports": [needed(port, "containerPort") for port in container.get("ports") or ()],
-        "env": [needed(variable, "name") for variable in container.get("env") or ()],
+        "ports": [required(port, "containerPort") for port in container.get("ports") or ()],
+        "env": [required(variable, "name") for variable in container.get("env") or ()],
     }

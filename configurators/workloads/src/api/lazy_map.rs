@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 /// A large object that most calls never read, such as the spec of a Pod template. Any other JSON value counts as an empty object.
 #[derive(Clone, Default)]
 pub struct LazyMap {
-    /// `None`: only `fields` counts.
+    /// The unparsed JSON. `None` if only `fields` holds the content.
     text: Option<Rc<RawValue>>,
     fields: OnceCell<Map<String, Value>>,
 }

@@ -86,7 +86,7 @@ impl Metadata {
     }
 }
 
-/// Counts items in the type of Kubernetes' counters.
+/// Counts items as `i64`, the type of the status counters.
 pub fn count<T>(items: impl IntoIterator<Item = T>) -> i64 {
     items.into_iter().map(|_| 1).sum()
 }

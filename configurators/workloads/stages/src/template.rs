@@ -1,4 +1,4 @@
-//! Renders the Go templates of a Stage, with the functions of KWOK. Of Sprig, it has only `default`, `dict` and `list`.
+//! Renders the Go templates of a Stage, with the functions of KWOK. The only Sprig functions are `default`, `dict` and `list`.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;

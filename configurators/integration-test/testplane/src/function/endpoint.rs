@@ -91,7 +91,7 @@ fn probe(
     }
 }
 
-/// Returns the values of an instant query. NaN, which a quantile of nothing yields, is left out.
+/// Returns the values of an instant query. Omits NaN, which is the quantile of an empty histogram.
 fn samples(response: &Response) -> Result<Vec<f64>, String> {
     let body: Value = serde_json::from_str(&response.text).unwrap_or_default();
     let values = match text(&body, "/data/resultType") {

@@ -170,7 +170,7 @@ fn condition(object: &Value, kind: &str, status: Option<&str>, reason: Option<&s
     if observed.is_some() && observed < integer(object, "/metadata/generation") {
         return Finding::of(
             false,
-            format!("the condition {kind} is of an older generation"),
+            format!("the condition {kind} describes an older generation"),
         );
     }
     let (actual, actual_reason) = (text(found, "/status"), text(found, "/reason"));
