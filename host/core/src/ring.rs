@@ -438,9 +438,7 @@ impl Ring {
             // The response to an earlier claim was lost.
             Some(KnownLease { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
             Some(KnownLease {
-                lease,
-                observed_at,
-                ..
+                lease, observed_at, ..
             }) => {
                 let expires_at = observed_at
                     .after(lease.duration)

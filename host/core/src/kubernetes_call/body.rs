@@ -89,7 +89,7 @@ fn check_field(fields: &Fields<'_>, field: &str, expected: &str) -> Result<bool,
 
 pub(super) fn mismatch_message(field: &str, text: &str, expected: &str) -> String {
     format!(
-        "the body has {} as `{field}`, and the request {expected:?}",
+        "the body has {} as `{field}`, but the request has {expected:?}",
         quoted(text.trim_matches('"'))
     )
 }

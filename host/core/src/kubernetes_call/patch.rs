@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
@@ -86,8 +86,18 @@ struct PatchOperation<'a> {
     path: Cow<'a, str>,
     #[serde(borrow, skip_serializing_if = "Option::is_none")]
     from: Option<Cow<'a, str>>,
-    #[serde(borrow, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        borrow,
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
     value: Option<&'a RawValue>,
+}
+
+/// Reads a field that is present. Unlike serde's default, it keeps `null` as a value.
+fn present<'a, D: Deserializer<'a>>(field: D) -> Result<Option<&'a RawValue>, D::Error> {
+    Deserialize::deserialize(field).map(Some)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]

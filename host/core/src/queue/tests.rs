@@ -162,7 +162,10 @@ impl Harness {
                     failure,
                     ..
                 } => {
-                    format!("permanently fail {uid} after {failures}: {}", failure.fault.kind)
+                    format!(
+                        "permanently fail {uid} after {failures}: {}",
+                        failure.fault.kind
+                    )
                 }
                 Action::Recover { key } => format!("recover {key}"),
                 Action::Loop { key, is_looping } => format!("loop {key}: {is_looping}"),

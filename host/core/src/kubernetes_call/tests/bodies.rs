@@ -39,14 +39,14 @@ fn a_body_names_the_object_of_its_request() {
         cases,
         expect![[r#"
         create {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}
-        create {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, and the request "x"
-        create {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, and the request "ns"
+        create {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, but the request has "x"
+        create {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, but the request has "ns"
         create {"metadata": {"namespace": ""}}: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
-        create {"metadata": {"name": 7}}: refused: the body has "7" as `name`, and the request "x"
+        create {"metadata": {"name": 7}}: refused: the body has "7" as `name`, but the request has "x"
         create {"metadata": {"generateName": "x"}}: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"x","name":"x","namespace":"ns"}}
-        create {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, and the request "x"
-        create {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
-        create {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, and the request "v1"
+        create {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, but the request has "x"
+        create {"kind": "Secret"}: refused: the body has "Secret" as `kind`, but the request has "ConfigMap"
+        create {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, but the request has "v1"
         create {"apiVersion": null, "kind": null, "metadata": null}: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
         create {"metadata": "x"}: refused: the `metadata` of the body must be a JSON object
         create {"metadata": {"name": "x"}, "metadata": {"name": "admin"}}: refused: the body has the field `metadata` twice
@@ -59,14 +59,14 @@ fn a_body_names_the_object_of_its_request() {
         create []: refused: the body must be a JSON object
         create null: refused: the body must be a JSON object
         replace {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}: PUT /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}
-        replace {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, and the request "x"
-        replace {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, and the request "ns"
+        replace {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, but the request has "x"
+        replace {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, but the request has "ns"
         replace {"metadata": {"namespace": ""}}: PUT /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
-        replace {"metadata": {"name": 7}}: refused: the body has "7" as `name`, and the request "x"
+        replace {"metadata": {"name": 7}}: refused: the body has "7" as `name`, but the request has "x"
         replace {"metadata": {"generateName": "x"}}: PUT /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"x","name":"x","namespace":"ns"}}
-        replace {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, and the request "x"
-        replace {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
-        replace {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, and the request "v1"
+        replace {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, but the request has "x"
+        replace {"kind": "Secret"}: refused: the body has "Secret" as `kind`, but the request has "ConfigMap"
+        replace {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, but the request has "v1"
         replace {"apiVersion": null, "kind": null, "metadata": null}: PUT /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
         replace {"metadata": "x"}: refused: the `metadata` of the body must be a JSON object
         replace {"metadata": {"name": "x"}, "metadata": {"name": "admin"}}: refused: the body has the field `metadata` twice
@@ -79,14 +79,14 @@ fn a_body_names_the_object_of_its_request() {
         replace []: refused: the body must be a JSON object
         replace null: refused: the body must be a JSON object
         apply {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"metadata": {"name": "x", "namespace": "ns"}, "kind": "ConfigMap", "apiVersion": "v1"}
-        apply {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, and the request "x"
-        apply {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, and the request "ns"
+        apply {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, but the request has "x"
+        apply {"metadata": {"name": "x", "namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, but the request has "ns"
         apply {"metadata": {"namespace": ""}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
-        apply {"metadata": {"name": 7}}: refused: the body has "7" as `name`, and the request "x"
+        apply {"metadata": {"name": 7}}: refused: the body has "7" as `name`, but the request has "x"
         apply {"metadata": {"generateName": "x"}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"x","name":"x","namespace":"ns"}}
-        apply {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, and the request "x"
-        apply {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
-        apply {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, and the request "v1"
+        apply {"metadata": {"generateName": "y"}}: refused: the body has "y" as `generateName`, but the request has "x"
+        apply {"kind": "Secret"}: refused: the body has "Secret" as `kind`, but the request has "ConfigMap"
+        apply {"apiVersion": "v2"}: refused: the body has "v2" as `apiVersion`, but the request has "v1"
         apply {"apiVersion": null, "kind": null, "metadata": null}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":"ns"}}
         apply {"metadata": "x"}: refused: the `metadata` of the body must be a JSON object
         apply {"metadata": {"name": "x"}, "metadata": {"name": "admin"}}: refused: the body has the field `metadata` twice
@@ -115,7 +115,7 @@ fn the_body_of_a_subresource_has_a_type_of_its_own() {
         ],
         expect![[r#"
             its own type: PUT /api/v1/namespaces/ns/configmaps/x/scale?fieldManager=cfgr%2Fc {"kind":"Scale","metadata":{"name":"x","namespace":"ns"},"spec":{}}
-            another name: refused: the body has "admin" as `name`, and the request "x"
+            another name: refused: the body has "admin" as `name`, but the request has "x"
         "#]],
     );
 }
@@ -135,7 +135,7 @@ fn a_cluster_scoped_body_has_no_namespace() {
         expect![[r#"
             none: POST /api/v1/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}}
             an empty one: POST /api/v1/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x","namespace":""}}
-            one: refused: the body has "ns" as `namespace`, and the request ""
+            one: refused: the body has "ns" as `namespace`, but the request has ""
         "#]],
     );
 }
@@ -193,13 +193,13 @@ fn a_patch_cannot_change_the_identity_of_the_object() {
         expect![[r#"
             merge {"data": {"n": 1.10, "big": 9007199254740993}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"data": {"n": 1.10, "big": 9007199254740993}}
             merge {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "ns"}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "ns"}}
-            merge {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, and the request "x"
-            merge {"metadata": {"name": null}}: refused: the body has "null" as `name`, and the request "x"
-            merge {"metadata": {"namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, and the request "ns"
+            merge {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, but the request has "x"
+            merge {"metadata": {"name": null}}: refused: the body has "null" as `name`, but the request has "x"
+            merge {"metadata": {"namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, but the request has "ns"
             merge {"metadata": {"generateName": "x"}}: refused: the patch changes `generateName`
             merge {"metadata": null}: refused: the `metadata` of the patch must be a JSON object
-            merge {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
-            merge {"apiVersion": null}: refused: the body has "null" as `apiVersion`, and the request "v1"
+            merge {"kind": "Secret"}: refused: the body has "Secret" as `kind`, but the request has "ConfigMap"
+            merge {"apiVersion": null}: refused: the body has "null" as `apiVersion`, but the request has "v1"
             merge {"$patch": "replace"}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"$patch": "replace"}
             merge {"metadata": {"$patch": "delete"}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"metadata": {"$patch": "delete"}}
             merge {"metadata": {"$retainKeys": ["labels"]}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"metadata": {"$retainKeys": ["labels"]}}
@@ -208,13 +208,13 @@ fn a_patch_cannot_change_the_identity_of_the_object() {
             merge []: refused: the patch must be a JSON object
             strategic {"data": {"n": 1.10, "big": 9007199254740993}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"data": {"n": 1.10, "big": 9007199254740993}}
             strategic {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "ns"}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "ns"}}
-            strategic {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, and the request "x"
-            strategic {"metadata": {"name": null}}: refused: the body has "null" as `name`, and the request "x"
-            strategic {"metadata": {"namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, and the request "ns"
+            strategic {"metadata": {"name": "admin"}}: refused: the body has "admin" as `name`, but the request has "x"
+            strategic {"metadata": {"name": null}}: refused: the body has "null" as `name`, but the request has "x"
+            strategic {"metadata": {"namespace": "kube-system"}}: refused: the body has "kube-system" as `namespace`, but the request has "ns"
             strategic {"metadata": {"generateName": "x"}}: refused: the patch changes `generateName`
             strategic {"metadata": null}: refused: the `metadata` of the patch must be a JSON object
-            strategic {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
-            strategic {"apiVersion": null}: refused: the body has "null" as `apiVersion`, and the request "v1"
+            strategic {"kind": "Secret"}: refused: the body has "Secret" as `kind`, but the request has "ConfigMap"
+            strategic {"apiVersion": null}: refused: the body has "null" as `apiVersion`, but the request has "v1"
             strategic {"$patch": "replace"}: refused: the patch has `$patch` where it can change the identity of the object
             strategic {"metadata": {"$patch": "delete"}}: refused: the patch has `$patch` where it can change the identity of the object
             strategic {"metadata": {"$retainKeys": ["labels"]}}: refused: the patch has `$retainKeys` where it can change the identity of the object
@@ -318,6 +318,17 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
             a name too: refused: the body has a `name`, but the request does not; set the name in both
             a path: refused: `name` cannot be part of a path: "a/gznq864kzm"
             nothing: refused: `create` needs `name`
+        "#]],
+    );
+}
+
+#[test]
+fn a_json_patch_keeps_null_values() {
+    let text = r#"[{"op": "add", "path": "/data", "value": null}]"#;
+    check_table(
+        [("add", patch(PatchType::Json, text))],
+        expect![[r#"
+            add: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc [{"op":"add","path":"/data","value":null}]
         "#]],
     );
 }

@@ -143,9 +143,7 @@ fn a_state_from_another_declaration_stays_valid() {
                 for event in events {
                     comparison.apply_event(event);
                 }
-                let Comparison {
-                    mut harness, ..
-                } = comparison;
+                let Comparison { mut harness, .. } = comparison;
                 harness.machine = Bytes(&after).machine();
                 harness.crash();
                 for [kind, target, variant] in later {

@@ -63,11 +63,11 @@ fn requests_of_a_graph_have_an_order() {
                 "a declarative one with ready-when",
                 graph(vec![declarative(ready(apply("a")))]),
             ),
-            ("a config write with ready-when", graph(vec![ready(put("a", "1"))])),
             (
-                "a delete with ready-when",
-                graph(vec![ready(delete)]),
+                "a config write with ready-when",
+                graph(vec![ready(put("a", "1"))]),
             ),
+            ("a delete with ready-when", graph(vec![ready(delete)])),
         ],
         expect![[r#"
             no requests: ok

@@ -31,9 +31,18 @@ fn of_names_an_object_of_the_run() {
         [
             ("a request for the object", request_for("a")),
             ("a request for another object", request_for("b")),
-            ("a status for the object", output_with(&[Some(key("a"))], &[])),
-            ("a status for another object", output_with(&[Some(key("b"))], &[])),
-            ("an event for another object", output_with(&[], &[Some(key("b"))])),
+            (
+                "a status for the object",
+                output_with(&[Some(key("a"))], &[]),
+            ),
+            (
+                "a status for another object",
+                output_with(&[Some(key("b"))], &[]),
+            ),
+            (
+                "an event for another object",
+                output_with(&[], &[Some(key("b"))]),
+            ),
         ],
         expect![[r#"
             a request for the object: ok
