@@ -387,6 +387,8 @@ fn rules_are_evaluated() {
         "'abc'.matches('^a.c$') && 'abc'.startsWith('a') && 'abc'.contains('b') && 'a1b2'.findAll('[0-9]') == ['1', '2'] && 'a1'.find('[0-9]') == '1'",
         "quantity('1Gi') == quantity('1024Mi') && quantity('1').isLessThan(quantity('1500m')) && quantity('1k').asInteger() == 1000 && isQuantity('1x') == false && quantity('1').add(quantity('2')).compareTo(quantity('3')) == 0",
         "url('https://a.example:80/x').getHostname() == 'a.example' && isURL('x') == false && ip('10.0.0.1').family() == 4 && cidr('10.0.0.0/8').containsIP('10.1.2.3')",
+        "cidr('10.0.0.0/8').containsCIDR('10.1.0.0/16') && !cidr('10.0.0.0/16').containsCIDR(cidr('10.0.0.0/8'))",
+        "url('https://a.example/?k=a%20b&k=c#d').getQuery() == {'k': ['a b', 'c']} && url('/x').getQuery().size() == 0",
         "duration('1h') > duration('59m') && int('3') == 3 && (self.min > 1 ? true : false) && type(self.min) == int",
     ] {
         run(json!(good), &expect![[""]]);
@@ -527,6 +529,16 @@ fn hostile_rules_cannot_hang() {
         spec: Invalid value: "object": validation failed due to running out of cost budget, no further validation rules will be run
     "#]],
     );
+    let message = json!({"rule": "false", "messageExpression": format!("{nested} ? 'a' : 'b'")});
+    let fixed = expect![[r#"
+        spec: Invalid value: failed rule: false
+    "#]];
+    rule(properties(), message, list(500), None, &fixed);
+    let transition = json!(nested.replace("self", "oldSelf"));
+    let refused = expect![[r#"
+        spec: Invalid value: "object": validation failed due to running out of cost budget, no further validation rules will be run
+    "#]];
+    rule(properties(), transition, list(1), Some(list(500)), &refused);
     let text = json!({"s": {"type": "string"}});
     let growing = "self.s.replace('', self.s).replace('', self.s).replace('', self.s).size() > 0";
     rule(
@@ -553,4 +565,11 @@ fn hostile_rules_cannot_hang() {
     let chain = vec!["!"; 3000].concat() + "true";
     let _ =
         schema_with_spec(json!({"type": "object", "x-kubernetes-validations": [{"rule": chain}]}));
+}
+
+#[test]
+fn rules_see_decoded_bytes() {
+    let rules = json!([{"rule": "self == b'hi'"}]);
+    let schema = json!({"type": "string", "format": "byte", "x-kubernetes-validations": rules});
+    check(schema, json!("aGk="), &expect![[""]]);
 }

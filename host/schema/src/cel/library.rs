@@ -2,7 +2,7 @@
 //!
 //! A quantity is represented as a string of nano units, so that equal quantities are equal values.
 
-use std::{cmp::Ordering, net::IpAddr, sync::Arc};
+use std::{cmp::Ordering, collections::HashMap, net::IpAddr, sync::Arc};
 
 use cel::{
     Env, ExecutionError, Value,
@@ -142,6 +142,7 @@ fn members() -> Vec<Member> {
             vec![],
             |a| url_part(&a, |u| u.path),
         ),
+        ("getQuery", "url.getQuery()", text(), vec![], query),
         ("family", "ip.family()", text(), vec![], family),
         ("isLoopback", "ip.isLoopback()", text(), vec![], |a| {
             map_ip(&a, |ip| Value::Bool(ip.is_loopback()))
@@ -155,6 +156,13 @@ fn members() -> Vec<Member> {
             text(),
             vec![text()],
             contains_ip,
+        ),
+        (
+            "containsCIDR",
+            "cidr.containsCIDR(string)",
+            text(),
+            vec![text()],
+            contains_cidr,
         ),
         (
             "prefixLength",
@@ -429,7 +437,21 @@ fn contains_ip<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
         || ExecutionError::function_error("containsIP", "the network or the address is malformed");
     let (address, length) = network(&text(&args, 0)?).ok_or_else(malformed)?;
     let ip: IpAddr = text(&args, 1)?.parse().map_err(|_| malformed())?;
-    let inside = match (address, ip) {
+    to_result(Value::Bool(has_same_prefix(address, ip, length)))
+}
+
+fn contains_cidr<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    let malformed = || ExecutionError::function_error("containsCIDR", "a network is malformed");
+    let (outer, length) = network(&text(&args, 0)?).ok_or_else(malformed)?;
+    let (inner, inner_length) = network(&text(&args, 1)?).ok_or_else(malformed)?;
+    to_result(Value::Bool(
+        inner_length >= length && has_same_prefix(outer, inner, length),
+    ))
+}
+
+/// Returns whether two addresses have the same family and the same first `length` bits.
+fn has_same_prefix(first: IpAddr, second: IpAddr, length: u32) -> bool {
+    match (first, second) {
         (IpAddr::V4(a), IpAddr::V4(b)) => {
             u32::from(a).checked_shr(32 - length) == u32::from(b).checked_shr(32 - length)
         }
@@ -437,8 +459,7 @@ fn contains_ip<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
             u128::from(a).checked_shr(128 - length) == u128::from(b).checked_shr(128 - length)
         }
         _ => false,
-    };
-    to_result(Value::Bool(inside))
+    }
 }
 
 fn prefix_length<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
@@ -496,4 +517,15 @@ fn url_part<'b, 'v>(args: &[CowVal<'b, 'v>], part: fn(Url<'_>) -> &str) -> CallR
     let url = Url::parse(&text)
         .ok_or_else(|| ExecutionError::function_error("url", "the URL is malformed"))?;
     to_result(Value::from(part(url)))
+}
+
+fn query<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
+    let url = text(&args, 0)?;
+    let without_fragment = url.split('#').next().unwrap_or_default();
+    let (_, query) = without_fragment.split_once('?').unwrap_or_default();
+    let mut values: HashMap<String, Vec<String>> = HashMap::new();
+    for (name, value) in form_urlencoded::parse(query.as_bytes()).into_owned() {
+        values.entry(name).or_default().push(value);
+    }
+    to_result(Value::from(values))
 }

@@ -35,7 +35,7 @@ pub(crate) struct Rule {
     source: String,
     program: Program,
     message: Option<String>,
-    message_expression: Option<Program>,
+    message_expression: Option<(Program, check::Cost)>,
     reason: Reason,
     field_path: Option<String>,
     /// True if the rule compares with the old value. Such a rule is evaluated only if an old value exists.
@@ -52,6 +52,16 @@ pub(crate) struct Budget(u64);
 impl Default for Budget {
     fn default() -> Budget {
         Budget(STEPS_MAX)
+    }
+}
+
+impl Budget {
+    /// Takes these steps from the budget. Returns false, and takes nothing, if too few are left.
+    fn spend(&mut self, steps: u64) -> bool {
+        self.0
+            .checked_sub(steps)
+            .map(|left| self.0 = left)
+            .is_some()
     }
 }
 
@@ -132,7 +142,12 @@ impl Rule {
             )]);
         }
         let message_expression = if is_set("messageExpression") {
-            Some(compile("messageExpression", text("messageExpression"), node, root)?.0)
+            Some(compile(
+                "messageExpression",
+                text("messageExpression"),
+                node,
+                root,
+            )?)
         } else {
             None
         };
@@ -155,12 +170,14 @@ impl Rule {
         self.transition
     }
 
+    /// Returns the error of a value that breaks the rule. `pay` charges a cost to the budget, and returns false if the budget is too small.
     fn evaluate(
         &self,
         kind: Kind,
         this: &CelValue,
         old: Option<&CelValue>,
         path: &str,
+        pay: impl FnOnce(&check::Cost) -> bool,
     ) -> Option<FieldError> {
         let type_name = Value::from(kind.name());
         let mut context = Context::with_env(environment());
@@ -182,7 +199,7 @@ impl Rule {
         match self.program.execute(&context) {
             Ok(CelValue::Bool(true)) => None,
             Ok(CelValue::Bool(false)) => {
-                let message = self.failure_message(&context);
+                let message = self.failure_message(&context, pay);
                 let error_path = match &self.field_path {
                     Some(field) => join_path(path, field),
                     None => path.to_owned(),
@@ -215,9 +232,14 @@ impl Rule {
         }
     }
 
-    /// The message of a failed rule.
-    fn failure_message(&self, context: &Context<'_, '_>) -> String {
-        if let Some(expression) = &self.message_expression
+    /// Returns the message of a failed rule. Uses the fixed message if the expression fails or exceeds the budget.
+    fn failure_message(
+        &self,
+        context: &Context<'_, '_>,
+        pay: impl FnOnce(&check::Cost) -> bool,
+    ) -> String {
+        if let Some((expression, cost)) = &self.message_expression
+            && pay(cost)
             && let Ok(CelValue::String(text)) = expression.execute(context)
             && !text.trim().is_empty()
             && !text.contains('\n')
@@ -246,10 +268,14 @@ impl Node {
         if !self.rules.is_empty() {
             let root = path.is_empty();
             let (this, size) = value::convert(self, value, root);
-            let before = old.map(|o| value::convert(self, o, root).0);
+            let (before, old_size) = old.map(|old| value::convert(self, old, root)).unzip();
             for rule in &self.rules {
-                let steps = rule.cost.steps(size);
-                if steps > budget.0 {
+                let size = match old_size {
+                    Some(old_size) if rule.transition => size.max(old_size),
+                    _ => size,
+                };
+                let mut pay = |cost: &check::Cost| budget.spend(cost.steps(size));
+                if !pay(&rule.cost) {
                     let detail = "validation failed due to running out of cost budget, no further validation rules will be run";
                     errors.push(FieldError::invalid(
                         path,
@@ -258,8 +284,7 @@ impl Node {
                     ));
                     return;
                 }
-                budget.0 -= steps;
-                errors.extend(rule.evaluate(self.kind, &this, before.as_ref(), path));
+                errors.extend(rule.evaluate(self.kind, &this, before.as_ref(), path, pay));
             }
         }
         match value {

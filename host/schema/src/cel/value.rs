@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use base64::{Engine as _, prelude::BASE64_STANDARD};
 use cel::{
     Context, Program, Value as CelValue,
     objects::{Key, Map},
@@ -20,6 +21,16 @@ pub(super) struct Size {
     pub entries: u64,
     /// The length of the longest string, in bytes.
     pub text: u64,
+}
+
+impl Size {
+    /// Returns a size that bounds both sizes.
+    pub(super) fn max(self, other: Self) -> Self {
+        Self {
+            entries: self.entries.max(other.entries),
+            text: self.text.max(other.text),
+        }
+    }
 }
 
 /// Converts a value to CEL, and returns it with its size. In the root object's metadata, only the names are visible.
@@ -98,7 +109,6 @@ fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
 fn string(node: &Node, text: &str) -> CelValue {
     static TIMESTAMP: OnceLock<Option<Program>> = OnceLock::new();
     static DURATION: OnceLock<Option<Program>> = OnceLock::new();
-    static BYTES: OnceLock<Option<Program>> = OnceLock::new();
     let plain = || CelValue::String(Arc::new(text.to_owned()));
     let program = match node.checks.as_ref().and_then(|c| c.format.as_deref()) {
         Some("date-time") => TIMESTAMP.get_or_init(|| Program::compile("timestamp(text)").ok()),
@@ -111,7 +121,10 @@ fn string(node: &Node, text: &str) -> CelValue {
             .unwrap_or_else(plain);
         }
         Some("duration") => DURATION.get_or_init(|| Program::compile("duration(text)").ok()),
-        Some("byte") => BYTES.get_or_init(|| Program::compile("bytes(text)").ok()),
+        Some("byte") => {
+            let decoded = BASE64_STANDARD.decode(text);
+            return decoded.map_or_else(|_| plain(), |bytes| CelValue::Bytes(Arc::new(bytes)));
+        }
         _ => return plain(),
     };
     call(program, text).unwrap_or_else(plain)
