@@ -192,7 +192,7 @@ cfgr_result cfgr_test_failed(const char *request_name, cfgr_sink sink, cfgr_erro
 
 void cfgr_test_expect(bool holds, const char *condition, const char *file, int line) {
     if (!holds) {
-        fprintf(stderr, "%s:%d: this does not hold: %s\n", file, line, condition);
+        fprintf(stderr, "%s:%d: expectation failed: %s\n", file, line, condition);
         failures++;
     }
 }

@@ -85,7 +85,7 @@ static void options_line(cfgr_buffer *lines, const cfgr_desired_options *options
     if (options->termination_policy_at != NULL) {
         option(&line, "termination-policy at ");
         cfgr_buffer_text(&line, options->termination_policy_at);
-    } else if (options->termination_policy != CFGR_TERMINATION_UNSAID) {
+    } else if (options->termination_policy != CFGR_TERMINATION_UNSET) {
         option(&line, "termination-policy ");
         cfgr_buffer_text(&line, policies[options->termination_policy]);
     }

@@ -53,9 +53,9 @@ static void options_of_an_entry_are_set_by_name(void) {
     cfgr_output output = {0};
     cfgr_output_desired_entry(&output, "a", CFGR_OBJECT());
     const cfgr_desired_entry *plain = newest(&output);
-    CFGR_EXPECT(plain->depends_on.count == 0 && plain->ready_when.kind == CFGR_READINESS_UNSAID && plain->failed_when == NULL);
-    CFGR_EXPECT(plain->timeout_ms == 0 && plain->on_existing == CFGR_ON_EXISTING_UNSAID && plain->on_conflict == CFGR_ON_CONFLICT_UNSAID);
-    CFGR_EXPECT(plain->on_immutable == CFGR_ON_IMMUTABLE_UNSAID && plain->on_delete == CFGR_ON_DELETE_UNSAID);
+    CFGR_EXPECT(plain->depends_on.count == 0 && plain->ready_when.kind == CFGR_READINESS_UNSET && plain->failed_when == NULL);
+    CFGR_EXPECT(plain->timeout_ms == 0 && plain->on_existing == CFGR_ON_EXISTING_UNSET && plain->on_conflict == CFGR_ON_CONFLICT_UNSET);
+    CFGR_EXPECT(plain->on_immutable == CFGR_ON_IMMUTABLE_UNSET && plain->on_delete == CFGR_ON_DELETE_UNSET);
     char path[] = ".spec.replicas";
     cfgr_output_desired_entry(&output, "b", CFGR_OBJECT(), .depends_on = CFGR_NAMES("a"), .ready_when = cfgr_when_healthy(),
                               .failed_when = path, .timeout_ms = 1500, .on_existing = CFGR_ON_EXISTING_ADOPT,
@@ -81,7 +81,7 @@ static void options_of_a_set_are_set_by_name(void) {
                         .provision = CFGR_GROUPS(CFGR_NAMES("a"), CFGR_NAMES("b", name)), .terminate = CFGR_GROUPS(CFGR_NAMES(name)));
     strcpy(name, "-");
     const cfgr_desired_options *options = &output.desired.options;
-    CFGR_EXPECT(!options->allow_empty && options->termination_policy == CFGR_TERMINATION_UNSAID && options->update.count == 0);
+    CFGR_EXPECT(!options->allow_empty && options->termination_policy == CFGR_TERMINATION_UNSET && options->update.count == 0);
     CFGR_EXPECT(options->provision.count == 2 && options->provision.items[1].count == 2 && options->terminate.count == 1);
     CFGR_EXPECT_TEXT(options->provision.items[1].items[1], "c");
     CFGR_EXPECT_TEXT(options->termination_policy_at, ".spec.terminationPolicy");

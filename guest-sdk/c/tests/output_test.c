@@ -5,7 +5,7 @@
 
 static void the_defaults_are_left_to_the_host(void) {
     cfgr_output output = {0};
-    CFGR_EXPECT(output.execute_strategy == CFGR_EXECUTE_UNSAID && output.batch_error_strategy == CFGR_BATCH_UNSAID);
+    CFGR_EXPECT(output.execute_strategy == CFGR_EXECUTE_UNSET && output.batch_error_strategy == CFGR_BATCH_UNSET);
     CFGR_EXPECT(output.outcome.kind == CFGR_DONE && cfgr_is_absent(output.data) && output.progress.message == NULL);
     CFGR_EXPECT(!output.desired.is_set && output.reads.count == 0 && output.remove_from_plan.count == 0);
     CFGR_EXPECT_TEXT(cfgr_test_lines(&output), "");

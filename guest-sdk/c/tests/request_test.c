@@ -133,7 +133,7 @@ static void options_are_set_by_name(void) {
                      "a: config get basic k, group-by g, of shop/web, on-error drop-error, depends-on x, depends-on y, ready-when object.ready, timeout 1500 ms, "
                      "partition team-a, declarative, bootstrap-dep, once\nb: config get basic k\n");
     CFGR_EXPECT(output.requests.items[0].ready_when.kind == CFGR_READINESS_EXPRESSION);
-    CFGR_EXPECT(output.requests.items[1].ready_when.kind == CFGR_READINESS_UNSAID);
+    CFGR_EXPECT(output.requests.items[1].ready_when.kind == CFGR_READINESS_UNSET);
     CFGR_EXPECT(cfgr_when_exists().kind == CFGR_READINESS_EXISTS && cfgr_when_observed().kind == CFGR_READINESS_OBSERVED);
     CFGR_EXPECT(cfgr_when_healthy().kind == CFGR_READINESS_HEALTHY);
 }

@@ -159,10 +159,10 @@ async fn fields_missing_from_a_body_are_filled_in_from_the_request() {
                 config_map(Create, "b"),
             ],
             expect![[r#"
-                ResourceGeneric: the body has "Secret" as `kind`, and the request "ConfigMap"
-                ResourceGeneric: the body has "v2" as `apiVersion`, and the request "v1"
-                ResourceGeneric: the body has "b" as `name`, and the request "a"
-                ResourceGeneric: the body has "other" as `namespace`, and the request "default"
+                ResourceGeneric: the body has "Secret" as `kind`, but the request has "ConfigMap"
+                ResourceGeneric: the body has "v2" as `apiVersion`, but the request has "v1"
+                ResourceGeneric: the body has "b" as `name`, but the request has "a"
+                ResourceGeneric: the body has "other" as `namespace`, but the request has "default"
                 ResourceGeneric: the `metadata` of the body must be a JSON object
                 ResourceGeneric: the body must be a JSON object
                 ResourceGeneric: `create` needs `resource-body`

@@ -293,7 +293,7 @@ attempts! {
     create_an_object_of_another_namespace_in_its_body: |name| {
         let body = json!({"metadata": {"namespace": "team-a", "name": "new"}});
         Attempt::with_api_request(name, with_body(config_map("create", "team-b", "new"), body))
-    } => expect![[r#"ResourceGeneric: the output is invalid: request "ask": the body has "team-a" as `namespace`, and the request "team-b""#]];
+    } => expect![[r#"ResourceGeneric: the output is invalid: request "ask": the body has "team-a" as `namespace`, but the request has "team-b""#]];
     delete_an_object: |name| Attempt::with_api_request(name, config_map("delete", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [delete]}"#]];
     change_labels_of_its_namespace: |name| {
         let labels = json!({"metadata": {"labels": {"tenant": "special"}}});

@@ -17,7 +17,7 @@
 /* The policy for a member that exists and belongs to no set. */
 typedef enum cfgr_on_existing {
     /* Same as CFGR_ON_EXISTING_REFUSE. */
-    CFGR_ON_EXISTING_UNSAID,
+    CFGR_ON_EXISTING_UNSET,
     /* The entry fails. */
     CFGR_ON_EXISTING_REFUSE,
     /* The set adopts the member. */
@@ -29,7 +29,7 @@ typedef enum cfgr_on_existing {
 /* The policy for a field that another field manager owns, and that the entry sets to another value. */
 typedef enum cfgr_on_conflict {
     /* Same as CFGR_ON_CONFLICT_FAIL. */
-    CFGR_ON_CONFLICT_UNSAID,
+    CFGR_ON_CONFLICT_UNSET,
     /* The entry fails. */
     CFGR_ON_CONFLICT_FAIL,
     /* The set takes ownership of the field. */
@@ -39,7 +39,7 @@ typedef enum cfgr_on_conflict {
 /* The policy for a change that the server refuses because a field is immutable. */
 typedef enum cfgr_on_immutable {
     /* Same as CFGR_ON_IMMUTABLE_FAIL. */
-    CFGR_ON_IMMUTABLE_UNSAID,
+    CFGR_ON_IMMUTABLE_UNSET,
     /* The entry fails. */
     CFGR_ON_IMMUTABLE_FAIL,
     /* The host deletes the member and creates it again. */
@@ -49,7 +49,7 @@ typedef enum cfgr_on_immutable {
 /* The policy for a member whose owner is deleted, or that a later set omits. */
 typedef enum cfgr_on_delete {
     /* Same as CFGR_ON_DELETE_WITH_OWNER. */
-    CFGR_ON_DELETE_UNSAID,
+    CFGR_ON_DELETE_UNSET,
     /* The member is deleted. */
     CFGR_ON_DELETE_WITH_OWNER,
     /* The member is kept, and no longer belongs to a set. */
@@ -90,7 +90,7 @@ typedef struct cfgr_desired_entries {
 /* The policy for the members when the owner is deleted. */
 typedef enum cfgr_termination_policy {
     /* Same as CFGR_TERMINATION_DELETE. */
-    CFGR_TERMINATION_UNSAID,
+    CFGR_TERMINATION_UNSET,
     /* Owner and members are kept. */
     CFGR_TERMINATION_DO_NOT_TERMINATE,
     /* Deletes all members except volumes, volume claims and volume snapshots. */

@@ -111,7 +111,7 @@ typedef enum cfgr_verb {
 
 /* The format of a patch. Default: merge. */
 typedef enum cfgr_patch_type {
-    CFGR_PATCH_UNSAID,
+    CFGR_PATCH_UNSET,
     CFGR_PATCH_MERGE,
     CFGR_PATCH_JSON,
     CFGR_PATCH_STRATEGIC,
@@ -119,7 +119,7 @@ typedef enum cfgr_patch_type {
 
 /* The policy for the dependents of a deleted object. Default: deleted in the background. */
 typedef enum cfgr_propagation {
-    CFGR_PROPAGATION_UNSAID,
+    CFGR_PROPAGATION_UNSET,
     CFGR_PROPAGATION_BACKGROUND,
     CFGR_PROPAGATION_FOREGROUND,
     CFGR_PROPAGATION_ORPHAN,

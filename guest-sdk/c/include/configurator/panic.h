@@ -12,7 +12,7 @@
 #define cfgr_panic(message) cfgr_panic_at((message), __FILE__, __LINE__)
 
 /* Aborts the call unless the condition holds. The standard `assert` does the same in a module. */
-#define CFGR_ASSERT(condition) ((condition) ? (void)0 : cfgr_panic("this does not hold: " #condition))
+#define CFGR_ASSERT(condition) ((condition) ? (void)0 : cfgr_panic("expectation failed: " #condition))
 
 /* Used by the macros above. Without a file, the location is omitted. */
 CFGR_NO_RETURN void cfgr_panic_at(const char *message, const char *file, int line);

@@ -28,7 +28,7 @@ typedef struct cfgr_names {
 /* The policy for a failed request. */
 typedef enum cfgr_on_error {
     /* Like CFGR_FAIL. With `group_by`, the output's `batch_error_strategy` applies. */
-    CFGR_ON_ERROR_UNSAID,
+    CFGR_ON_ERROR_UNSET,
     /* The phase fails. */
     CFGR_FAIL,
     /*
@@ -41,7 +41,7 @@ typedef enum cfgr_on_error {
 } cfgr_on_error;
 
 typedef enum cfgr_readiness_kind {
-    CFGR_READINESS_UNSAID,
+    CFGR_READINESS_UNSET,
     CFGR_READINESS_EXISTS,
     CFGR_READINESS_OBSERVED,
     CFGR_READINESS_HEALTHY,
@@ -130,7 +130,7 @@ typedef struct cfgr_requests {
 
 typedef enum cfgr_execute_strategy {
     /* Same as CFGR_PARALLEL. */
-    CFGR_EXECUTE_UNSAID,
+    CFGR_EXECUTE_UNSET,
     /* Sends the requests in order. The first failure that `on_error` or `group_by` does not catch stops the rest. */
     CFGR_SERIAL,
     /* Sends the requests in parallel, within the Configurator's concurrency limit. */
@@ -142,7 +142,7 @@ typedef enum cfgr_execute_strategy {
 /* How the host handles a failed request that has a `group_by` and no `on_error`. */
 typedef enum cfgr_batch_error_strategy {
     /* Same as CFGR_BATCH_CATCH_ERROR. */
-    CFGR_BATCH_UNSAID,
+    CFGR_BATCH_UNSET,
     /* Its result is left out of the group. */
     CFGR_BATCH_DROP_ERROR,
     /* Its result joins the group with `error` set. */

@@ -76,7 +76,7 @@ configurator_handler_types_object_ref_t cfgr_ref_out(cfgr_object_ref from);
 
 #define READINESS_OUT(option, readiness)                              \
     do {                                                              \
-        (option).is_some = (readiness).kind != CFGR_READINESS_UNSAID; \
+        (option).is_some = (readiness).kind != CFGR_READINESS_UNSET; \
         (option).val = cfgr_readiness_out(readiness);                 \
     } while (0)
 

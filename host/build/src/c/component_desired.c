@@ -190,7 +190,7 @@ static configurator_handler_desired_option_termination_t termination_out(const c
         to.is_some = true;
         to.val.tag = CONFIGURATOR_HANDLER_DESIRED_TERMINATION_PATH;
         to.val.val.path = cfgr_text_out(from->termination_policy_at);
-    } else if (from->termination_policy != CFGR_TERMINATION_UNSAID) {
+    } else if (from->termination_policy != CFGR_TERMINATION_UNSET) {
         to.is_some = true;
         to.val.tag = CONFIGURATOR_HANDLER_DESIRED_TERMINATION_POLICY;
         to.val.val.policy = (uint8_t)(from->termination_policy - 1);

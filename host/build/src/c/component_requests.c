@@ -139,7 +139,7 @@ configurator_handler_types_object_ref_t cfgr_ref_out(cfgr_object_ref from) {
 
 configurator_handler_requests_readiness_t cfgr_readiness_out(cfgr_readiness from) {
     configurator_handler_requests_readiness_t to = {0};
-    if (from.kind != CFGR_READINESS_UNSAID) {
+    if (from.kind != CFGR_READINESS_UNSET) {
         to.tag = (uint8_t)(from.kind - 1);
         to.val.expression = cfgr_text_out(from.expression);
     }

@@ -96,5 +96,5 @@ void abort(void) {
 
 /* Called by `assert`. The C library's version would link all of stdio. */
 _Noreturn void __assert_fail(const char *expression, const char *file, int line, const char *function) {
-    cfgr_panic_at(cfgr_concat("this does not hold in ", function == NULL ? "a function" : function, ": ", expression), file, line);
+    cfgr_panic_at(cfgr_concat("expectation failed in ", function == NULL ? "a function" : function, ": ", expression), file, line);
 }
