@@ -1,4 +1,4 @@
-//! Embeds a host with a sink of its own: `cargo run --example custom-sink -- MODULES RESOURCES.yaml`.
+//! Embeds a host with a custom sink: `cargo run --example custom-sink -- MODULES RESOURCES.yaml`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use kube::api::PatchParams;
 use serde_json::Value;
 use tokio::sync::Mutex;
 
-/// A name server in memory: the records of each name. A real sink would hold a client.
+/// An in-memory name server that stores the records of each name. A real sink would hold a client.
 #[derive(Clone, Default)]
 struct Dns(Arc<Mutex<BTreeMap<String, Value>>>);
 

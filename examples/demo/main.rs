@@ -2,7 +2,7 @@
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies a small shop, shows each run and its results, and
 //! then makes a change and a deletion. Next it shows a desired set, which comes up in order, has its drift corrected, changes, and is
-//! deleted. Last comes a database Cluster, whose changes are planned first.
+//! deleted. Finally, it shows a database Cluster, and previews each change with a plan.
 
 mod database;
 
