@@ -9,6 +9,7 @@
 )]
 
 mod apply;
+mod costs;
 mod custom;
 mod defaults;
 mod laws;

@@ -1,44 +1,15 @@
-//! Checks that the names in a rule exist, and computes an upper bound on its cost.
+//! Checks that the names in a rule exist, and limits its nesting.
 
 use cel::{
     Program,
     common::ast::{EntryExpr, Expr, IdedExpr},
 };
 
-use super::value::{Size, escape};
+use super::value::escape;
 use crate::schema::{Kind, Node};
 
 /// The maximum nesting depth of an expression. Evaluation is recursive, so deeper expressions are rejected.
 const DEPTH_MAX: usize = 120;
-
-/// The properties of an expression that bound its number of evaluation steps.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Cost {
-    nodes: u64,
-    /// The maximum nesting depth of loops.
-    loops: u32,
-    /// The number of calls that can return a string longer than the sum of their inputs.
-    multipliers: u32,
-    /// A measure of the concatenations and literals that make lists longer.
-    growth: u64,
-}
-
-impl Cost {
-    /// Returns an upper bound on the number of steps for a value of this size.
-    pub(super) fn steps(&self, size: Size) -> u64 {
-        let entries = size.entries.max(2).saturating_mul(self.growth + 1);
-        let text = size.text.max(16).saturating_mul(self.growth + 1);
-        let looped = self
-            .nodes
-            .saturating_mul(entries.saturating_pow(self.loops));
-        let multiplied = if self.multipliers == 0 {
-            0
-        } else {
-            text.saturating_pow(self.multipliers + 1) / 1000
-        };
-        looped.saturating_add(multiplied)
-    }
-}
 
 /// The functions that rules may call, in addition to the operators.
 const FUNCTIONS: &[&str] = &[
@@ -134,28 +105,24 @@ const FUNCTIONS: &[&str] = &[
     "quote",
 ];
 
-/// Checks the names in a rule against the schema, and estimates its maximum cost.
-pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<Cost, String> {
+/// Checks the names in a rule against the schema.
+pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<(), String> {
     let mut check = Check {
         root: root.then_some(std::ptr::from_ref(node)),
         scopes: Vec::new(),
-        cost: Cost::default(),
     };
     check.scopes.push(("self", Some(node)));
     check.scopes.push(("oldSelf", Some(node)));
-    check.visit(program.expression(), 0, 0)?;
-    Ok(check.cost)
+    check.visit(program.expression(), 0).map(drop)
 }
 
-/// Estimates the maximum cost of an expression over one variable of unknown type.
-pub(super) fn check_with_variable(program: &Program, variable: &str) -> Result<Cost, String> {
+/// Checks the names in an expression over one variable of unknown type.
+pub(super) fn check_with_variable(program: &Program, variable: &str) -> Result<(), String> {
     let mut check = Check {
         root: None,
         scopes: vec![(variable, None)],
-        cost: Cost::default(),
     };
-    check.visit(program.expression(), 0, 0)?;
-    Ok(check.cost)
+    check.visit(program.expression(), 0).map(drop)
 }
 
 /// Returns whether a `fieldPath` such as `.spec.x['y']` names a declared field.
@@ -177,28 +144,20 @@ struct Check<'a> {
     root: Option<*const Node>,
     /// The variables in scope, innermost last, each with its schema if known.
     scopes: Vec<(&'a str, Option<&'a Node>)>,
-    cost: Cost,
 }
 
 impl<'a> Check<'a> {
     /// Checks an expression, and returns the schema of its result if known.
-    fn visit(
-        &mut self,
-        expr: &'a IdedExpr,
-        depth: usize,
-        loops: u32,
-    ) -> Result<Option<&'a Node>, String> {
+    fn visit(&mut self, expr: &'a IdedExpr, depth: usize) -> Result<Option<&'a Node>, String> {
         if depth > DEPTH_MAX {
             return Err(format!(
                 "the expression nests deeper than {DEPTH_MAX} levels"
             ));
         }
-        self.cost.nodes += 1;
-        self.cost.loops = self.cost.loops.max(loops);
         match &expr.expr {
             Expr::Unspecified | Expr::Literal(_) => Ok(None),
             Expr::Ident(name) => self.variable(name),
-            Expr::Select(select) => match self.visit(&select.operand, depth + 1, loops)? {
+            Expr::Select(select) => match self.visit(&select.operand, depth + 1)? {
                 Some(node) => self.select(node, &select.field),
                 None => Ok(None),
             },
@@ -209,49 +168,40 @@ impl<'a> Check<'a> {
                     Some(target) if matches!(&target.expr, Expr::Ident(n) if n == "optional" || n == "strings") => {
                         None
                     }
-                    Some(target) => self.visit(target, depth + 1, loops)?,
+                    Some(target) => self.visit(target, depth + 1)?,
                     None => None,
                 };
                 let mut first = None;
                 for (index, arg) in call.args.iter().enumerate() {
-                    let found = self.visit(arg, depth + 1, loops)?;
+                    let found = self.visit(arg, depth + 1)?;
                     if index == 0 {
                         first = found;
                     }
                 }
                 Ok(match call.func_name.as_str() {
                     "_[_]" => first.and_then(element),
-                    "_+_" => {
-                        self.cost.growth += 1;
-                        None
-                    }
-                    "replace" | "join" | "format" => {
-                        self.cost.multipliers += 1;
-                        None
-                    }
                     // A filter returns the same type as its range.
                     "filter" => target,
                     _ => None,
                 })
             }
             Expr::List(list) => {
-                self.cost.growth += list.elements.len() as u64 / 8;
                 for element in &list.elements {
-                    self.visit(element, depth + 1, loops)?;
+                    self.visit(element, depth + 1)?;
                 }
                 Ok(None)
             }
             Expr::Map(map) => {
-                self.entries(map.entries.iter().map(|e| &e.expr), depth, loops)?;
+                self.entries(map.entries.iter().map(|e| &e.expr), depth)?;
                 Ok(None)
             }
             Expr::Struct(object) => {
-                self.entries(object.entries.iter().map(|e| &e.expr), depth, loops)?;
+                self.entries(object.entries.iter().map(|e| &e.expr), depth)?;
                 Ok(None)
             }
             Expr::Comprehension(inner) => {
-                let range = self.visit(&inner.iter_range, depth + 1, loops)?;
-                self.visit(&inner.accu_init, depth + 1, loops)?;
+                let range = self.visit(&inner.iter_range, depth + 1)?;
+                self.visit(&inner.accu_init, depth + 1)?;
                 let before = self.scopes.len();
                 // A loop over a map runs over its keys.
                 let item = range.filter(|n| n.kind == Kind::Array).map(Node::item);
@@ -260,9 +210,9 @@ impl<'a> Check<'a> {
                     self.scopes.push((second, None));
                 }
                 self.scopes.push((&inner.accu_var, None));
-                self.visit(&inner.loop_cond, depth + 1, loops + 1)?;
-                self.visit(&inner.loop_step, depth + 1, loops + 1)?;
-                self.visit(&inner.result, depth + 1, loops)?;
+                self.visit(&inner.loop_cond, depth + 1)?;
+                self.visit(&inner.loop_step, depth + 1)?;
+                self.visit(&inner.result, depth + 1)?;
                 self.scopes.truncate(before);
                 Ok(None)
             }
@@ -273,16 +223,15 @@ impl<'a> Check<'a> {
         &mut self,
         entries: impl Iterator<Item = &'a EntryExpr>,
         depth: usize,
-        loops: u32,
     ) -> Result<(), String> {
         for entry in entries {
             match entry {
                 EntryExpr::StructField(field) => {
-                    self.visit(&field.value, depth + 1, loops)?;
+                    self.visit(&field.value, depth + 1)?;
                 }
                 EntryExpr::MapEntry(entry) => {
-                    self.visit(&entry.key, depth + 1, loops)?;
-                    self.visit(&entry.value, depth + 1, loops)?;
+                    self.visit(&entry.key, depth + 1)?;
+                    self.visit(&entry.value, depth + 1)?;
                 }
             }
         }

@@ -1,19 +1,23 @@
 //! A condition over an object of any shape.
 
-use cel::{Context, Program, Value as CelValue};
+use cel::{Context, Value as CelValue};
 use serde_json::Value;
 
-use super::{RULE_LENGTH_MAX, STEPS_MAX, check, environment, value};
+use super::{Budget, MeteredProgram, RULE_LENGTH_MAX, check, environment, meter, value};
 use crate::schema::any_node;
 
 /// The name of the variable that holds the object.
 const OBJECT: &str = "object";
+/// The budget of an evaluation on an empty object. It is small, because a handler can attach a condition to each of many objects.
+const BASE_BUDGET: usize = 1 << 20;
+/// The additional budget for each byte of the object.
+const BUDGET_PER_BYTE: usize = 256;
+const MAX_BUDGET: usize = 16 << 20;
 
 /// A boolean CEL expression over `object`. It can use the same functions as Kubernetes validation rules.
 #[derive(Debug)]
 pub struct Condition {
-    program: Program,
-    cost: check::Cost,
+    program: MeteredProgram,
 }
 
 /// An error from compiling or evaluating a condition.
@@ -28,8 +32,10 @@ pub enum ConditionError {
     /// The result is not a bool.
     #[error("the expression returned a {0}, but must return a bool")]
     NotBool(String),
-    /// Evaluation could take too long on an object of this size.
-    #[error("the expression could take too long on an object of this size")]
+    /// Evaluation read or built too much data. The budget is 1 to 16 MiB, depending on the size of the object.
+    #[error(
+        "the expression exceeded its cost budget on this object; use fewer nested loops, or read smaller fields"
+    )]
     TooCostly,
 }
 
@@ -46,22 +52,26 @@ impl Condition {
         let program = environment()
             .compile(source)
             .map_err(|error| ConditionError::Compile(error.to_string()))?;
-        let cost = check::check_with_variable(&program, OBJECT).map_err(ConditionError::Compile)?;
-        Ok(Self { program, cost })
+        check::check_with_variable(&program, OBJECT).map_err(ConditionError::Compile)?;
+        Ok(Self {
+            program: MeteredProgram::new(&program),
+        })
     }
 
     /// Returns whether the condition holds for this object.
     ///
     /// # Errors
-    /// Fails if evaluation fails, does not return a bool, or could take too long.
+    /// Fails if evaluation fails, does not return a bool, or exceeds its budget.
     pub fn evaluate(&self, object: &Value) -> Result<bool, ConditionError> {
-        let (object, size) = value::convert(any_node(), object, false);
-        if self.cost.steps(size) > STEPS_MAX {
-            return Err(ConditionError::TooCostly);
-        }
+        let object = value::convert(any_node(), object, false);
+        let budget = meter::size_of(&object)
+            .saturating_mul(BUDGET_PER_BYTE)
+            .saturating_add(BASE_BUDGET)
+            .min(MAX_BUDGET);
         let mut context = Context::with_env(environment());
         context.add_variable_from_value(OBJECT, object);
-        match self.program.execute(&context) {
+        let result = self.program.execute(&context, &mut Budget(budget));
+        match result.map_err(|_| ConditionError::TooCostly)? {
             Ok(CelValue::Bool(result)) => Ok(result),
             Ok(other) => Err(ConditionError::NotBool(other.type_of().to_string())),
             Err(error) => Err(ConditionError::Evaluate(error.to_string())),

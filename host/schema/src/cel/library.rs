@@ -29,6 +29,7 @@ pub(super) fn environment() -> Env {
     for (name, id, function) in globals() {
         let _ = env.add_overload(name, id, vec![STRING_TYPE], function);
     }
+    super::meter::register(&mut env);
     env
 }
 

@@ -1,9 +1,7 @@
 //! Validation rules in CEL: `x-kubernetes-validations`.
 //!
-//! A rule cannot hang its host. Compilation limits its size and nesting. Before evaluation, its steps are bounded from above by the number
-//! of expression nodes times `size` to the power of the loop nesting depth. Here `size` is the length of the largest list or map. For
-//! functions that multiply strings, it is the length of the longest string. A rule that would exceed the budget of one object fails instead
-//! of running.
+//! A rule cannot hang its host or exhaust its memory. Compilation limits its size and nesting. Evaluation stops when the rules of one
+//! object exceed their [`Budget`].
 
 use std::sync::{Arc, OnceLock};
 
@@ -19,49 +17,38 @@ use crate::{
 mod check;
 mod condition;
 mod library;
+mod meter;
+mod program;
 mod value;
 
 pub use self::condition::{Condition, ConditionError};
+pub(crate) use self::meter::Budget;
+use self::{meter::BudgetExceeded, program::MeteredProgram};
 
 /// The maximum length of a rule in bytes.
 const RULE_LENGTH_MAX: usize = 4096;
 
-/// The maximum total number of steps for all rules of one object.
-const STEPS_MAX: u64 = 20_000_000;
+/// The budget for all rules of one object.
+const OBJECT_BUDGET: usize = 128 << 20;
 
 /// One rule, compiled.
 #[derive(Debug)]
 pub(crate) struct Rule {
     source: String,
-    program: Program,
+    program: MeteredProgram,
     message: Option<String>,
-    message_expression: Option<(Program, check::Cost)>,
+    message_expression: Option<MeteredProgram>,
     reason: Reason,
     field_path: Option<String>,
     /// True if the rule compares with the old value. Such a rule is evaluated only if an old value exists.
     transition: bool,
     /// True if `oldSelf` is an optional, so that the rule is evaluated even without an old value.
     optional_old: bool,
-    cost: check::Cost,
 }
-
-/// The steps that are left for the rules of one object.
-#[derive(Debug)]
-pub(crate) struct Budget(u64);
 
 impl Default for Budget {
     fn default() -> Budget {
-        Budget(STEPS_MAX)
-    }
-}
-
-impl Budget {
-    /// Takes these steps from the budget. Returns false, and takes nothing, if too few are left.
-    fn spend(&mut self, steps: u64) -> bool {
-        self.0
-            .checked_sub(steps)
-            .map(|left| self.0 = left)
-            .is_some()
+        Budget(OBJECT_BUDGET)
     }
 }
 
@@ -127,7 +114,7 @@ impl Rule {
         if !errors.is_empty() {
             return Err(errors);
         }
-        let (program, cost) = compile("rule", source, node, root)?;
+        let program = compile("rule", source, node, root)?;
         let transition = program.references().has_variable("oldSelf");
         let optional_old = entry
             .get("optionalOldSelf")
@@ -153,15 +140,14 @@ impl Rule {
         };
         Ok(Rule {
             source: source.trim().to_owned(),
-            program,
+            program: MeteredProgram::new(&program),
             message: (!message.is_empty()).then(|| message.to_owned()),
-            message_expression,
+            message_expression: message_expression.as_ref().map(MeteredProgram::new),
             reason,
             field_path: (!field_path.is_empty())
                 .then(|| field_path.trim_start_matches('.').to_owned()),
             transition,
             optional_old,
-            cost,
         })
     }
 
@@ -170,15 +156,15 @@ impl Rule {
         self.transition
     }
 
-    /// Returns the error of a value that breaks the rule. `pay` charges a cost to the budget, and returns false if the budget is too small.
+    /// Returns the error of a value that breaks the rule.
     fn evaluate(
         &self,
         kind: Kind,
         this: &CelValue,
         old: Option<&CelValue>,
         path: &str,
-        pay: impl FnOnce(&check::Cost) -> bool,
-    ) -> Option<FieldError> {
+        budget: &mut Budget,
+    ) -> Result<Option<FieldError>, BudgetExceeded> {
         let type_name = Value::from(kind.name());
         let mut context = Context::with_env(environment());
         context.add_variable_from_value("self", this.clone());
@@ -193,13 +179,13 @@ impl Rule {
                     let none = CelValue::Opaque(Arc::new(OptionalValue::none()));
                     context.add_variable_from_value("oldSelf", none);
                 }
-                None => return None,
+                None => return Ok(None),
             }
         }
-        match self.program.execute(&context) {
+        Ok(match self.program.execute(&context, budget)? {
             Ok(CelValue::Bool(true)) => None,
             Ok(CelValue::Bool(false)) => {
-                let message = self.failure_message(&context, pay);
+                let message = self.failure_message(&context, budget);
                 let error_path = match &self.field_path {
                     Some(field) => join_path(path, field),
                     None => path.to_owned(),
@@ -229,18 +215,13 @@ impl Rule {
                 &type_name,
                 format!("{error} evaluating rule: {}", self.source),
             )),
-        }
+        })
     }
 
     /// Returns the message of a failed rule. Uses the fixed message if the expression fails or exceeds the budget.
-    fn failure_message(
-        &self,
-        context: &Context<'_, '_>,
-        pay: impl FnOnce(&check::Cost) -> bool,
-    ) -> String {
-        if let Some((expression, cost)) = &self.message_expression
-            && pay(cost)
-            && let Ok(CelValue::String(text)) = expression.execute(context)
+    fn failure_message(&self, context: &Context<'_, '_>, budget: &mut Budget) -> String {
+        if let Some(expression) = &self.message_expression
+            && let Ok(Ok(CelValue::String(text))) = expression.execute(context, budget)
             && !text.trim().is_empty()
             && !text.contains('\n')
         {
@@ -262,20 +243,16 @@ impl Node {
         budget: &mut Budget,
         errors: &mut Vec<FieldError>,
     ) {
-        if !self.has_rules || value.is_null() || old == Some(value) {
+        if !self.has_rules || value.is_null() || old == Some(value) || budget.0 == 0 {
             return;
         }
         if !self.rules.is_empty() {
             let root = path.is_empty();
-            let (this, size) = value::convert(self, value, root);
-            let (before, old_size) = old.map(|old| value::convert(self, old, root)).unzip();
+            let this = value::convert(self, value, root);
+            let before = old.map(|old| value::convert(self, old, root));
             for rule in &self.rules {
-                let size = match old_size {
-                    Some(old_size) if rule.transition => size.max(old_size),
-                    _ => size,
-                };
-                let mut pay = |cost: &check::Cost| budget.spend(cost.steps(size));
-                if !pay(&rule.cost) {
+                let Ok(error) = rule.evaluate(self.kind, &this, before.as_ref(), path, budget)
+                else {
                     let detail = "validation failed due to running out of cost budget, no further validation rules will be run";
                     errors.push(FieldError::invalid(
                         path,
@@ -283,8 +260,8 @@ impl Node {
                         detail,
                     ));
                     return;
-                }
-                errors.extend(rule.evaluate(self.kind, &this, before.as_ref(), path, pay));
+                };
+                errors.extend(error);
             }
         }
         match value {
@@ -320,12 +297,7 @@ impl Node {
     }
 }
 
-fn compile(
-    field: &str,
-    source: &str,
-    node: &Node,
-    root: bool,
-) -> Result<(Program, check::Cost), Vec<FieldError>> {
+fn compile(field: &str, source: &str, node: &Node, root: bool) -> Result<Program, Vec<FieldError>> {
     let compile_error = |detail: String| {
         vec![FieldError::invalid(
             field,
@@ -339,8 +311,8 @@ fn compile(
     let program = environment()
         .compile(source)
         .map_err(|e| compile_error(e.to_string()))?;
-    let cost = check::check(&program, node, root).map_err(compile_error)?;
-    Ok((program, cost))
+    check::check(&program, node, root).map_err(compile_error)?;
+    Ok(program)
 }
 
 /// The functions that rules may call: CEL's own, and the libraries of Kubernetes.

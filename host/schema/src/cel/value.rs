@@ -14,33 +14,8 @@ use serde_json::Value;
 
 use crate::schema::{Kind, Node, any_node};
 
-/// The size of a value, which bounds the cost of a rule.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Size {
-    /// The number of entries in the largest list or map.
-    pub entries: u64,
-    /// The length of the longest string, in bytes.
-    pub text: u64,
-}
-
-impl Size {
-    /// Returns a size that bounds both sizes.
-    pub(super) fn max(self, other: Self) -> Self {
-        Self {
-            entries: self.entries.max(other.entries),
-            text: self.text.max(other.text),
-        }
-    }
-}
-
-/// Converts a value to CEL, and returns it with its size. In the root object's metadata, only the names are visible.
-pub(super) fn convert(node: &Node, value: &Value, root: bool) -> (CelValue, Size) {
-    let mut size = Size::default();
-    let converted = walk(node, value, root, &mut size);
-    (converted, size)
-}
-
-fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
+/// Converts a value to CEL. In the root object's metadata, only the names are visible.
+pub(super) fn convert(node: &Node, value: &Value, root: bool) -> CelValue {
     match value {
         Value::Null => CelValue::Null,
         Value::Bool(b) => CelValue::Bool(*b),
@@ -48,21 +23,14 @@ fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
             Some(i) if node.kind != Kind::Number => CelValue::Int(i),
             _ => CelValue::Float(n.as_f64().unwrap_or(f64::NAN)),
         },
-        Value::String(text) => {
-            size.text = size.text.max(text.len() as u64);
-            string(node, text)
-        }
-        Value::Array(items) => {
-            size.entries = size.entries.max(items.len() as u64);
-            CelValue::List(Arc::new(
-                items
-                    .iter()
-                    .map(|item| walk(node.item(), item, false, size))
-                    .collect(),
-            ))
-        }
+        Value::String(text) => string(node, text),
+        Value::Array(items) => CelValue::List(Arc::new(
+            items
+                .iter()
+                .map(|item| convert(node.item(), item, false))
+                .collect(),
+        )),
         Value::Object(map) => {
-            size.entries = size.entries.max(map.len() as u64);
             let mut entries: HashMap<Key, CelValue> = HashMap::with_capacity(map.len());
             for (name, value) in map {
                 let declared = node.property(name);
@@ -82,14 +50,13 @@ fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
                                 .collect()
                         })
                     };
-                    walk(
+                    convert(
                         inner,
                         &Value::Object(names(value).unwrap_or_default()),
                         false,
-                        size,
                     )
                 } else {
-                    walk(inner, value, false, size)
+                    convert(inner, value, false)
                 };
                 let key = if declared.is_some() {
                     escape(name)

@@ -1,0 +1,178 @@
+//! A compiled expression that runs within a budget.
+
+use std::mem::take;
+
+use cel::{
+    Context, Program, ResolveResult,
+    common::ast::{CallExpr, EntryExpr, Expr, IdedEntryExpr, IdedExpr, LiteralValue, operators},
+};
+
+use super::meter::{self, Budget, BudgetExceeded};
+
+/// The cost of evaluating one node of an expression.
+const NODE_COST: usize = 8;
+/// The variable in which macros such as `map` collect their result.
+const ACCUMULATOR: &str = "@result";
+/// The functions that wrap a value in an optional.
+const OPTIONAL_FUNCTIONS: [&str; 4] = [
+    operators::OPT_SELECT,
+    operators::OPT_INDEX,
+    "of",
+    "ofNonZeroValue",
+];
+
+/// An expression that reports every operand to the [meter].
+#[derive(Debug)]
+pub(super) struct MeteredProgram(IdedExpr);
+
+impl MeteredProgram {
+    /// Adds the calls of the meter to a program. The caller must have checked its nesting depth.
+    pub(super) fn new(program: &Program) -> Self {
+        let references = program.references();
+        let mut rewrite = Rewrite {
+            has_optionals: OPTIONAL_FUNCTIONS
+                .iter()
+                .any(|name| references.has_function(name)),
+            fixed_cost: 0,
+        };
+        let mut expression = program.expression().clone();
+        rewrite.visit(&mut expression);
+        Self(expression)
+    }
+
+    /// Evaluates the expression, and subtracts its cost from the budget.
+    pub(super) fn execute(
+        &self,
+        context: &Context<'_, '_>,
+        budget: &mut Budget,
+    ) -> Result<ResolveResult, BudgetExceeded> {
+        budget.spend_on(|| context.resolve(&self.0))
+    }
+}
+
+struct Rewrite {
+    /// True if the expression creates optionals. Selecting from an optional copies the selected value.
+    has_optionals: bool,
+    /// The cost of the nodes and literals visited so far.
+    fixed_cost: usize,
+}
+
+impl Rewrite {
+    fn visit(&mut self, expression: &mut IdedExpr) {
+        self.fixed_cost += NODE_COST;
+        match &mut expression.expr {
+            Expr::Literal(LiteralValue::String(text)) => self.fixed_cost += text.inner().len(),
+            Expr::Literal(LiteralValue::Bytes(bytes)) => self.fixed_cost += bytes.inner().len(),
+            Expr::Unspecified | Expr::Literal(_) | Expr::Ident(_) => {}
+            Expr::Select(select) => self.container(&mut select.operand),
+            Expr::Call(call) => self.call(call),
+            Expr::List(list) => list.elements.iter_mut().for_each(|item| self.operand(item)),
+            Expr::Map(map) => self.entries(&mut map.entries),
+            Expr::Struct(object) => self.entries(&mut object.entries),
+            Expr::Comprehension(comprehension) => {
+                self.operand(&mut comprehension.accu_init);
+                self.operand(&mut comprehension.result);
+                self.visit(&mut comprehension.iter_range);
+                let before = self.fixed_cost;
+                self.visit(&mut comprehension.loop_step);
+                // Iterations are paid in advance, because `all` and `exists` continue after an error.
+                let body = IdedExpr {
+                    id: expression.id,
+                    expr: Expr::Literal(LiteralValue::UInt(
+                        ((self.fixed_cost - before) as u64).into(),
+                    )),
+                };
+                wrap(&mut comprehension.iter_range, meter::RANGE, Some(body));
+            }
+        }
+    }
+
+    fn call(&mut self, call: &mut CallExpr) {
+        let target = call
+            .target
+            .as_deref_mut()
+            .filter(|target| !is_namespace(target, &call.func_name));
+        let mut operands = target.into_iter().chain(&mut call.args);
+        let (subject, factor) = match call.func_name.as_str() {
+            "matches" | "find" => (meter::SUBJECT, meter::PATTERN),
+            "findAll" => (meter::RESCANNED_SUBJECT, meter::PATTERN),
+            "format" | "indexOf" | "join" | "lastIndexOf" | "replace" | "split" => {
+                (meter::SUBJECT, meter::FACTOR)
+            }
+            name => {
+                if name == operators::INDEX
+                    && let Some(container) = operands.next()
+                {
+                    self.container(container);
+                }
+                return operands.for_each(|operand| self.operand(operand));
+            }
+        };
+        for (index, operand) in operands.enumerate() {
+            self.visit(operand);
+            wrap(operand, if index == 0 { subject } else { factor }, None);
+        }
+    }
+
+    fn entries(&mut self, entries: &mut [IdedEntryExpr]) {
+        for entry in entries {
+            match &mut entry.expr {
+                EntryExpr::StructField(field) => self.operand(&mut field.value),
+                EntryExpr::MapEntry(entry) => {
+                    self.operand(&mut entry.key);
+                    self.operand(&mut entry.value);
+                }
+            }
+        }
+    }
+
+    /// Visits a value of which only one field or item is read.
+    fn container(&mut self, container: &mut IdedExpr) {
+        match self.has_optionals {
+            true => self.operand(container),
+            false => self.visit(container),
+        }
+    }
+
+    /// Visits a value that may be read or copied in full.
+    fn operand(&mut self, operand: &mut IdedExpr) {
+        self.visit(operand);
+        // Their parts are already charged. The library also recognizes these forms, to build the result of a loop in place.
+        let is_charged = match &operand.expr {
+            Expr::Literal(_) | Expr::List(_) => true,
+            Expr::Call(call) => call.args.first().is_some_and(is_accumulator),
+            _ => is_accumulator(operand),
+        };
+        if !is_charged {
+            wrap(operand, meter::OPERAND, None);
+        }
+    }
+}
+
+fn is_accumulator(expression: &IdedExpr) -> bool {
+    matches!(&expression.expr, Expr::Ident(name) if name == ACCUMULATOR)
+}
+
+/// Returns whether the target of a call is a part of the function's name, as in `optional.of(x)`.
+fn is_namespace(target: &IdedExpr, function: &str) -> bool {
+    let Expr::Ident(name) = &target.expr else {
+        return false;
+    };
+    matches!(
+        (name.as_str(), function),
+        ("optional", "none" | "of" | "ofNonZeroValue") | ("strings", "quote")
+    )
+}
+
+/// Replaces an expression with a call that takes it as the first argument.
+fn wrap(expression: &mut IdedExpr, function: &str, second: Option<IdedExpr>) {
+    let first = IdedExpr {
+        id: expression.id,
+        expr: take(&mut expression.expr),
+    };
+    expression.expr = Expr::Call(CallExpr {
+        func_name: function.to_owned(),
+        target: None,
+        args: [first].into_iter().chain(second).collect(),
+    });
+}
