@@ -22,7 +22,7 @@ impl RequestResult {
     /// Returns the first document of the response.
     ///
     /// # Errors
-    /// As [`RequestResult::object`].
+    /// Fails like [`RequestResult::object`].
     pub fn object_json(&self) -> Result<&str, HandlerError> {
         self.succeeded()?;
         self.query_objects
@@ -36,7 +36,7 @@ impl RequestResult {
     /// Parses every document of the response as `T`. A list has one document per item.
     ///
     /// # Errors
-    /// As [`RequestResult::object`], except that a response without documents yields an empty list.
+    /// Fails like [`RequestResult::object`], except that a response without documents yields an empty list.
     pub fn objects<'a, T: Deserialize<'a>>(&'a self) -> Result<Vec<T>, HandlerError> {
         self.succeeded()?;
         let description = format!("the result `{}`", self.request_name);
@@ -63,7 +63,7 @@ impl RequestResult {
     /// Returns the HTTP response, regardless of its status.
     ///
     /// # Errors
-    /// As [`RequestResult::object`]. Fails fatally if the request was not an HTTP request.
+    /// Fails like [`RequestResult::object`]. Fails fatally if the request was not an HTTP request.
     pub fn response(&self) -> Result<&HttpResponse, HandlerError> {
         self.succeeded()?;
         self.http_response.as_ref().ok_or_else(|| {
