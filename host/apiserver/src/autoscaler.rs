@@ -1,4 +1,4 @@
-//! Converts HorizontalPodAutoscalers between `autoscaling/v2`, which is stored, and `autoscaling/v1`, which knows only CPU utilization.
+//! Converts HorizontalPodAutoscalers between `autoscaling/v2`, which is stored, and `autoscaling/v1`, which has only CPU utilization.
 
 use serde_json::{Value, json};
 

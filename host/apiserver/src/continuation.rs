@@ -48,12 +48,12 @@ impl Continuation {
         &self.start
     }
 
-    /// The revision of the list. `None`: the newest.
+    /// The revision of the list, or `None` for the newest revision.
     pub(crate) fn revision(&self) -> Option<u64> {
         u64::try_from(self.rv).ok()
     }
 
-    /// The time of the first page. `None`: this page starts a list of the newest state.
+    /// The time of the first page, or `None` if this page starts a list of the newest state.
     pub(crate) fn started_at(&self) -> Option<Timestamp> {
         self.revision()
             .and_then(|_| Timestamp::from_second(self.at).ok())

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::resource::{EVENTS_GROUP, Resource};
 use crate::{autoscaler, event};
 
-/// Returns whether the resource serves other fields than it stores.
+/// Returns whether the served fields of the resource differ from its stored fields.
 pub(crate) fn is_converted(resource: &Resource) -> bool {
     resource.custom.is_none()
         && matches!(

@@ -23,8 +23,8 @@ pub(crate) fn media_type(headers: &HeaderMap) -> &str {
     }
 }
 
-/// Parses an API document of at most `max_depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects YAML
-/// with a duplicate key. Otherwise the last value wins.
+/// Parses an API document of at most `max_depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects
+/// YAML with a duplicate key. Otherwise the last value wins.
 pub(crate) fn parse(
     media_type: &str,
     body: &[u8],

@@ -25,8 +25,8 @@ pub(crate) fn parse(body: &[u8]) -> Result<(Value, Vec<String>), String> {
     Ok((value, duplicates))
 }
 
-/// Reads a document. Calls `on_field` for each field, in order, with its path and whether it is repeated in its object. If `on_field` returns false, it is
-/// not called for the content of this field.
+/// Reads a document. Calls `on_field` for each field, in order, with its path and whether it is repeated in its object. If `on_field`
+/// returns false, it is not called for the content of this field.
 pub(crate) fn walk(
     body: &[u8],
     on_field: &mut dyn FnMut(&str, bool) -> bool,

@@ -1,5 +1,5 @@
-//! The objects that the controllers of a cluster create in each namespace: the ServiceAccount `default`, and the ConfigMap `kube-root-ca.crt` with
-//! the certificate authority of the API.
+//! The objects that the controllers of a cluster create in each namespace: the ServiceAccount `default`, and the ConfigMap
+//! `kube-root-ca.crt` with the certificate authority of the API.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
