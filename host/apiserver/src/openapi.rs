@@ -1,4 +1,4 @@
-//! `/openapi/v2` and `/openapi/v3`: the schemas, as kubectl reads them to explain, to patch and to print.
+//! `/openapi/v2` and `/openapi/v3`: the schemas that kubectl uses to explain, patch and print objects.
 
 use bytes::Bytes;
 use configurator_schema::openapi;

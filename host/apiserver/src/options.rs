@@ -35,8 +35,8 @@ pub struct ApiServerOptions {
     /// The lifetime of a paginated list, measured from its first page. A later page is refused with 410 and a token that continues in the
     /// newest state. Default: 5 minutes, the interval at which a kube-apiserver compacts etcd.
     pub continue_age: Duration,
-    /// Creates the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace, as the controllers of a cluster do. Both appear shortly
-    /// after the namespace, and are restored when they are deleted or changed. Default: false.
+    /// Creates the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace, as the controllers of a cluster do.
+    /// Both appear shortly after the namespace, and are restored when they are deleted or changed. Default: false.
     pub namespace_defaults: bool,
     /// The maximum number of stored Event objects. The oldest are deleted first. Default: 10,000.
     pub events: usize,

@@ -289,7 +289,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     let api_version = call.resource.api_version();
     let mut first_attempt = Some(config);
     let mut compute = |live: Option<&Live>| {
-        // Another attempt is rare, so it reads the body again instead of keeping a copy.
+        // Retries are rare, so parse the body again instead of keeping a copy.
         let mut config = match first_attempt.take() {
             Some(config) => config,
             None => create::decode_applied(call, call.document()?.0)?,

@@ -70,7 +70,7 @@ pub(crate) fn list_all(
 /// current state, and a watch from the list's revision repeats that change. After [`continue_age`](crate::ApiServerOptions::continue_age),
 /// or when the history no longer covers that revision, a later page is refused with a token that continues in the newest state.
 ///
-/// Returns `None` if the scan would read objects of more than `limit` bytes.
+/// Returns `None` if the scan would read at least `limit` bytes of objects.
 pub(crate) fn list(
     server: &Inner,
     resource: &Arc<Resource>,

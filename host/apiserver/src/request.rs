@@ -24,7 +24,7 @@ pub struct ResourcePath {
 }
 
 impl ResourcePath {
-    /// Reads a path like `/apis/apps/v1/namespaces/default/deployments/web/scale`. `None` for any other path.
+    /// Reads a path like `/apis/apps/v1/namespaces/default/deployments/web/scale`. Returns `None` for any other path.
     pub fn parse(path: &str) -> Option<Self> {
         let mut segments = path
             .trim_start_matches('/')

@@ -97,7 +97,8 @@ pub(crate) struct Custom {
 }
 
 impl Custom {
-    /// Returns the schema. Compiling is slow, and many installed kinds never get an object. `None`: the stored definition is invalid.
+    /// Returns the schema, or `None` if the stored definition is invalid. Compiles it on first use, because compiling is slow and many
+    /// installed kinds never get an object.
     pub(crate) fn schema(&self) -> Option<&Arc<Schema>> {
         let compile = || Schema::from_crd(&self.openapi).ok().map(Arc::new);
         self.compiled.get_or_init(compile).as_ref()
@@ -144,7 +145,7 @@ impl Resource {
         }
     }
 
-    /// The schema of the kind. `None`: a built-in kind is not described, or a stored definition is invalid.
+    /// Returns the schema of the kind, or `None` if a built-in kind has no schema or a stored definition is invalid.
     pub(crate) fn schema(&self) -> Option<Arc<Schema>> {
         match &self.custom {
             Some(custom) => custom.schema().cloned(),

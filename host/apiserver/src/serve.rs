@@ -90,7 +90,7 @@ impl ApiServer {
         options: ServeOptions,
         shutdown: S,
     ) -> Result<(Endpoint, impl Future<Output = ()> + Send + 'static), ServeError> {
-        // A new identity is stored, so a port in use must fail first.
+        // Bind first, so that no new identity is stored if the port is in use.
         let bound = bind(options.addr).await?;
         let identity = Identity::load_or_create(&self.inner.store, &self.inner.options).await?;
         let server = self.clone();

@@ -1,4 +1,4 @@
-//! Messages about unknown and repeated fields of a document, in the order of a real server.
+//! Messages about unknown and repeated fields of a document, in the order in which a real server reports them.
 
 use std::collections::HashSet;
 
@@ -28,7 +28,7 @@ pub(crate) fn messages(call: &Call, duplicates: &[String], unknown: &[String]) -
     }
 }
 
-/// `prefix` precedes the messages about repeated fields.
+/// Returns the messages about repeated fields, each with `prefix`, followed by the messages about unknown fields.
 fn duplicates_first(prefix: &str, duplicates: &[String], unknown: &[String]) -> Vec<String> {
     let mut seen = HashSet::new();
     let duplicates = duplicates.iter().filter(|path| seen.insert(path.as_str()));

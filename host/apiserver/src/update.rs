@@ -28,7 +28,7 @@ pub(crate) async fn replace(
     let creates = call.resource.rules.create_on_update && part == Part::Main;
     let mut first_attempt = Some(document);
     let compute = |live: Option<&Live>| {
-        // Another attempt is rare, so it reads the body again instead of keeping a copy.
+        // Retries are rare, so parse the body again instead of keeping a copy.
         let document = match first_attempt.take() {
             Some(document) => document,
             None => create::decode(call, call.document()?.0, Vec::new(), &mut Vec::new())?,

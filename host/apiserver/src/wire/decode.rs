@@ -138,7 +138,7 @@ fn decode_message(
         let Field {
             name,
             shape,
-            keeps_zero: counts_when_zero,
+            keeps_zero,
             scalar,
             ..
         } = field;
@@ -151,7 +151,7 @@ fn decode_message(
         match shape {
             Shape::One => {
                 let value = value(table, scalar, wire, depth)?;
-                if *counts_when_zero && !value.is_null() || !is_zero(&value) {
+                if *keeps_zero && !value.is_null() || !is_zero(&value) {
                     object.insert(name.clone(), value);
                 }
             }
