@@ -1,4 +1,4 @@
-//! The result of a command that lists, in the format that `--output` selects.
+//! The result of a list command, in the format that `--output` selects.
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};

@@ -286,7 +286,7 @@ pub fn schema() -> anyhow::Result<Schema> {
 /// Returns the schema of a built-in CustomResourceDefinition.
 ///
 /// # Errors
-/// When the schema is invalid.
+/// Fails if the schema is invalid.
 pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
     let schema = definition
         .pointer("/spec/versions/0/schema/openAPIV3Schema")

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 /// Returns the bound address, including the actual port.
 ///
 /// # Errors
-/// When the port is in use.
+/// Fails if the port is in use.
 pub async fn serve(
     address: SocketAddr,
     metrics: Arc<Metrics>,

@@ -43,7 +43,7 @@ pub struct ValidateArgs {
 /// Checks settings and Configurators as `run`, the API and the host would, and prints the errors.
 ///
 /// # Errors
-/// When a file cannot be read.
+/// Fails if a file cannot be read.
 pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
     let mut invalid = 0;
     let mut guest_memory = None;

@@ -50,7 +50,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
 /// entry waits for.
 ///
 /// # Errors
-/// When the set has no such entry.
+/// Fails if the set has no such entry.
 pub(super) fn blockers(set: &ObjectSet, entry: Option<&str>) -> anyhow::Result<String> {
     let status = set.status.clone().unwrap_or_default();
     let mut text = header(&status);

@@ -1,4 +1,4 @@
-//! Creates one test, and waits for its end.
+//! Creates one test, and waits for it to finish.
 
 use std::time::Duration;
 

@@ -52,7 +52,7 @@ impl Scope {
         Ok(scope)
     }
 
-    /// Translates a text in parentheses to CEL. `None` for any other text.
+    /// Translates a text in parentheses to CEL. Returns `None` for any other text.
     pub fn translate(&self, text: &str, current: &str) -> Option<anyhow::Result<String>> {
         let source = text.strip_prefix('(')?.strip_suffix(')')?.trim();
         let (is_cel, source) = match (source.strip_prefix("cel;"), source.strip_prefix("jp;")) {
