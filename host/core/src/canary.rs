@@ -41,7 +41,7 @@ impl Fraction {
         }
     }
 
-    /// Returns whether the object with this uid is in it. A larger fraction has all objects of a smaller one.
+    /// Returns whether the object with this uid is in the fraction. A larger fraction has all objects of a smaller one.
     #[must_use]
     pub fn contains(self, uid: &str) -> bool {
         let digest = Sha256::digest(uid.as_bytes());
@@ -236,7 +236,7 @@ mod tests {
             decision_with(3, 0, 60, Some((3, 0))),
             CanaryDecision::Promote
         );
-        // Having few objects does not get a faulty canary promoted.
+        // A faulty canary is not promoted, even if it has few objects.
         assert_eq!(decision_with(1, 1, 59, Some((1, 0))), CanaryDecision::Wait);
         assert_eq!(
             decision_with(1, 1, 60, Some((1, 0))),

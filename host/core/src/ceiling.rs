@@ -53,7 +53,7 @@ impl Ceiling {
         })
     }
 
-    /// Returns a rule of `required` that is not allowed, and the name of the rules that deny it. `None` if everything is allowed.
+    /// Returns a rule of `required` that is not allowed, and the name of the rules that deny it. Returns `None` if everything is allowed.
     #[must_use]
     pub fn first_missing(&self, required: &Capabilities) -> Option<(String, &str)> {
         self.layers.iter().find_map(|layer| {
