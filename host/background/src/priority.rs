@@ -68,7 +68,7 @@ mod linux {
         flags: u64,
         nice: i32,
         priority: u32,
-        /// The slice in nanoseconds; 0: the scheduler's default. Kernels before 6.12 ignore it.
+        /// The slice in nanoseconds, or 0 for the scheduler's default. Kernels before 6.12 ignore it.
         runtime: u64,
         deadline: u64,
         period: u64,
