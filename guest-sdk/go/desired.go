@@ -12,7 +12,7 @@ import "time"
 type DesiredSet struct {
 	// Entries can be in any order. DependsOn and Orders determine the order of execution.
 	Entries []DesiredEntry
-	// AllowEmpty deletes all members if there are no entries. Without it, a set without entries is an error.
+	// AllowEmpty deletes all members if the set is empty. Without it, a set without entries is an error.
 	AllowEmpty bool
 	// TerminationPolicy determines what happens to the members when the owner is deleted. Default: TerminationDelete.
 	TerminationPolicy TerminationPolicy

@@ -140,7 +140,7 @@ export interface DesiredEntry {
 
 /** Options of a set. */
 export interface DesiredSetOptions {
-  /** Deletes all members if there are no entries. Without it, a set without entries is an error. */
+  /** Deletes all members if the set is empty. Without it, a set without entries is an error. */
   allowEmpty?: boolean;
   /** Policy for the members when the owner is deleted. Default: `delete`. */
   terminationPolicy?: TerminationPolicy;

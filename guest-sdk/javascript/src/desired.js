@@ -45,7 +45,7 @@ export function desiredEntry(name, content, options = {}) {
  *
  * `entries` can be in any order, and can include entries of `Input.plan`.
  *
- * - `allowEmpty`: deletes all members if there are no entries. Without it, a set without entries is an error.
+ * - `allowEmpty`: deletes all members if the set is empty. Without it, a set without entries is an error.
  * - `terminationPolicy`: the policy for the members when the owner is deleted. Default: `delete`.
  * - `terminationPolicyAt`: the path of the owner's field that holds the policy, such as `.spec.terminationPolicy`. The host reads it when
  *   the owner is deleted.

@@ -79,7 +79,7 @@ def desired_set(
     """Describes the desired set of an owner, for `Output.desired`. The host deletes the members of an earlier set that this set omits.
 
     - `entries`: in any order. They can include entries of `Input.plan`.
-    - `allow_empty`: deletes all members if there are no entries. Without it, a set without entries is an error.
+    - `allow_empty`: deletes all members if the set is empty. Without it, a set without entries is an error.
     - `termination_policy`: the policy for the members when the owner is deleted. Default: `TerminationPolicy.DELETE`.
     - `termination_policy_at`: the path of the owner's field that holds the policy, such as `.spec.terminationPolicy`. The host reads it
       when the owner is deleted.

@@ -113,7 +113,7 @@ typedef struct cfgr_groups {
 
 /* Options of a set. An order replaces the dependencies between the entries that it names. An empty order changes nothing. */
 typedef struct cfgr_desired_options {
-    /* Deletes all members if there are no entries. Without this flag, a set without entries is an error. */
+    /* Deletes all members if the set is empty. Without this flag, a set without entries is an error. */
     bool allow_empty;
     cfgr_termination_policy termination_policy;
     /*

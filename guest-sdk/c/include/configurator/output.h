@@ -179,7 +179,7 @@ void cfgr_output_failed(cfgr_output *output, const cfgr_error *error);
 void cfgr_output_stop(cfgr_output *output);
 
 /*
- * Declares the entries of the output, even if there are none, as the complete desired set of the owner. The host deletes members that the
+ * Declares the entries of the output, even an empty list, as the complete desired set of the owner. The host deletes members that the
  * set omits. In a pipeline, the entries are added to the plan. Options: the fields of cfgr_desired_options. A later call replaces the
  * options.
  *
