@@ -143,7 +143,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
             .in_category_all()
             .status()
             .generation()
-            .fields(&[("status.successful", "0")]),
+            .field_at("status.successful", "/status/succeeded", "0"),
         ResourceBuilder::new(
             "autoscaling",
             "v2",

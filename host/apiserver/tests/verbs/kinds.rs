@@ -224,3 +224,19 @@ async fn a_quota_counts_the_pods_that_its_status_misses() {
     let refusal = api.post(pods, pod("second")).await.refused(403);
     assert!(refusal.contains("used: pods=1"), "{refusal}");
 }
+
+#[tokio::test]
+async fn jobs_are_selected_by_their_number_of_successful_pods() {
+    let api = Api::new().await;
+    let jobs = "/apis/batch/v1/namespaces/default/jobs";
+    let spec = json!({"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]});
+    let job = json!({"metadata": {"name": "a"}, "spec": {"template": {"spec": spec}}});
+    let mut job = api.post(jobs, job).await.ok();
+    job["status"] = json!({"succeeded": 1});
+    api.put(&format!("{jobs}/a/status"), job).await.ok();
+    let path = format!("{jobs}?fieldSelector=status.successful%3D1");
+    assert_eq!(
+        api.get(&path).await.ok()["items"][0]["metadata"]["name"],
+        "a"
+    );
+}
