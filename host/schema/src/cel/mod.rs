@@ -1,7 +1,7 @@
 //! Validation rules in CEL: `x-kubernetes-validations`.
 //!
 //! A rule cannot hang its host or exhaust its memory. Compilation limits its size and nesting. Evaluation stops when the rules of one
-//! object exceed their [`Budget`].
+//! object exceed their budget.
 
 use std::sync::{Arc, OnceLock};
 
