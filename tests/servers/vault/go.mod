@@ -237,3 +237,6 @@ replace (
 	github.com/hashicorp/vault/api => github.com/hashicorp/vault/api v1.9.2
 	github.com/hashicorp/vault/sdk => github.com/hashicorp/vault/sdk v0.9.1
 )
+
+// See discover/discover.go.
+replace github.com/hashicorp/go-discover => ./discover
