@@ -10,7 +10,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_host::host::Host;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::sinks::{Scope, Sink};
 use configurator_host::{objects, resource};
 use configurator_store::Store;

@@ -2,7 +2,7 @@
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::host::Host;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;
 use configurator_host::resource::definitions;
 use configurator_store::Store;

@@ -17,7 +17,7 @@ use configurator_etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::cluster;
 use configurator_host::controller::report::HostReport;
 use configurator_host::host::Host;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;
 use configurator_host::observer::RunObserver;
 use configurator_host::preview::Previewer;

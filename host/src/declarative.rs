@@ -23,8 +23,8 @@ use crate::clock::SharedClock;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
-use crate::response_budget::ResponseBudget;
 use crate::shards::Claim;
+use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::{Scope, Sinks};
 use crate::tasks::{TaskKind, Tasks};
 

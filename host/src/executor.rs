@@ -13,18 +13,17 @@ use futures::StreamExt;
 use serde::Deserialize;
 use tracing::Instrument as _;
 
+pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
 use crate::events::Subject;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
-use crate::response_budget::{ResponseReservation, RunResponses};
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
+use crate::sinks::response_budget::{ResponseReservation, RunResponses};
 use crate::sinks::{Scope, Sinks};
 use crate::suspect_requests::{self, SuspectRequests};
-
-pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 
 mod graph;
 mod preview;

@@ -41,7 +41,7 @@ impl Host {
     /// ```no_run
     /// # async fn embed(client: kube::Client) -> Result<(), Box<dyn std::error::Error>> {
     /// use configurator_host::host::Host;
-    /// use configurator_host::module_source::ModuleDirectory;
+    /// use configurator_host::modules::ModuleDirectory;
     ///
     /// let host = Host::builder().client(client).modules(ModuleDirectory::new("modules")).build()?;
     /// host.run(async { tokio::signal::ctrl_c().await.unwrap_or_default() }).await;

@@ -27,10 +27,10 @@ use configurator_guest::module::Module;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 
-use crate::cipher::Cipher;
 use crate::clock::SharedClock;
 use crate::executor::IdempotencyKeys;
 use crate::seal::HostKey;
+use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
 use crate::sinks::is_safe;
 

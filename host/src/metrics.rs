@@ -21,7 +21,7 @@ use prometheus_client::registry::Registry;
 use self::budgets::Budgets;
 use self::sets::SetFamilies;
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
-use crate::response_budget::ResponseBudget;
+use crate::sinks::response_budget::ResponseBudget;
 
 /// The metrics of one host. Every name starts with `configurator_`.
 #[derive(Debug)]

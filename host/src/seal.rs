@@ -10,7 +10,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tokio::sync::OnceCell;
 
-use crate::sinks::secretstore::{self, SecretStore};
+use crate::sinks::secretstore::SecretStore;
 
 /// The name of the key in the secret store. No capability lets a handler reach it: see
 /// [`Capabilities`](configurator_core::capability::Capabilities).
@@ -75,7 +75,8 @@ impl StateKey {
 /// # Errors
 /// Fails if the operating system provides no random bytes.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], Fault> {
-    secretstore::random().map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
+    crate::sinks::random::random()
+        .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }
 
 /// The host's state key, either set by the embedder or read from the secret store.

@@ -10,7 +10,7 @@ use configurator_core::request::SinkName;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::clock::Clock;
-use crate::response_budget::RunResponses;
+use crate::sinks::response_budget::RunResponses;
 
 /// The number of requests at the start of each plan that are exempt from the limit. An object can be a suspect merely because its last run
 /// failed. The exemption keeps a run with few requests from waiting behind a run with very many.
@@ -102,7 +102,7 @@ mod tests {
     use futures::FutureExt as _;
 
     use super::*;
-    use crate::response_budget::{MIN_RESPONSE_MEMORY, ResponseBudget};
+    use crate::sinks::response_budget::{MIN_RESPONSE_MEMORY, ResponseBudget};
 
     const MIB: u64 = 1 << 20;
     const SINK: SinkName = SinkName::Configstore;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::ModuleSpec;
 
 /// A source that returns the same module for every spec. Clones share state.

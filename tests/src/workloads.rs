@@ -9,7 +9,7 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::host::HostBuilder;
-use configurator_host::module_source::{
+use configurator_host::modules::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::ModuleSpec;

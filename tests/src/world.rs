@@ -12,7 +12,7 @@ use configurator_host::cluster::Cluster;
 use configurator_host::controller::report::HostReport;
 use configurator_host::host::{Host, HostBuilder, Unselected};
 use configurator_host::metrics::Metrics;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;
 use configurator_host::preview::Previewer;
 use configurator_host::resource::definitions;

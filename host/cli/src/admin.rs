@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
-use configurator_host::module_source::MAX_MODULE_SIZE;
+use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::preview::{Preview, PreviewRequest, Previewer};
 use futures::{SinkExt as _, StreamExt as _};
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use configurator_core::capability::Capabilities;
 use configurator_host::declaration;
-use configurator_host::module_source::ModulePolicy;
+use configurator_host::modules::ModulePolicy;
 use serde_json::{Value, json};
 
 use crate::manifests;

@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail};
 use clap::Args;
 use configurator_build::metadata;
 use configurator_guest::digest::Digest;
-use configurator_host::module_source::oci::{
+use configurator_host::modules::oci::{
     Artifact, ArtifactMetadata, Authority, Login, LoginError, Reference, Registry, RegistryError,
     RegistryOptions, Signer, SigningKey, is_signed,
 };

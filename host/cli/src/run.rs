@@ -13,7 +13,7 @@ use configurator_apiserver::{Endpoint, ServeOptions};
 use configurator_core::count::counted;
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::Unselected;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::sinks::configstore::ConfigStore;
 use configurator_host::sinks::secretstore::SecretStore;
 use configurator_host::{objects, workloads};

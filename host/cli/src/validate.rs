@@ -10,7 +10,7 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::controller::reconciler::{check_memory, check_module};
 use configurator_host::declaration::{self, FlowSet};
-use configurator_host::module_source::{ModuleDirectory, ModulePolicies, ModuleSource as _};
+use configurator_host::modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 use configurator_host::resource;
 use configurator_host::testplane::TestKind;
 use configurator_schema::Schema;

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use configurator_host::mutex::lock;
+use configurator_tasks::mutex::lock;
 use tokio::sync::oneshot;
 
 /// A query that can share a request with other queries.

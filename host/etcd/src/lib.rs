@@ -19,6 +19,9 @@ use async_trait::async_trait;
 use configurator_core::backoff::jittered;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::{MAX_READS, Read, Write};
+use configurator_sinks::configstore::{
+    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
+};
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnResponse};
 use tokio::time::Instant;
 
@@ -26,10 +29,6 @@ use self::commit::{Commit, CommitError, CommitOutcome, MAX_TXN_OPS, Recovery};
 use self::connection::Connection;
 use self::errors::RequestError;
 pub use self::options::EtcdOptions;
-use configurator_host::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
-};
-
 use self::snapshot::Snapshot;
 use crate::batcher::{Batchable, Batcher};
 

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use configurator_background::budget::{MemoryBudget, Reservation, Wait};
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, ModuleDescription};
 use configurator_core::time::Timestamp;
 use wasmtime::{Engine, Store, UpdateDeadline};
 
-use crate::budget::{MemoryBudget, Reservation, Wait};
 use crate::deadline::Stopwatch;
 use crate::drive::{drive_blocking, yields_every_tick};
 use crate::idle::{IdleInstances, Instance};

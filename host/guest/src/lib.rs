@@ -45,10 +45,6 @@ pub mod functions;
 
 pub mod options;
 
-pub mod budget;
-
-pub mod memory;
-
 pub mod cache;
 
 mod call;

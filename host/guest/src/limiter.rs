@@ -1,8 +1,8 @@
 //! Keeps the memory of one call within its limit, and all calls within the budget of the process.
 
+use configurator_background::budget::Reservation;
 use wasmtime::ResourceLimiter;
 
-use crate::budget::Reservation;
 use crate::engine::{TABLE_ELEMENTS, TABLES};
 
 /// Size of an element of a table, in bytes.
@@ -132,8 +132,9 @@ impl ResourceLimiter for MemoryLimiter {
 
 #[cfg(test)]
 mod tests {
+    use configurator_background::budget::MemoryBudget;
+
     use super::*;
-    use crate::budget::MemoryBudget;
 
     fn limiter(limit: u64, budget: &MemoryBudget) -> MemoryLimiter {
         MemoryLimiter::new(limit, budget.try_reserve(0).unwrap())

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use configurator_background::memory::{GUEST_MEMORY, available_memory};
 use configurator_background::work::spare_processors;
 use configurator_core::handler::CallLimits;
 
 use crate::code_size::CodeLimits;
 use crate::compiler::Compiler;
 use crate::functions::CompiledFunctions;
-use crate::memory::{GUEST_MEMORY, available_memory};
 
 /// Settings of a [`GuestRuntime`](crate::runtime::GuestRuntime).
 #[derive(Debug, Clone)]

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::thread::Builder;
 use std::time::{Duration, Instant};
 
+use configurator_background::budget::MemoryBudget;
 use configurator_background::owners::Owner;
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use tokio::sync::oneshot;
 
-use crate::budget::MemoryBudget;
 use crate::bytes::ModuleBytes;
 use crate::cache::{CacheError, ModuleCache};
 use crate::call::{Caller, InstanceNeed, PendingCall, Start, check_call};

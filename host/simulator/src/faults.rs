@@ -11,9 +11,9 @@ use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
 };
 use configurator_core::result::{HttpResponse, SinkResponse};
-use configurator_host::mutex::lock;
 use configurator_host::objects;
 use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
+use configurator_host::tasks::mutex::lock;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;

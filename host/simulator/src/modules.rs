@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use configurator_host::module_source::{
+use configurator_host::modules::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::{ConfiguratorSpec, ModuleSpec};

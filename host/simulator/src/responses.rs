@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use configurator_host::mutex::lock;
+use configurator_host::tasks::mutex::lock;
 
 use crate::scenario::{ScriptedExtensionResponse, ScriptedHttpResponse};
 

@@ -16,8 +16,8 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::driver::RunContext;
+use crate::cluster::faults::fault_of;
 use crate::declarative::DeclarativeRequests;
-use crate::kubernetes_faults::fault_of;
 use crate::ledger::EndedRecord;
 use crate::objects;
 use crate::shards::Permit;

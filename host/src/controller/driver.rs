@@ -29,9 +29,9 @@ use crate::executor::{GraphPlan, ReadyConditions, SendContext};
 use crate::idempotency::{KeyedPlan, RunEffects};
 use crate::recording::RecordingInProgress;
 use crate::redaction::Redactor;
-use crate::response_budget::{PausedResponses, RunResponses};
 use crate::sets::SetRun;
 use crate::shards::Permit;
+use crate::sinks::response_budget::{PausedResponses, RunResponses};
 
 /// The state needed to resume a paused run or machine.
 #[derive(Debug)]

@@ -11,8 +11,9 @@ use kube::{Client, ResourceExt};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
+use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
+use crate::resource::key_of;
 
 /// The maximum number of attempts for a change that conflicts with another writer.
 const MAX_ATTEMPTS: usize = 10;
@@ -214,7 +215,7 @@ impl Finalizer {
             for object in page.items {
                 if object.finalizers().contains(&self.name) {
                     let uid = object.uid().unwrap_or_default();
-                    holders.push((objects::key_of(&object), uid));
+                    holders.push((key_of(&object), uid));
                 }
             }
             match objects::next_page(params, &page.metadata) {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use configurator_core::fault::Fault;
 use serde_json::Value;
 
-use crate::mutex::lock;
+use crate::tasks::mutex::lock;
 
 /// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply has all of them.
 #[derive(Default)]

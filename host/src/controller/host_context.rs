@@ -25,16 +25,16 @@ use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::metrics::Metrics;
-use crate::module_source::ModuleSource;
+use crate::modules::ModuleSource;
 use crate::observer::SharedObserver;
 use crate::recording::Recorder;
-use crate::response_budget::ResponseBudget;
 use crate::scope::HostScope;
 use crate::seal::HostKey;
 use crate::sets::Stores;
 use crate::shards::{ClaimClient, Shards};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::partitions::Partitions;
+use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 
 /// The state that all Configurators of a host share.

@@ -18,7 +18,7 @@ use kube::api::{Api, ListParams};
 use super::host_context::HostContext;
 use super::namespaces::NamespaceSet;
 use crate::clock::sleep_until;
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
 

@@ -12,7 +12,7 @@ use configurator_guest::runtime::GuestRuntime;
 use super::host_context::HostContext;
 use super::policies::Policies;
 use crate::call_mode::CallMode;
-use crate::module_source::ModuleSource;
+use crate::modules::ModuleSource;
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
 

@@ -43,7 +43,7 @@ use super::sweep::{remove_records, retire_records};
 use super::worker::WorkerHandle;
 use crate::declaration::{self, FlowSet};
 use crate::events::{HostEvent, Subject};
-use crate::module_source::SourceError;
+use crate::modules::SourceError;
 use crate::observer::Notice;
 use crate::resource::{self, SetsDeletionSpec};
 use crate::shards::{ClaimFault, ConfiguratorClaim, Shards};

@@ -23,7 +23,7 @@ use tokio::sync::Semaphore;
 
 use super::worker::{MAX_LISTED, WorkerReport};
 use crate::clock::{SharedClock, sleep_until};
-use crate::impersonation::acting_as;
+use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::resource::FailureStatus;
 use crate::rights::{Right, Rights, WatchedResource};

@@ -170,7 +170,7 @@ impl SlotUser {
     }
 
     /// Makes a call. If it takes longer than 20 ms, the slot is lent until it returns. The run then waits for a free slot, unless
-    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::response_budget) must not wait for runs that wait for
+    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::sinks::response_budget) must not wait for runs that wait for
     /// that reserve.
     pub(crate) async fn call<T>(
         &self,

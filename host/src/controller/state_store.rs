@@ -42,7 +42,7 @@ use self::location::{value_at, value_at_mut};
 pub use self::memento::read_unverified;
 use self::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
 use super::state_records::{Entry, StateRecords};
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::objects;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};

@@ -15,10 +15,11 @@ use kube::api::{ApiResource, ListParams};
 
 use super::host_context::HostContext;
 use super::state_records::StateRecords;
+use crate::cluster::faults::fault_of;
 use crate::idempotency::Effects;
-use crate::kubernetes_faults::fault_of;
 use crate::ledger::Ledger;
 use crate::objects;
+use crate::resource::key_of;
 use crate::resource::{ClusterConfigurator, Configurator, segment_of};
 use crate::shards::{Permit, Shards};
 
@@ -134,7 +135,7 @@ async fn configurators(host: &HostContext) -> Result<Names, Fault> {
         let listed = listed.map_err(|error| fault_of("the Configurators", false, &error))?;
         for configurator in listed {
             existing.uids.extend(configurator.uid());
-            let key = objects::key_of(&configurator);
+            let key = key_of(&configurator);
             existing.owners.insert(segment_of(&key));
         }
     }

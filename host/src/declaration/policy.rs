@@ -14,7 +14,7 @@ use super::{
     DeclarationError, capabilities, check_bytes, check_count, check_duration, format_bytes,
     invalid_field, watch,
 };
-use crate::module_source::ModulePolicy;
+use crate::modules::ModulePolicy;
 use crate::resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
 
 /// A validated ConfiguratorPolicy.

@@ -20,7 +20,7 @@ use tokio::sync::Mutex;
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
 use super::{Journal, UnsentSink, dry_run_client};
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::objects::text;
 use crate::sinks::kubernetes::KubernetesSink;
 use crate::sinks::{Scope, Sink, misrouted};

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_background::memory::available_memory;
 use configurator_background::work::Background;
 use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::capability::Capabilities;
@@ -11,7 +12,6 @@ use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
 use configurator_core::request::ObjectRef;
 #[cfg(not(feature = "http"))]
 use configurator_core::request::SinkName;
-use configurator_guest::memory::available_memory;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
 use tokio::sync::{Semaphore, watch};
@@ -36,10 +36,9 @@ use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::metrics::Metrics;
-use crate::module_source::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
+use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
 use crate::recording::Recorder;
-use crate::response_budget::{RESPONSE_MEMORY, ResponseBudget};
 use crate::scope::HostScope;
 use crate::seal::{HostKey, StateKey};
 use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
@@ -51,6 +50,7 @@ use crate::sinks::extensions::Extensions;
 use crate::sinks::http::{HttpOptions, HttpSink};
 use crate::sinks::kubernetes::KubernetesSink;
 use crate::sinks::partitions::{KubernetesPartitions, Partitions};
+use crate::sinks::response_budget::{RESPONSE_MEMORY, ResponseBudget};
 use crate::sinks::secretstore::{
     EmbeddedSecretStore, RandomSecrets, SealingKey, SecretGenerator, SecretStore, SecretstoreSink,
 };
@@ -254,7 +254,7 @@ impl HostBuilder {
     }
 
     /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
-    /// [`MIN_RESPONSE_MEMORY`](crate::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its response. Default: an
+    /// [`MIN_RESPONSE_MEMORY`](crate::sinks::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its response. Default: an
     /// eighth of the process's memory limit.
     #[must_use]
     pub fn response_memory(mut self, bytes: u64) -> Self {

@@ -8,7 +8,7 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::gauge::ConstGauge;
 
-use crate::response_budget::ResponseBudget;
+use crate::sinks::response_budget::ResponseBudget;
 
 /// The budgets that runs share.
 pub(super) struct Budgets {

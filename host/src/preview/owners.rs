@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 use super::{PreviewError, Subject};
 use crate::controller::reconciler::preview::PreviewConfigurator;
 use crate::dry_run::dry_run_client;
-use crate::objects::{self, key_of, text};
+use crate::objects::{self, text};
+use crate::resource::key_of;
 
 const PAGE_SIZE: u32 = 100;
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";

@@ -27,11 +27,11 @@ use crate::dry_run::{
 use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::metrics::Metrics;
-use crate::response_budget::PausedResponses;
 use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
+use crate::sinks::response_budget::PausedResponses;
 use crate::sinks::secretstore::SecretstoreSink;
 use crate::tasks::Tasks;
 use crate::watched::LazyObject;

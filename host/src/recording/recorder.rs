@@ -17,8 +17,8 @@ use super::in_progress::RecordingInProgress;
 use super::ring::Ring;
 use super::{Backlog, IndexEntry, Recording, VERSION};
 use crate::clock::SharedClock;
-use crate::mutex::lock;
 use crate::resource::segment_of;
+use crate::tasks::mutex::lock;
 
 /// The default limit of a folder of recordings: 1 GiB.
 pub const DEFAULT_RECORDINGS_SIZE: u64 = 1 << 30;

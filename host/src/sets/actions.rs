@@ -26,10 +26,10 @@ use super::stores::{Stores, if_found};
 use crate::executor::scope_for;
 use crate::metrics::Metrics;
 use crate::objects::text;
-use crate::response_budget::RunResponses;
 use crate::shards::Permit;
 use crate::sinks::Sinks;
 use crate::sinks::configstore::Companion;
+use crate::sinks::response_budget::RunResponses;
 use crate::watched::without_managed_fields;
 
 /// The message text with which servers reject an apply that conflicts with another field manager.

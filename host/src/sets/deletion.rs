@@ -11,8 +11,8 @@ use super::pre_terminate::{POLL_INTERVAL, Preparation};
 use super::reconcile::{SetRun, failed};
 use super::registry::TakenSet;
 use super::turn::{Goal, Hold};
+use crate::cluster::faults::fault_of;
 use crate::events::HostEvent;
-use crate::kubernetes_faults::fault_of;
 use crate::objects;
 use crate::shards::Permit;
 

@@ -13,7 +13,7 @@ use kube::discovery::{self, ApiCapabilities, Scope};
 use serde_json::Value;
 
 use super::live::object_of;
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::objects;
 
 /// A kind as the API serves it.

@@ -18,13 +18,13 @@ use serde_json::Value;
 use super::inventory::StoredInventory;
 use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
-use crate::cipher::Cipher;
 use crate::executor::{IdempotencyKeys, SendContext};
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
 use crate::redaction::Redactor;
 use crate::resource::object_set::SentRequest;
 use crate::seal::StateKey;
+use crate::sinks::cipher::Cipher;
 
 /// The maximum size of one set's requests, in bytes. They are stored in its `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;

@@ -42,8 +42,8 @@ use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
 use crate::resource::object_set::{ObjectSetStatus, SetOwner};
-use crate::response_budget::RunResponses;
 use crate::shards::Permit;
+use crate::sinks::response_budget::RunResponses;
 
 /// The number of digest digits in the name of a change.
 const CHANGE_NAME_DIGITS: usize = 12;

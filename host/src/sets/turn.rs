@@ -29,8 +29,8 @@ use super::status;
 use super::watched_kinds::WatchedKind;
 use super::window::{StartPermits, Window};
 use crate::clock::sleep_until;
+use crate::cluster::faults::is_immutable;
 use crate::events::HostEvent;
-use crate::kubernetes_faults::is_immutable;
 use crate::metrics::{MemberCounts, SetCounts};
 use crate::resource::object_set::ObjectSetStatus;
 

@@ -13,8 +13,8 @@ use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid};
 use super::registry::Sets;
 use super::status::Revisions;
-use crate::cipher::Cipher;
 use crate::seal::StateKey;
+use crate::sinks::cipher::Cipher;
 
 /// A history, with its location in the secret store.
 pub(crate) struct StoredHistory {

@@ -21,7 +21,7 @@ use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::cluster::WatchBackoff;
-use crate::kubernetes_faults::watch_status;
+use crate::cluster::faults::watch_status;
 use crate::objects;
 use crate::watched::LazyObject;
 

@@ -4,17 +4,16 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use configurator_host::sinks::throttle::Throttle;
+use configurator_sinks::throttle::Throttle;
+pub use error::VaultError;
 use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
 use reqwest::{Certificate, Method, Url};
+pub use response::VaultResponse;
 use rustls::crypto::CryptoProvider;
 
 use crate::failure::{Cause, VaultFailure};
 use crate::options::VaultOptions;
-
-pub use error::VaultError;
-pub use response::VaultResponse;
 
 mod error;
 mod response;

@@ -14,6 +14,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::random::random;
+use configurator_sinks::secretstore::{Secret, SecretStore, version_conflict};
+use configurator_tasks::clock::{Clock, SystemClock};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
@@ -25,9 +28,6 @@ use self::client::{Client, Request, VaultResponse};
 use self::failure::{ErrorHint, Step, VaultFailure};
 use self::name::{encode_path, is_path, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
-use configurator_host::clock::{Clock, SystemClock};
-use configurator_host::sinks::secretstore::{Secret, SecretStore, random, version_conflict};
-
 use self::session::Sessions;
 
 /// The maximum number of attempts for a secret that others write concurrently.

@@ -1,7 +1,7 @@
 //! Writes that a real server refuses in its own way.
 
 use anyhow::Result;
-use configurator_host::kubernetes_faults::is_uid_mismatch;
+use configurator_host::cluster::faults::is_uid_mismatch;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
 use configurator_tests::world::{StoreLocation, World};

@@ -13,7 +13,7 @@ use configurator_core::result::SinkResponse;
 use configurator_core::run::{Call, Finish, Run};
 use configurator_guest::module::Module;
 use configurator_host::observer::{RunEnd, RunObserver};
-use configurator_host::response_budget::MIN_RESPONSE_MEMORY;
+use configurator_host::sinks::response_budget::MIN_RESPONSE_MEMORY;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use configurator_tests::configurator;
 use configurator_tests::gate::{Gate, GateMode};

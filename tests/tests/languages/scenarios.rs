@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use configurator_guest::options::GuestOptions;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
 use configurator_tests::guests;

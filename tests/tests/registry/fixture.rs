@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use configurator_host::host::HostBuilder;
-use configurator_host::module_source::oci::{
+use configurator_host::modules::oci::{
     Artifact, ArtifactMetadata, Authority, Login, Reference, Registries, Registry, RegistryOptions,
 };
-use configurator_host::module_source::{
+use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModulePolicy, ModuleSources,
 };
 use configurator_host::network::Reach;

@@ -4,10 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use configurator_host::module_source::oci::{
-    Login, Reference, Registries, Registry, RegistryOptions,
-};
-use configurator_host::module_source::{ModulePolicies, ModulePolicy, ModuleSource as _};
+use configurator_host::modules::oci::{Login, Reference, Registries, Registry, RegistryOptions};
+use configurator_host::modules::{ModulePolicies, ModulePolicy, ModuleSource as _};
 use configurator_host::network::Reach;
 use configurator_host::resource::ModuleSpec;
 use expect_test::{Expect, expect};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use configurator_host::module_source::oci::{ArtifactMetadata, Login};
+use configurator_host::modules::oci::{ArtifactMetadata, Login};
 use configurator_tests::registry::RegistryServer;
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::module_source::oci::RegistryOptions;
+use configurator_host::modules::oci::RegistryOptions;
 use configurator_host::network::Reach;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};

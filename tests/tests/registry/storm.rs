@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use configurator_host::module_source::oci::{Signature, SigningKey};
-use configurator_host::module_source::{
+use configurator_host::modules::oci::{Signature, SigningKey};
+use configurator_host::modules::{
     Fetched, ModulePolicies, ModuleSource, ModuleSources, SourceError,
 };
 use configurator_host::observer::Notice;

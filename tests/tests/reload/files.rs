@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::module_source::{
+use configurator_host::modules::{
     DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModuleSources,
 };
 use configurator_host::observer::Notice;
 use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Recorder, Recording, module_path};
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::machine::{Machine, definition, put};
@@ -18,8 +19,6 @@ use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-
-use configurator_tests::fake_module_source::FakeModuleSource;
 
 /// Returns a step that waits for the signal `go`.
 fn pause() -> Value {

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{StoreLocation, World};
@@ -15,7 +16,6 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::fixture::{Guest, handler};
-use configurator_tests::fake_module_source::FakeModuleSource;
 
 /// Returns a Configurator with two phases that each write a key.
 pub fn configurator() -> Value {

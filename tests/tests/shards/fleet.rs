@@ -11,7 +11,7 @@ use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::host::Unselected;
-use configurator_host::module_source::ModuleDirectory;
+use configurator_host::modules::ModuleDirectory;
 use configurator_host::resource::{ClusterConfigurator, ConfiguratorStatus};
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;

@@ -82,7 +82,7 @@ fn row(event: &Event) -> Row<7> {
     };
     let count = event.series.as_ref().and_then(|series| series.count);
     Row {
-        name: configurator_host::objects::key_of(event).to_string(),
+        name: configurator_host::resource::key_of(event).to_string(),
         cells: [
             last_seen(event).map_or_else(String::new, |time| format!("{time:.0}")),
             text(&event.type_),

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Args;
 use configurator_host::objects::{self, items, text};
+use configurator_host::resource::key_of;
 use configurator_host::resource::{ClusterConfigurator, Configurator};
 use kube::api::{ApiResource, DynamicObject, ListParams, TypeMeta};
 use serde_json::Value;
@@ -65,7 +66,7 @@ fn row(kind: &ApiResource, mut object: DynamicObject) -> Row<9> {
         api_version: kind.api_version.clone(),
         kind: kind.kind.clone(),
     });
-    let name = objects::key_of(&object).to_string();
+    let name = key_of(&object).to_string();
     let item = serde_json::json!(object);
     let mut conditions = items(&item, "/status/conditions").iter();
     let ready = conditions.find(|condition| text(condition, "/type") == "Ready");

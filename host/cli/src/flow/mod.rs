@@ -13,8 +13,8 @@ use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::{NodeState, State, Turn};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::objects;
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
+use configurator_host::resource::key_of;
 use configurator_host::resource::kind_of;
 use futures::StreamExt;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
@@ -346,7 +346,7 @@ async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
             namespace => namespace,
         };
         for object in target.list(namespace).await? {
-            let name = objects::key_of(&object).to_string();
+            let name = key_of(&object).to_string();
             let (phase, at) = match target.state(&object).await {
                 Ok(state) if args.unfinished && !is_unfinished(&target, &state) => continue,
                 Ok(state) => (state.phase.clone(), position_of(&state)),
@@ -413,7 +413,7 @@ async fn render(target: &Target, object: &DynamicObject) -> anyhow::Result<Strin
     let state = target.state(object).await?;
     let now: Timestamp = SystemClock.now();
     let tree = drawing::draw(&target.mode.machine, &state, now);
-    let key = objects::key_of(object);
+    let key = key_of(object);
     Ok(format!(
         "{} {NAME}{key}{NAME:#}\n{tree}",
         target.resource.kind

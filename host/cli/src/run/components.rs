@@ -12,8 +12,8 @@ use configurator_guest::options::GuestOptions;
 use configurator_host::clock::SystemClock;
 use configurator_host::cluster::Cluster;
 use configurator_host::host::{Host, HostBuilder};
-use configurator_host::module_source::oci::{Authority, Registries, RegistryOptions};
-use configurator_host::module_source::{
+use configurator_host::modules::oci::{Authority, Registries, RegistryOptions};
+use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModulePolicy, ModuleSources,
 };
 use configurator_host::network::Reach;

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
-use configurator_host::objects;
+use configurator_host::resource::key_of;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
@@ -130,7 +130,7 @@ async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result
         if unready && status.state == "Ready" {
             continue;
         }
-        let name = objects::key_of(&set).to_string();
+        let name = key_of(&set).to_string();
         rows.push(Row {
             cells: [
                 name.clone(),

@@ -13,22 +13,22 @@ use serde_json::{Value, json};
 
 use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
+use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
 use crate::controller::rollout::Rollout;
 use crate::events::Publisher;
 use crate::executor::Executor;
 use crate::idempotency::Effects;
-use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::ledger::Ledger;
 use crate::metrics::Metrics;
 use crate::objects;
 use crate::observer::SharedObserver;
 use crate::recording::Recorder;
 use crate::redaction::Redactor;
-use crate::response_budget::{ResponseBudget, RunResponses};
 use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
+use crate::sinks::response_budget::{ResponseBudget, RunResponses};
 use crate::suspect_requests::SuspectRequests;
 
 /// The state that all runs of one Configurator share.

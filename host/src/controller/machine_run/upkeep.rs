@@ -12,7 +12,7 @@ use futures::future::abortable;
 use super::failures::end_by_failure;
 use super::memory::{ParkReason, ParkedEntry};
 use super::{LeafEnd, MachineRun, TurnEnd};
-use crate::response_budget::PausedResponses;
+use crate::sinks::response_budget::PausedResponses;
 
 /// The token of the upkeep. No machine entry uses it.
 pub(super) const UPKEEP: u64 = u64::MAX;

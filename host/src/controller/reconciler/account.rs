@@ -2,10 +2,10 @@
 
 use configurator_core::configurator::Configurator;
 
+use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
 use crate::controller::host_context::HostContext;
 use crate::controller::rights::is_allowed;
 use crate::controller::status::Refusal;
-use crate::impersonation::{self, ImpersonationError, acting_as};
 use crate::objects;
 use crate::resource::ConfiguratorSpec;
 use crate::rights::{Rights, WatchedResource};

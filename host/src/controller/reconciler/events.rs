@@ -15,7 +15,7 @@ use crate::controller::parameters::ParameterSources;
 use crate::controller::policies::PolicyChanges;
 use crate::controller::rights::ReviewOutcome;
 use crate::controller::worker::{WorkerHandle, WorkerReport};
-use crate::module_source::SourceError;
+use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
 use crate::tasks::if_some;
 

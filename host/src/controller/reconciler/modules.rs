@@ -15,7 +15,7 @@ use crate::call_mode::CallMode;
 use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::module_source::{Fetched, PolicyOwner, SourceError};
+use crate::modules::{Fetched, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 

@@ -4,10 +4,10 @@ use configurator_core::configurator::Configurator;
 use kube::api::{ApiResource, ListParams};
 
 use super::Reconciler;
+use crate::cluster::impersonation::acting_as;
 use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource;
 

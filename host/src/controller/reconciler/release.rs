@@ -13,10 +13,10 @@ use serde_json::json;
 
 use super::Reconciler;
 use super::remaining_sets::remaining_set;
+use crate::cluster::faults::is_uid_mismatch;
+use crate::cluster::impersonation::acting_as;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::report::ReconcilerReport;
-use crate::impersonation::acting_as;
-use crate::kubernetes_faults::is_uid_mismatch;
 use crate::objects;
 use crate::resource;
 use crate::resource::SetsDeletionSpec;

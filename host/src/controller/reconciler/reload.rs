@@ -12,7 +12,7 @@ use super::quotas::QUOTA_EXCEEDED;
 use super::{Reconciler, source};
 use crate::controller::report::ReconcilerReport;
 use crate::controller::status::Refusal;
-use crate::module_source::SourceError;
+use crate::modules::SourceError;
 use crate::observer::Notice;
 use crate::resource::{self, ModeStatus};
 

@@ -3,7 +3,7 @@
 use futures::FutureExt as _;
 
 use super::Reconciler;
-use crate::module_source::{ModulePolicies, ModuleSource, SourceError};
+use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ConfiguratorSpec;
 
 /// Returns a string that changes whenever any module of a Configurator changes, or `None` if no source reports versions.

@@ -9,7 +9,7 @@ use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
 use serde_json::{Map, Value, json};
 
 use super::{SaveOutcome, StateHandle, StateStore};
-use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
+use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 
 /// The retry limit for a write that conflicts with another write to the object.

@@ -13,6 +13,7 @@ use crate::controller::inbox::Wake;
 use crate::controller::pending::{EnqueueOutcome, Expired};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
+use crate::resource::key_of;
 
 /// Lists and then watches the Commands, if the Configurator has a machine.
 pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {
@@ -62,11 +63,11 @@ impl Worker {
         }
         let now = self.now();
         if let Some(finished) = commands::finished(command) {
-            let (key, at) = (objects::key_of(command), finished.time.unwrap_or(now));
+            let (key, at) = (key_of(command), finished.time.unwrap_or(now));
             return self.pending.record_finished(key, uid, at, finished.ttl);
         }
         let command_ref = CommandRef {
-            key: objects::key_of(command),
+            key: key_of(command),
             is_verified: self.parts.requesters.is_verified(command).await,
             uid,
         };

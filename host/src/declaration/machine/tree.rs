@@ -175,7 +175,8 @@ impl<'a> Trees<'a> {
         let mut nodes: Vec<Node> = Vec::with_capacity(specs.len());
         for (index, spec) in specs.iter().enumerate() {
             let path = format!("{path}[{index}]");
-            let spec = NodeSpec::deserialize_value(spec)
+            // The API schema does not describe nested nodes.
+            let spec: NodeSpec = serde_json::from_value(spec.clone())
                 .map_err(|error| invalid_field(&path, &error.to_string()))?;
             let node = self.node(&path, &spec, walk)?;
             if nodes.iter().any(|other| other.name == node.name) {
@@ -260,13 +261,6 @@ impl<'a> Trees<'a> {
             },
             steps,
         }))
-    }
-}
-
-impl NodeSpec {
-    /// Deserializes a node that the API schema does not describe.
-    fn deserialize_value(value: &Value) -> Result<Self, serde_json::Error> {
-        serde_json::from_value(value.clone())
     }
 }
 

@@ -30,7 +30,7 @@ use self::member::{member_spec, read_member};
 use self::page::Page;
 use self::pages::{PAGE_SIZE, Pages};
 use super::pre_terminate::PreTerminate;
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::objects::WrittenObject;
 use crate::resource::object_set::{
     MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,

@@ -12,7 +12,7 @@ use kube::core::{ObjectMeta, Request};
 use serde_json::json;
 
 use super::InventoryStore;
-use crate::kubernetes_faults::fault_of;
+use crate::cluster::faults::fault_of;
 use crate::objects::{WrittenObject, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
 use crate::sinks::configstore::{Condition, Fence};

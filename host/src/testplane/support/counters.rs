@@ -9,7 +9,7 @@ use kube::client::Body;
 use serde::Serialize;
 
 use super::request::RequestInfo;
-use crate::mutex::lock;
+use crate::tasks::mutex::lock;
 
 /// The maximum number of request classes per Configurator. Requests in additional classes are counted without their verb and resource.
 const MAX_CLASSES: usize = 256;

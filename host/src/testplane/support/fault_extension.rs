@@ -13,7 +13,7 @@ use super::fault_table::{FaultRequest, FaultTable, Rule};
 use super::faulty_api::CONTROL_PATH;
 use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
-use crate::kubernetes_faults::classify_error;
+use crate::cluster::faults::classify_error;
 use crate::sinks::{Scope, Sink};
 
 pub(super) struct FaultExtension {

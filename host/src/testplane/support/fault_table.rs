@@ -12,7 +12,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use super::request::RequestInfo;
-use crate::mutex::lock;
+use crate::tasks::mutex::lock;
 
 /// The time for which a fault outlives its last renewal.
 const LEASE: Duration = Duration::from_secs(30);

@@ -15,8 +15,8 @@ use tower::BoxError;
 
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
 use super::request::RequestInfo;
-use crate::mutex::lock;
 use crate::objects::text;
+use crate::tasks::mutex::lock;
 
 /// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";

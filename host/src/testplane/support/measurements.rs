@@ -18,8 +18,8 @@ use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
 use crate::clock::SharedClock;
 use crate::metrics::Metrics;
-use crate::mutex::lock;
 use crate::sinks::{Scope, Sink};
+use crate::tasks::mutex::lock;
 
 /// The `measurements` extension. Clones share their state.
 #[derive(Clone)]

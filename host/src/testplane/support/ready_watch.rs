@@ -18,11 +18,11 @@ use tokio::time::Instant;
 
 use super::refusal;
 use crate::clock::SharedClock;
-use crate::impersonation::acting_as;
-use crate::mutex::lock;
+use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;
+use crate::tasks::mutex::lock;
 
 /// The label of the objects of a load, and the annotation that numbers their writes.
 const LABEL: &str = "testplane.io/load";

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::refusal;
-use crate::identification;
+use crate::cluster::identification;
 use crate::sinks::{Scope, misrouted};
 
 /// A request of a Configurator.

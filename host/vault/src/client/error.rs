@@ -57,5 +57,5 @@ pub enum VaultError {
     Client(#[source] reqwest::Error),
     /// The operating system provided no random bytes.
     #[error("vault: {0}")]
-    Random(#[source] configurator_host::sinks::secretstore::KeyError),
+    Random(#[source] configurator_sinks::random::RandomError),
 }

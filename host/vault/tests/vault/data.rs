@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_core::fault::FaultKind;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use expect_test::expect;
 use reqwest::Method;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_vault::VaultAuth;
 use expect_test::expect;

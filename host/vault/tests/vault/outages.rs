@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_core::fault::FaultKind;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions, ServerAction};
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};

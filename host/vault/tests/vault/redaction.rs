@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use serde_json::json;
 

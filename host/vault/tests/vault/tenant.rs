@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests::workspace;
 use configurator_tests::operator::Operator;

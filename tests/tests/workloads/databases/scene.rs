@@ -12,7 +12,7 @@ use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::cluster;
 use configurator_host::host::Host;
-use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::{ClusterConfigurator, ModuleSpec};
 use configurator_host::sinks::Sinks;
 use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::module_source::{
+use configurator_host::modules::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::ModuleSpec;

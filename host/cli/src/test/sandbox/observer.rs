@@ -7,8 +7,8 @@ use anyhow::bail;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
-use configurator_host::mutex::lock;
 use configurator_host::observer::{Notice, RunObserver};
+use configurator_host::tasks::mutex::lock;
 use configurator_simulator::loops::LoopDetector;
 
 use crate::test::mutation::Mutator;

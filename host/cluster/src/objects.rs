@@ -1,0 +1,317 @@
+//! Objects of kinds that are known only at run time.
+
+use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::time::Duration;
+
+pub use configurator_core::field::text;
+use http::header::{ACCEPT, HeaderValue};
+use kube::Client;
+use kube::api::{
+    Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
+};
+use kube::core::{GroupVersionKind, Request, Status};
+use kube::discovery::{self, ApiCapabilities, Scope};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+/// The maximum time to wait until a new kind is served.
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The interval for polling whether a new kind is served.
+const DISCOVERY_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The reason why an object could not be read or written.
+#[derive(Debug, thiserror::Error)]
+pub enum ObjectError {
+    /// The API refused the request. The message is the server's own, which names the object and the field.
+    #[error("{}", status_message(.0))]
+    Refused(Box<Status>),
+    /// The API has no such kind.
+    #[error("the API has no kind {kind} in {api_version}")]
+    NoKind {
+        /// The API version, such as `apps/v1`.
+        api_version: String,
+        /// The kind.
+        kind: String,
+    },
+    /// The API was unreachable, or its response was unreadable.
+    #[error(transparent)]
+    Client(kube::Error),
+}
+
+impl From<kube::Error> for ObjectError {
+    fn from(error: kube::Error) -> Self {
+        match error {
+            kube::Error::Api(status) => Self::Refused(status),
+            error => Self::Client(error),
+        }
+    }
+}
+
+/// Returns the API for a kind in `namespace`, or in the client's default namespace if `namespace` is empty. A cluster-scoped kind ignores
+/// the namespace.
+///
+/// # Errors
+/// Fails if the API has no such kind, or is unreachable.
+pub async fn api(
+    client: &Client,
+    api_version: &str,
+    kind: &str,
+    namespace: &str,
+) -> Result<Api<DynamicObject>, ObjectError> {
+    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+    let kind = GroupVersionKind::gvk(group, version, kind);
+    let (resource, capabilities) = match discovery::pinned_kind(client, &kind).await {
+        Ok(found) => found,
+        Err(error) if is_missing(&error) => {
+            return Err(ObjectError::NoKind {
+                api_version: api_version.to_owned(),
+                kind: kind.kind,
+            });
+        }
+        Err(error) => return Err(error.into()),
+    };
+    Ok(match (capabilities.scope, namespace) {
+        (Scope::Cluster, _) => Api::all_with(client.clone(), &resource),
+        (Scope::Namespaced, "") => Api::default_namespaced_with(client.clone(), &resource),
+        (Scope::Namespaced, namespace) => {
+            Api::namespaced_with(client.clone(), namespace, &resource)
+        }
+    })
+}
+
+/// Finds a kind in the preferred version of its group, or else in the most stable version that has it. Returns `None` if no version has it.
+///
+/// # Errors
+/// Fails if the API has no such group, or is unreachable.
+pub async fn preferred_kind(
+    client: &Client,
+    group: &str,
+    kind: &str,
+) -> Result<Option<(ApiResource, ApiCapabilities)>, kube::Error> {
+    let group = discovery::group(client, group).await?;
+    Ok(group.recommended_kind(kind).or_else(|| {
+        let mut all = group.resources_by_stability().into_iter();
+        all.find(|(resource, _)| resource.kind == kind)
+    }))
+}
+
+/// Returns whether the error means that the API has no such group, version or kind.
+#[must_use]
+pub fn is_missing(error: &kube::Error) -> bool {
+    match error {
+        kube::Error::Api(status) => status.code == 404,
+        kube::Error::Discovery(_) => true,
+        _ => false,
+    }
+}
+
+/// Returns the parameters for the next page of a list, or `None` after the last page.
+pub fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParams> {
+    let token = page.continue_.as_deref()?;
+    (!token.is_empty()).then(|| params.continue_token(token))
+}
+
+/// Formats an error with its causes. For an API error, returns the server's message.
+#[must_use]
+pub fn describe_error(error: &(dyn std::error::Error + 'static)) -> String {
+    let mut message = error.to_string();
+    let mut next = Some(error);
+    while let Some(cause) = next {
+        if let Some(kube::Error::Api(status)) = cause.downcast_ref::<kube::Error>() {
+            return status_message(status);
+        }
+        let text = cause.to_string();
+        // Some errors repeat the message of their cause.
+        if !message.contains(&text) {
+            message.push_str(": ");
+            message.push_str(&text);
+        }
+        next = cause.source();
+    }
+    message
+}
+
+fn status_message(status: &Status) -> String {
+    match status.code {
+        401 => format!(
+            "{}: the server rejected the request as unauthenticated; check the credentials of this host",
+            status.message
+        ),
+        _ => status.message.clone(),
+    }
+}
+
+/// Returns the API for a resource in `namespace`. An empty namespace means cluster-scoped, or all namespaces.
+#[must_use]
+pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<DynamicObject> {
+    if namespace.is_empty() {
+        Api::all_with(client, resource)
+    } else {
+        Api::namespaced_with(client, namespace, resource)
+    }
+}
+
+/// Reads an object as any type. Returns `None` if it does not exist.
+pub async fn get_json<T: DeserializeOwned>(
+    api: &Api<DynamicObject>,
+    name: &str,
+) -> Result<Option<T>, kube::Error> {
+    let request = Request::new(api.resource_url()).get(name, &GetParams::default());
+    match send_json(api, request).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        response => response.map(Some),
+    }
+}
+
+/// Applies `body`, and returns the object as JSON.
+pub async fn apply_json(
+    api: &Api<DynamicObject>,
+    name: &str,
+    params: &PatchParams,
+    body: &Value,
+) -> Result<Value, kube::Error> {
+    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(body));
+    send_json(api, request).await
+}
+
+/// Applies `body` to the status of an object, and returns the object as JSON.
+pub async fn apply_status(
+    api: &Api<DynamicObject>,
+    name: &str,
+    params: &PatchParams,
+    body: &Value,
+) -> Result<Value, kube::Error> {
+    let requests = Request::new(api.resource_url());
+    send_json(
+        api,
+        requests.patch_subresource("status", name, params, &Patch::Apply(body)),
+    )
+    .await
+}
+
+async fn send_json<T: DeserializeOwned>(
+    api: &Api<DynamicObject>,
+    request: WriteRequest,
+) -> Result<T, kube::Error> {
+    let client = api.clone().into_client();
+    client
+        .request(request.map_err(kube::Error::BuildRequest)?)
+        .await
+}
+
+/// Applies an object of any kind with server-side apply. For a CustomResourceDefinition, waits until its kind is served.
+///
+/// # Errors
+/// Fails if the API has no such kind, refuses the object, or does not serve a new kind within 10 s.
+pub async fn apply(
+    client: &Client,
+    object: &Value,
+    params: &PatchParams,
+) -> Result<(), ObjectError> {
+    let namespace = text(object, "/metadata/namespace");
+    let api = api(
+        client,
+        text(object, "/apiVersion"),
+        text(object, "/kind"),
+        namespace,
+    )
+    .await?;
+    let name = text(object, "/metadata/name");
+    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(object));
+    WrittenObject::send(client, request).await?;
+    if text(object, "/kind") == "CustomResourceDefinition" {
+        wait_until_served(client, object).await?;
+    }
+    Ok(())
+}
+
+/// Waits until every version of the definition is served. A new kind appears in discovery shortly after the server accepts it.
+async fn wait_until_served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
+    let group = text(definition, "/spec/group");
+    let kind = text(definition, "/spec/names/kind");
+    let versions = definition.pointer("/spec/versions");
+    let versions = versions.and_then(Value::as_array).into_iter().flatten();
+    for version in versions.filter(|version| version["served"] == true) {
+        let kind = GroupVersionKind::gvk(group, text(version, "/name"), kind);
+        let polling = async {
+            loop {
+                match discovery::pinned_kind(client, &kind).await {
+                    Ok(_) => return Ok::<(), ObjectError>(()),
+                    Err(error) if is_missing(&error) => {
+                        tokio::time::sleep(DISCOVERY_POLL_INTERVAL).await
+                    }
+                    Err(error) => return Err(error.into()),
+                }
+            }
+        };
+        match tokio::time::timeout(DISCOVERY_TIMEOUT, polling).await {
+            Ok(result) => result?,
+            Err(_) => {
+                return Err(ObjectError::NoKind {
+                    api_version: kind.api_version(),
+                    kind: kind.kind,
+                });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns the items of the list at a JSON pointer, or an empty slice.
+#[must_use]
+pub fn items<'v>(object: &'v Value, pointer: &str) -> &'v [Value] {
+    let list = object.pointer(pointer).and_then(Value::as_array);
+    list.map_or(&[], Vec::as_slice)
+}
+
+/// Hashes a value. Do not store the result: it may change with each release of the standard library.
+pub fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Asks a server to respond with only the metadata of an object, if it can.
+const PREFER_METADATA: HeaderValue = HeaderValue::from_static(
+    "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
+);
+
+/// The identity and version of an object after a write. The rest of the response is ignored.
+#[derive(Debug, Default)]
+pub struct WrittenObject {
+    /// The UID, or empty if the server sent none.
+    pub uid: String,
+    /// The `resourceVersion` after the write.
+    pub resource_version: Option<String>,
+}
+
+impl WrittenObject {
+    /// Sends a request that writes one object.
+    ///
+    /// # Errors
+    /// Fails like any other request of this client.
+    pub async fn send(client: &Client, request: WriteRequest) -> Result<Self, kube::Error> {
+        #[derive(Deserialize)]
+        struct Object {
+            #[serde(default)]
+            metadata: Metadata,
+        }
+        #[derive(Default, Deserialize)]
+        #[serde(default, rename_all = "camelCase")]
+        struct Metadata {
+            uid: String,
+            resource_version: Option<String>,
+        }
+        let mut request = request.map_err(kube::Error::BuildRequest)?;
+        request.headers_mut().insert(ACCEPT, PREFER_METADATA);
+        let Object { metadata } = client.request(request).await?;
+        Ok(Self {
+            uid: metadata.uid,
+            resource_version: metadata.resource_version,
+        })
+    }
+}
+
+/// A request that writes an object, as [`kube::core::Request`] builds it.
+pub type WriteRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;

@@ -1,0 +1,195 @@
+//! Modules stored in files.
+
+use std::fs::OpenOptions;
+use std::io::{ErrorKind, Read as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Component, Path, PathBuf};
+use std::time::{Duration, UNIX_EPOCH};
+
+use async_trait::async_trait;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_resource::ModuleSpec;
+use rustix::fs::OFlags;
+
+use super::file_threads::FileThreads;
+use super::{Fetched, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
+
+/// A source that reads modules from files under a list of directories. A name cannot escape these directories.
+#[derive(Debug, Clone)]
+pub struct ModuleDirectory {
+    roots: Vec<PathBuf>,
+    interval: Duration,
+    threads: FileThreads,
+}
+
+impl ModuleDirectory {
+    /// Creates a source for the modules under this directory.
+    #[must_use]
+    pub fn new(root: impl Into<PathBuf>) -> Self {
+        Self::of(vec![root.into()])
+    }
+
+    /// Creates a source for the modules under these directories. If a name exists in several, the first directory wins.
+    #[must_use]
+    pub fn of(roots: Vec<PathBuf>) -> Self {
+        Self {
+            roots,
+            interval: Duration::from_secs(1),
+            threads: FileThreads::default(),
+        }
+    }
+
+    /// Sets how often the host polls for changed modules.
+    #[must_use]
+    pub fn poll_interval(mut self, interval: Duration) -> Self {
+        self.interval = interval;
+        self
+    }
+
+    /// Returns the possible paths of the file, in search order.
+    fn candidates(&self, module: &ModuleSpec) -> Result<Vec<PathBuf>, SourceError> {
+        let file = module.file.as_deref().ok_or_else(no_file)?;
+        let is_plain = Path::new(file)
+            .components()
+            .all(|component| matches!(component, Component::Normal(_) | Component::CurDir));
+        if file.is_empty() || !is_plain {
+            return Err(SourceError::Outside {
+                file: file.to_owned(),
+            });
+        }
+        Ok(self.roots.iter().map(|root| root.join(file)).collect())
+    }
+}
+
+fn no_file() -> SourceError {
+    SourceError::NoSource {
+        known: "file".to_owned(),
+    }
+}
+
+#[async_trait]
+impl ModuleSource for ModuleDirectory {
+    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+        let mut missing = no_file();
+        for path in self.candidates(module)? {
+            let owned_path = path.clone();
+            let read = self.threads.run(move || read(&owned_path)).await;
+            let read = read.unwrap_or_else(|error| {
+                let (path, source) = (path.clone(), std::io::Error::other(error));
+                Err(SourceError::Io { path, source })
+            });
+            match read {
+                Err(SourceError::Io { source, .. }) if source.kind() == ErrorKind::NotFound => {
+                    missing = SourceError::Io { path, source };
+                }
+                read => return read.map(Fetched::from),
+            }
+        }
+        Err(missing)
+    }
+
+    /// Returns the file's path, size and modification time. A rename also changes this version.
+    async fn version(
+        &self,
+        module: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<Option<String>, SourceError> {
+        for path in self.candidates(module)? {
+            let owned_path = path.clone();
+            let metadata = self
+                .threads
+                .run(move || std::fs::metadata(owned_path))
+                .await;
+            let Ok(Ok(metadata)) = metadata else {
+                continue;
+            };
+            let modified = metadata.modified().ok();
+            let modified = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+            let modified = modified.unwrap_or_default().as_nanos();
+            let (path, size) = (path.display(), metadata.len());
+            return Ok(Some(format!("{path} {size} {modified}")));
+        }
+        Ok(Some("missing".to_owned()))
+    }
+
+    fn interval(&self, _: &ModuleSpec) -> Duration {
+        self.interval
+    }
+}
+
+/// Reads and hashes a file, up to the maximum module size.
+fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
+    let io = |source| SourceError::Io {
+        path: path.to_owned(),
+        source,
+    };
+    // Without this flag, opening a pipe would block until it has a writer.
+    let flags = OFlags::NONBLOCK.bits().cast_signed();
+    let file = OpenOptions::new().read(true).custom_flags(flags).open(path);
+    let file = file.map_err(io)?;
+    let found = file.metadata().map_err(io)?;
+    if !found.is_file() {
+        let reason = if found.is_dir() {
+            "it is a folder"
+        } else {
+            "it is a pipe or a device, not a file"
+        };
+        return Err(io(std::io::Error::other(reason)));
+    }
+    let too_large = |size: u64| SourceError::TooLarge {
+        name: path.display().to_string(),
+        size,
+    };
+    if found.len() > MAX_MODULE_SIZE {
+        return Err(too_large(found.len()));
+    }
+    // The file may grow while it is read.
+    let mut bytes = Vec::new();
+    let read = file.take(MAX_MODULE_SIZE + 1).read_to_end(&mut bytes);
+    match read.map_err(io)? as u64 {
+        ..=MAX_MODULE_SIZE => Ok(ModuleBytes::from(bytes)),
+        size => Err(too_large(size)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::fs::{CWD, FileType, Mode, mknodat};
+
+    use super::*;
+
+    async fn check(folder: &Path, file: &str, expected: &str) {
+        let directory = ModuleDirectory::new(folder);
+        let module = ModuleSpec {
+            file: Some(file.to_owned()),
+            ..ModuleSpec::default()
+        };
+        let fetched = directory.fetch(&module, &ModulePolicies::default()).await;
+        let actual = fetched.map_or_else(
+            |error| error.to_string(),
+            |fetched| format!("{} bytes", fetched.bytes.len()),
+        );
+        assert!(actual.contains(expected), "{actual}");
+    }
+
+    #[tokio::test]
+    async fn only_regular_files_within_the_size_limit_are_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let path_of = |name: &str| folder.path().join(name);
+        std::fs::write(path_of("module.wasm"), b"bytes").unwrap();
+        check(folder.path(), "module.wasm", "5 bytes").await;
+        let pipe = path_of("pipe.wasm");
+        mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+        check(folder.path(), "pipe.wasm", "it is a pipe or a device").await;
+        std::fs::create_dir(path_of("folder.wasm")).unwrap();
+        check(folder.path(), "folder.wasm", "it is a folder").await;
+        let large = std::fs::File::create(path_of("large.wasm")).unwrap();
+        large.set_len(MAX_MODULE_SIZE + 1).unwrap();
+        check(
+            folder.path(),
+            "large.wasm",
+            "134217729 bytes; 134217728 are allowed",
+        )
+        .await;
+    }
+}

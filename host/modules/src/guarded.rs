@@ -1,0 +1,92 @@
+//! A module source wrapper that catches panics.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_resource::ModuleSpec;
+use futures::FutureExt as _;
+
+use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
+
+/// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's reconciler.
+pub struct PanicGuard(pub Arc<dyn ModuleSource>);
+
+async fn catch_panic<T>(
+    request: impl Future<Output = Result<T, SourceError>> + Send,
+) -> Result<T, SourceError> {
+    let result = AssertUnwindSafe(request).catch_unwind().await;
+    result.unwrap_or_else(|_| {
+        // A panic message may contain anything, so it is left out. It appears on the host's standard error.
+        Err(SourceError::Unavailable(
+            "the source of the module has panicked, which is a bug: see the host's standard error for the location"
+                .to_owned(),
+        ))
+    })
+}
+
+#[async_trait]
+impl ModuleSource for PanicGuard {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Fetched, SourceError> {
+        catch_panic(self.0.fetch(module, policies)).await
+    }
+
+    async fn version(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<String>, SourceError> {
+        catch_panic(self.0.version(module, policies)).await
+    }
+
+    fn interval(&self, module: &ModuleSpec) -> Duration {
+        let interval = catch_unwind(AssertUnwindSafe(|| self.0.interval(module)));
+        interval.unwrap_or(Duration::from_secs(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Broken;
+
+    #[async_trait]
+    impl ModuleSource for Broken {
+        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+            panic!("s3cret")
+        }
+
+        async fn version(
+            &self,
+            _: &ModuleSpec,
+            _: &ModulePolicies,
+        ) -> Result<Option<String>, SourceError> {
+            tokio::task::yield_now().await;
+            panic!("s3cret")
+        }
+
+        fn interval(&self, _: &ModuleSpec) -> Duration {
+            panic!("s3cret")
+        }
+    }
+
+    #[tokio::test]
+    async fn a_source_that_panics_is_unavailable() {
+        let source = PanicGuard(Arc::new(Broken));
+        let module = ModuleSpec::default();
+        let policies = ModulePolicies::default();
+        let fetched = source.fetch(&module, &policies).await.unwrap_err();
+        let polled = source.version(&module, &policies).await.unwrap_err();
+        for error in [fetched, polled] {
+            assert!(matches!(error, SourceError::Unavailable(_)));
+            assert!(!error.to_string().contains("s3cret"), "{error}");
+        }
+        assert_eq!(source.interval(&module), Duration::from_secs(1));
+    }
+}

@@ -1,0 +1,131 @@
+//! Module sources (files, ConfigMaps and OCI registries), and a cache of fetched modules.
+
+mod config_map;
+mod copies;
+mod directory;
+mod file_threads;
+mod guarded;
+#[cfg(feature = "oci")]
+pub mod oci;
+mod permitted;
+mod policy;
+mod sources;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_resource::ModuleSpec;
+
+pub use self::config_map::ConfigMaps;
+pub use self::copies::{DEFAULT_COPIES_SIZE, ModuleCopies};
+pub use self::directory::ModuleDirectory;
+pub use self::guarded::PanicGuard;
+pub use self::permitted::PolicyCheckedSource;
+pub use self::policy::{ModulePolicies, ModulePolicy, PolicyError, PolicyOwner};
+pub use self::sources::ModuleSources;
+
+/// The largest module that is read, in bytes.
+pub const MAX_MODULE_SIZE: u64 = 128 << 20;
+
+/// A module fetched from its source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Fetched {
+    /// The component.
+    pub bytes: ModuleBytes,
+    /// The reason why the source was unavailable, if the module is a cached copy that may be outdated.
+    pub stale_reason: Option<String>,
+}
+
+impl From<ModuleBytes> for Fetched {
+    /// Wraps a module that is current at the source.
+    fn from(bytes: ModuleBytes) -> Self {
+        Self {
+            bytes,
+            stale_reason: None,
+        }
+    }
+}
+
+impl From<Vec<u8>> for Fetched {
+    /// Wraps a module that is current at the source.
+    fn from(bytes: Vec<u8>) -> Self {
+        ModuleBytes::from(bytes).into()
+    }
+}
+
+/// Fetches the bytes of modules. An embedder can provide its own source.
+#[async_trait]
+pub trait ModuleSource: Send + Sync + 'static {
+    /// Fetches the module that a Configurator names, if the policies for its namespace allow it. The host checks the digest.
+    ///
+    /// # Errors
+    /// Fails if the module does not exist or access to it is not allowed.
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Fetched, SourceError>;
+
+    /// Returns a version string for the module that [`fetch`](Self::fetch) would return now, without fetching it. A changed version tells
+    /// the host to fetch again. The host calls this every [`interval`](Self::interval), so it must be cheap. The default returns `None`, and
+    /// the current module keeps running.
+    ///
+    /// # Errors
+    /// Fails if the source is unavailable. The current module keeps running, and the Configurator's status reports why it may be outdated.
+    async fn version(
+        &self,
+        _module: &ModuleSpec,
+        _policies: &ModulePolicies,
+    ) -> Result<Option<String>, SourceError> {
+        Ok(None)
+    }
+
+    /// Returns how often the host polls this module's version. Default: every second.
+    fn interval(&self, _module: &ModuleSpec) -> Duration {
+        Duration::from_secs(1)
+    }
+}
+
+/// The reason why a module could not be fetched.
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    /// The resource names no source that this host supports.
+    #[error("the module has no source that this host knows: name one of {known}")]
+    NoSource {
+        /// The field names of the supported sources.
+        known: String,
+    },
+    /// The name escapes the module directory.
+    #[error("module.file {file:?} must be a plain relative path inside the module directory")]
+    Outside {
+        /// The name.
+        file: String,
+    },
+    /// The module file could not be read.
+    #[error("the module {path} cannot be read: {source}", path = path.display())]
+    Io {
+        /// The file.
+        path: PathBuf,
+        /// The operating system's error.
+        source: std::io::Error,
+    },
+    /// The module is too large.
+    #[error("the module {name} has {size} bytes; {MAX_MODULE_SIZE} are allowed")]
+    TooLarge {
+        /// The path or other location of the module.
+        name: String,
+        /// The size in bytes.
+        size: u64,
+    },
+    /// A policy does not allow the module.
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
+    /// The source reports that the module does not exist or that access is denied, or its content is not a module.
+    #[error("{0}")]
+    Refused(String),
+    /// The source is temporarily unavailable.
+    #[error("{0}")]
+    Unavailable(String),
+}

@@ -1,0 +1,56 @@
+//! The servers that modules may be pulled from, and the connections to them.
+
+use std::time::Duration;
+
+use configurator_network::{ClientOptions, Clients, NetworkError, authority};
+use reqwest::{Client, Url};
+
+use super::client::RegistryOptions;
+
+/// The timeout for connecting to a registry.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The trust domain of all pulls.
+const DOMAIN: &str = "modules";
+
+/// The HTTP clients for registries. All pulls share the connections, because a login belongs to a request and never to a connection.
+pub(super) struct Access {
+    clients: Clients,
+    /// The servers that are reached without TLS, in the format of [`authority`].
+    plain_http: Vec<String>,
+}
+
+impl Access {
+    pub fn new(options: &RegistryOptions) -> Self {
+        let authorities = options.ca.iter();
+        let authorities = authorities.flat_map(|authority| authority.certificates());
+        let plain = options.plain_http.iter();
+        let plain = plain.filter_map(|server| Url::parse(&format!("http://{server}/")).ok());
+        Self {
+            clients: Clients::new(ClientOptions {
+                reach: options.reach.clone(),
+                setting: "registries.inner_hosts",
+                authorities: authorities.cloned().collect(),
+                customize: |builder| {
+                    builder
+                        .connect_timeout(CONNECT_TIMEOUT)
+                        .user_agent(concat!("configurator/", env!("CARGO_PKG_VERSION")))
+                },
+                ..ClientOptions::default()
+            }),
+            plain_http: plain.map(|url| authority(&url)).collect(),
+        }
+    }
+
+    /// Returns whether this is a plain HTTP URL that the operator permits.
+    pub fn is_plain(&self, url: &Url) -> bool {
+        url.scheme() == "http" && self.plain_http.contains(&authority(url))
+    }
+
+    /// Returns the client for the server of a URL.
+    ///
+    /// # Errors
+    /// See [`Clients::client`].
+    pub fn client(&self, url: &Url) -> Result<Client, NetworkError> {
+        self.clients.client(DOMAIN, url)
+    }
+}

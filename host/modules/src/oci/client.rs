@@ -1,0 +1,541 @@
+//! A client that reads and writes one reference in a registry.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_guest::bytes::ModuleBytes;
+use configurator_guest::digest::Digest;
+use configurator_network::Reach;
+use oci_client::Reference;
+use oci_client::manifest::{
+    IMAGE_CONFIG_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE,
+    OCI_IMAGE_INDEX_MEDIA_TYPE, OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageIndex,
+    OciImageManifest,
+};
+use reqwest::Method;
+use reqwest::header::{ACCEPT, HeaderMap, HeaderValue};
+
+use super::access::Access;
+use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor};
+use super::authority::Authority;
+use super::login::Login;
+use super::signature::{
+    ANNOTATION, BUNDLE, MAX_BUNDLE, MAX_PAYLOAD, PAYLOAD, Signature, Signer, SigningKey, is_signed,
+};
+use super::transport::{Transport, read, receive};
+
+/// The total timeout for a small response.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The total timeout for fetching all signatures.
+const SIGNATURES_TIMEOUT: Duration = Duration::from_secs(120);
+/// The total timeout for transferring a component.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(600);
+/// The maximum size of a manifest or manifest list, in bytes. Registries accept at least this size.
+const MAX_MANIFEST: usize = 4 << 20;
+/// The accepted manifest media types: the OCI type, which this client writes, and Docker's equivalent.
+const MANIFESTS: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
+/// The media types of manifest lists.
+const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE];
+/// The header that names the digest of a manifest.
+const DIGEST_HEADER: &str = "docker-content-digest";
+/// The maximum number of signatures that are checked per module.
+const MAX_SIGNATURES: usize = 32;
+
+/// The connection options for registries.
+#[derive(Debug, Clone, Default)]
+pub struct RegistryOptions {
+    /// Certificate authorities to trust in addition to the system's.
+    pub ca: Vec<Authority>,
+    /// The addresses that registries, their token servers and the servers that they redirect to may have. Default: public
+    /// addresses only.
+    pub reach: Reach,
+    /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
+    /// sent to them in plain text. All other servers require TLS.
+    pub plain_http: Vec<String>,
+}
+
+/// An error from a registry operation.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum RegistryError {
+    /// The registry is unreachable or is throttling requests.
+    #[error("the registry is unavailable: {0}")]
+    Unavailable(String),
+    /// The registry responded with a server error.
+    #[error("the registry is unavailable: it responds with {code}")]
+    ServerError {
+        /// The HTTP status, 500 or above.
+        code: u16,
+    },
+    /// Connecting to a server is not permitted. The server is the registry, its token server, or a redirect target.
+    #[error("{0}")]
+    NotPermitted(String),
+    /// The response is malformed. The server is not a registry, or a proxy interfered.
+    #[error("{0}")]
+    Malformed(String),
+    /// The requested item does not exist.
+    #[error("the registry has no artifact with this name")]
+    Missing,
+    /// The request has no login, or the registry does not accept the login.
+    #[error(
+        "the registry denied access (unauthenticated or unauthorized): use a login that has permission"
+    )]
+    Unauthorized,
+    /// The caller lacks the required permission.
+    #[error("the registry denied this operation: use a login that has permission")]
+    Forbidden,
+    /// The registry refused the request, or holds something other than expected.
+    #[error("{0}")]
+    Refused(String),
+}
+
+/// Returns the registry and repository of a reference, such as `ghcr.io/team/greeter`.
+#[must_use]
+pub fn repository(reference: &Reference) -> String {
+    format!("{}/{}", reference.registry(), reference.repository())
+}
+
+/// A registry client for one reference, with its login.
+pub struct Registry {
+    transport: Transport,
+    reference: Reference,
+}
+
+impl fmt::Debug for Registry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let login = self.transport.login();
+        write!(f, "Registry({}, {login:?})", self.reference)
+    }
+}
+
+impl Registry {
+    /// Creates a client without connecting.
+    ///
+    /// # Errors
+    /// Fails if the registry name is not valid in a URL.
+    pub fn new(
+        reference: Reference,
+        login: Login,
+        options: &RegistryOptions,
+    ) -> Result<Self, RegistryError> {
+        Self::with_access(Arc::new(Access::new(options)), reference, login)
+    }
+
+    /// Creates a client like [`new`](Self::new), but reuses shared connections.
+    pub(super) fn with_access(
+        access: Arc<Access>,
+        reference: Reference,
+        login: Login,
+    ) -> Result<Self, RegistryError> {
+        let transport = Transport::new(&reference, login, access)?;
+        Ok(Self {
+            transport,
+            reference,
+        })
+    }
+
+    /// Returns the reference.
+    #[must_use]
+    pub const fn reference(&self) -> &Reference {
+        &self.reference
+    }
+
+    /// Returns whether the client has credentials.
+    #[must_use]
+    pub const fn has_login(&self) -> bool {
+        self.transport.login().has_credentials()
+    }
+
+    /// Returns the digest of the manifest that the reference currently resolves to.
+    ///
+    /// # Errors
+    /// See [`RegistryError`].
+    pub async fn resolve(&self) -> Result<String, RegistryError> {
+        let url = self.transport.url(&manifest_path(&self.reference))?;
+        let headers = accepting(&[MANIFESTS, INDEXES].concat());
+        with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self
+                .transport
+                .request(Method::HEAD, url.clone(), headers.clone());
+            let response = request.await?;
+            let digest = response.headers().get(DIGEST_HEADER);
+            if let Some(digest) = digest.and_then(|digest| digest.to_str().ok()) {
+                return Ok(digest.to_owned());
+            }
+            let response = self.transport.request(Method::GET, url, headers).await?;
+            let text = read(response, MAX_MANIFEST).await?;
+            Ok(Digest::of(&text).to_string())
+        })
+        .await
+    }
+
+    /// Fetches the manifest of the module.
+    ///
+    /// # Errors
+    /// See [`RegistryError`]. Also fails if the artifact is not a module.
+    pub async fn artifact(&self) -> Result<Artifact, RegistryError> {
+        let text = self.manifest(&self.reference, &MANIFESTS).await?;
+        let artifact = Artifact::read(text)?;
+        match self.reference.digest() {
+            Some(pinned) if pinned != artifact.digest() => Err(RegistryError::Malformed(format!(
+                "the registry returned the manifest {}, which is not the requested one",
+                artifact.digest()
+            ))),
+            _ => Ok(artifact),
+        }
+    }
+
+    async fn manifest(
+        &self,
+        reference: &Reference,
+        types: &[&str],
+    ) -> Result<Vec<u8>, RegistryError> {
+        let url = self.transport.url(&manifest_path(reference))?;
+        with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self.transport.request(Method::GET, url, accepting(types));
+            read(request.await?, MAX_MANIFEST).await
+        })
+        .await
+    }
+
+    /// Fetches the module's component and verifies it against the digest in the manifest.
+    ///
+    /// # Errors
+    /// See [`RegistryError`].
+    pub async fn component(&self, artifact: &Artifact) -> Result<ModuleBytes, RegistryError> {
+        self.blob(artifact.layer(), TRANSFER_TIMEOUT).await
+    }
+
+    async fn blob(
+        &self,
+        blob: &OciDescriptor,
+        timeout: Duration,
+    ) -> Result<ModuleBytes, RegistryError> {
+        let malformed =
+            |problem: String| RegistryError::Malformed(format!("the registry {problem}"));
+        let expected = &blob.digest;
+        if expected.parse::<Digest>().is_err() {
+            return Err(malformed(
+                "has a manifest with an invalid digest".to_owned(),
+            ));
+        }
+        let limit = usize::try_from(blob.size).unwrap_or_default();
+        let url = self.transport.url(&format!("blobs/{expected}"))?;
+        let bytes = with_timeout(timeout, async {
+            let request = self.transport.request(Method::GET, url, HeaderMap::new());
+            let response = request.await.map_err(|error| match error {
+                RegistryError::Missing => {
+                    malformed(format!("lacks {expected}, which the manifest names"))
+                }
+                error => error,
+            })?;
+            match receive(response, limit).await? {
+                (bytes, true) => Ok(bytes),
+                (_, false) => Err(malformed(format!(
+                    "returned more than the {limit} bytes that the manifest declares"
+                ))),
+            }
+        })
+        .await?;
+        // Hashing a large blob takes a while.
+        let hashed = tokio::task::spawn_blocking(move || ModuleBytes::from(bytes)).await;
+        let bytes = hashed.map_err(|_| malformed("sent an incomplete response".to_owned()))?;
+        let found = bytes.digest();
+        if found.to_string() != *expected {
+            return Err(malformed(format!(
+                "returned content that does not match the manifest: {found} instead of {expected}"
+            )));
+        }
+        Ok(bytes)
+    }
+
+    /// Fetches the signatures that cosign stores next to the module, until each group of signers has one. Tagged signatures come before
+    /// bundles. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
+    ///
+    /// # Errors
+    /// Fails with a [`RegistryError`] only if a fetch failed and a group still lacks a signature. A module without signatures yields an
+    /// empty list.
+    pub async fn signatures(
+        &self,
+        artifact: &Artifact,
+        groups: &[&[Signer]],
+    ) -> Result<Vec<Signature>, RegistryError> {
+        let mut found = FetchedSignatures {
+            manifest: artifact.digest(),
+            groups,
+            signatures: Vec::new(),
+            first_error: None,
+        };
+        with_timeout(SIGNATURES_TIMEOUT, async {
+            self.tagged_signatures(artifact, &mut found).await;
+            if !found.is_signed() {
+                self.bundled_signatures(artifact, &mut found).await;
+            }
+            match found.first_error.take() {
+                Some(first_error) if !found.is_signed() => Err(first_error),
+                _ => Ok(found.signatures),
+            }
+        })
+        .await
+    }
+
+    async fn bundled_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {
+        let listed = match self.referrers(artifact).await {
+            Ok(listed) => listed.manifests,
+            Err(error) => return found.record_error(error),
+        };
+        let bundles = listed.into_iter().filter(|entry| {
+            let kind = entry.artifact_type.as_deref().unwrap_or_default();
+            kind.starts_with(BUNDLE) && entry.digest.parse::<Digest>().is_ok()
+        });
+        for entry in bundles.take(MAX_SIGNATURES) {
+            match self.bundle(entry.digest).await {
+                Ok(signatures) => found.signatures.extend(signatures),
+                Err(error) => found.record_error(error),
+            }
+            if found.is_signed() {
+                return;
+            }
+        }
+    }
+
+    /// Lists the artifacts that refer to the module:
+    /// <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#listing-referrers>. Uses the fallback tag if the registry
+    /// lacks the referrers API.
+    async fn referrers(&self, artifact: &Artifact) -> Result<OciImageIndex, RegistryError> {
+        let digest = artifact.digest();
+        let url = self.transport.url(&format!("referrers/{digest}"))?;
+        let listed = with_timeout(RESPONSE_TIMEOUT, async {
+            let request = self
+                .transport
+                .request(Method::GET, url, accepting(&INDEXES));
+            read(request.await?, MAX_MANIFEST).await
+        })
+        .await;
+        let text = match listed {
+            Err(RegistryError::Missing) => {
+                let tag = self.tagged(digest.replace(':', "-"));
+                self.manifest(&tag, &INDEXES).await?
+            }
+            listed => listed?,
+        };
+        serde_json::from_slice(&text).map_err(|error| {
+            RegistryError::Malformed(format!(
+                "the registry returned an unreadable list of signatures: {}",
+                describe_position(&error)
+            ))
+        })
+    }
+
+    async fn bundle(&self, digest: String) -> Result<Vec<Signature>, RegistryError> {
+        let (registry, repository) = (self.reference.registry(), self.reference.repository());
+        let reference = Reference::with_digest(registry.to_owned(), repository.to_owned(), digest);
+        let text = self.manifest(&reference, &MANIFESTS).await?;
+        let manifest: Option<OciImageManifest> = serde_json::from_slice(&text).ok();
+        let layer = manifest.and_then(|manifest| manifest.layers.into_iter().next());
+        let is_small = |layer: &OciDescriptor| {
+            usize::try_from(layer.size).is_ok_and(|size| size <= MAX_BUNDLE)
+        };
+        match layer.filter(is_small) {
+            Some(layer) => Ok(Signature::of_bundle(
+                &self.blob(&layer, RESPONSE_TIMEOUT).await?,
+            )),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    async fn tagged_signatures(&self, artifact: &Artifact, found: &mut FetchedSignatures<'_>) {
+        let manifest = match self.signature_manifest(artifact).await {
+            Ok(Some(manifest)) => manifest,
+            Ok(None) => return,
+            Err(error) => return found.record_error(error),
+        };
+        for layer in manifest.layers.iter().take(MAX_SIGNATURES) {
+            let annotations = layer.annotations.as_ref();
+            let signature = annotations.and_then(|annotations| annotations.get(ANNOTATION));
+            let size = usize::try_from(layer.size).unwrap_or(usize::MAX);
+            let (PAYLOAD, Some(signature), ..=MAX_PAYLOAD) = (&*layer.media_type, signature, size)
+            else {
+                continue;
+            };
+            match self.blob(layer, RESPONSE_TIMEOUT).await {
+                Ok(payload) => found.signatures.push(Signature {
+                    payload: String::from_utf8_lossy(&payload).into_owned(),
+                    signature: signature.clone(),
+                    payload_type: None,
+                }),
+                Err(error) => found.record_error(error),
+            }
+            if found.is_signed() {
+                return;
+            }
+        }
+    }
+
+    fn tagged(&self, tag: String) -> Reference {
+        let (registry, repository) = (self.reference.registry(), self.reference.repository());
+        Reference::with_tag(registry.to_owned(), repository.to_owned(), tag)
+    }
+
+    /// Returns the reference under which cosign stores the signatures of a manifest:
+    /// <https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>.
+    fn signature_reference(&self, artifact: &Artifact) -> Reference {
+        self.tagged(format!("{}.sig", artifact.digest().replace(':', "-")))
+    }
+
+    async fn signature_manifest(
+        &self,
+        artifact: &Artifact,
+    ) -> Result<Option<OciImageManifest>, RegistryError> {
+        let reference = self.signature_reference(artifact);
+        let text = match self.manifest(&reference, &MANIFESTS).await {
+            Err(RegistryError::Missing) => return Ok(None),
+            text => text?,
+        };
+        let manifest = serde_json::from_slice(&text).map_err(|error| {
+            let position = describe_position(&error);
+            RegistryError::Malformed(format!("the signatures have no manifest: {position}"))
+        })?;
+        Ok(Some(manifest))
+    }
+
+    /// Pushes a component to the reference.
+    ///
+    /// # Errors
+    /// See [`RegistryError`].
+    pub async fn push(
+        &self,
+        component: Vec<u8>,
+        metadata: &ArtifactMetadata,
+    ) -> Result<Artifact, RegistryError> {
+        let (artifact, config) = Artifact::of(&component, metadata);
+        self.push_blob(config, RESPONSE_TIMEOUT).await?;
+        self.push_blob(component, TRANSFER_TIMEOUT).await?;
+        let text = artifact.text().to_vec();
+        self.push_manifest(&self.reference, text).await?;
+        Ok(artifact)
+    }
+
+    /// Uploads a blob: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#pushing-blobs>.
+    async fn push_blob(&self, bytes: Vec<u8>, timeout: Duration) -> Result<(), RegistryError> {
+        let digest = Digest::of(&bytes).to_string();
+        let url = self.transport.url("blobs/uploads/")?;
+        let kind = HeaderValue::from_static("application/octet-stream");
+        with_timeout(timeout, async {
+            let (post, empty) = (Method::POST, bytes::Bytes::new());
+            let started = self.transport.put(post, url, empty, kind.clone()).await?;
+            let mut location = Transport::location(&started)?;
+            location.query_pairs_mut().append_pair("digest", &digest);
+            let put = self
+                .transport
+                .put(Method::PUT, location, bytes.into(), kind);
+            put.await.map(drop)
+        })
+        .await
+    }
+
+    async fn push_manifest(
+        &self,
+        reference: &Reference,
+        text: Vec<u8>,
+    ) -> Result<(), RegistryError> {
+        let url = self.transport.url(&manifest_path(reference))?;
+        let kind = HeaderValue::from_static(OCI_IMAGE_MEDIA_TYPE);
+        let put = self.transport.put(Method::PUT, url, text.into(), kind);
+        with_timeout(RESPONSE_TIMEOUT, put).await.map(drop)
+    }
+
+    /// Signs a pushed manifest, and adds the signature to its existing signatures.
+    ///
+    /// # Errors
+    /// See [`RegistryError`].
+    pub async fn sign(&self, artifact: &Artifact, key: &SigningKey) -> Result<(), RegistryError> {
+        let Signature {
+            payload, signature, ..
+        } = key
+            .sign(&repository(&self.reference), &artifact.digest())
+            .map_err(|error| RegistryError::Refused(error.to_string()))?;
+        let existing = self.signature_manifest(artifact).await?;
+        let mut layers = existing.map(|manifest| manifest.layers).unwrap_or_default();
+        let annotations = BTreeMap::from([(ANNOTATION.to_owned(), signature)]);
+        let layer = OciDescriptor {
+            annotations: Some(annotations),
+            ..descriptor(PAYLOAD, payload.as_bytes())
+        };
+        self.push_blob(payload.into_bytes(), RESPONSE_TIMEOUT)
+            .await?;
+        layers.push(layer);
+        let layer_digests: Vec<&str> = layers.iter().map(|layer| &*layer.digest).collect();
+        let config = serde_json::json!({
+            "architecture": "", "os": "", "config": {},
+            "rootfs": {"type": "layers", "diff_ids": layer_digests},
+        });
+        let config = config.to_string().into_bytes();
+        let manifest = OciImageManifest {
+            media_type: Some(OCI_IMAGE_MEDIA_TYPE.to_owned()),
+            config: descriptor(IMAGE_CONFIG_MEDIA_TYPE, &config),
+            layers,
+            ..OciImageManifest::default()
+        };
+        self.push_blob(config, RESPONSE_TIMEOUT).await?;
+        let text = serde_json::to_vec(&manifest)
+            .map_err(|error| RegistryError::Refused(error.to_string()))?;
+        self.push_manifest(&self.signature_reference(artifact), text)
+            .await
+    }
+}
+
+/// The signatures of a manifest that could be fetched.
+struct FetchedSignatures<'s> {
+    manifest: String,
+    /// The signers. One of each group must have signed.
+    groups: &'s [&'s [Signer]],
+    signatures: Vec<Signature>,
+    /// The error that prevented fetching a signature that may exist.
+    first_error: Option<RegistryError>,
+}
+
+impl FetchedSignatures<'_> {
+    fn is_signed(&self) -> bool {
+        let mut groups = self.groups.iter();
+        groups.all(|signers| is_signed(&self.manifest, &self.signatures, signers))
+    }
+
+    /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, since that is permanent. An unavailable one
+    /// is remembered, because it may be the valid signature.
+    fn record_error(&mut self, error: RegistryError) {
+        match error {
+            RegistryError::Unavailable(_)
+            | RegistryError::ServerError { .. }
+            | RegistryError::NotPermitted(_) => {
+                self.first_error.get_or_insert(error);
+            }
+            _ => tracing::debug!(manifest = self.manifest, "skipping a signature: {error}"),
+        }
+    }
+}
+
+/// Returns the manifest's path relative to its repository.
+fn manifest_path(reference: &Reference) -> String {
+    let tag = reference.tag().unwrap_or("latest");
+    format!("manifests/{}", reference.digest().unwrap_or(tag))
+}
+
+/// Returns an `Accept` header for these media types.
+fn accepting(types: &[&str]) -> HeaderMap {
+    let types = HeaderValue::from_str(&types.join(", ")).ok();
+    types.into_iter().map(|types| (ACCEPT, types)).collect()
+}
+
+async fn with_timeout<T>(
+    timeout: Duration,
+    request: impl Future<Output = Result<T, RegistryError>>,
+) -> Result<T, RegistryError> {
+    let result = tokio::time::timeout(timeout, request).await;
+    result.unwrap_or_else(|_| {
+        let seconds = timeout.as_secs();
+        let message = format!("it has not responded within {seconds} s");
+        Err(RegistryError::Unavailable(message))
+    })
+}

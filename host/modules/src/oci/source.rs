@@ -1,0 +1,429 @@
+//! Modules that are pulled from registries.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_cluster::objects;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_resource::{ModuleSpec, OciSpec, SecretReference};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Client;
+use kube::api::Api;
+use oci_client::Reference;
+use serde::{Deserialize, Serialize};
+
+use super::super::{
+    Fetched, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
+};
+use super::access::Access;
+use super::artifact::Artifact;
+use super::client::{Registry, RegistryError, RegistryOptions, repository};
+use super::login::Login;
+use super::signature::{Signature, Signer, is_signed};
+
+/// The type of Secrets that hold registry logins.
+const LOGINS_SECRET_TYPE: &str = "kubernetes.io/dockerconfigjson";
+/// The data key of the logins in such a Secret.
+const LOGINS_KEY: &str = ".dockerconfigjson";
+/// The minimum interval between resolutions of a tag.
+const MIN_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A source that pulls modules from registries, subject to a policy.
+///
+/// Pulled references and digests are cached. A pinned module is not pulled again. While a registry is unavailable, a tag resolves to its
+/// last known module. Signatures are cached with the modules and verified on every use.
+pub struct Registries {
+    access: Arc<Access>,
+    policy: Arc<ModulePolicy>,
+    copies: Option<Arc<ModuleCopies>>,
+    secrets: Option<Client>,
+}
+
+/// The cached record of a pull, which lets the host find the module without the registry.
+#[derive(Serialize, Deserialize)]
+struct PullRecord {
+    manifest: String,
+    signatures: Vec<Signature>,
+}
+
+impl Registries {
+    /// Creates a source with these connection options and this policy.
+    #[must_use]
+    pub fn new(options: &RegistryOptions, policy: Arc<ModulePolicy>) -> Self {
+        Self {
+            access: Arc::new(Access::new(options)),
+            policy,
+            copies: None,
+            secrets: None,
+        }
+    }
+
+    /// Sets the cache for pulled modules.
+    #[must_use]
+    pub fn copies(mut self, copies: Arc<ModuleCopies>) -> Self {
+        self.copies = Some(copies);
+        self
+    }
+
+    /// Sets the cluster whose Secrets `spec.module.oci.pullSecret` refers to.
+    #[must_use]
+    pub fn pull_secrets(mut self, client: Client) -> Self {
+        self.secrets = Some(client);
+        self
+    }
+
+    fn reference(
+        &self,
+        oci: &OciSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Reference, SourceError> {
+        let reference: Reference = oci.reference.parse().map_err(|error| {
+            let text = &oci.reference;
+            SourceError::Refused(format!(
+                "module.oci.reference {text:?} is not a valid reference such as ghcr.io/team/greeter:1.2: {error}"
+            ))
+        })?;
+        let repository = repository(&reference);
+        for policy in policies.iter() {
+            policy.check_repository(&repository)?;
+        }
+        Ok(reference)
+    }
+
+    async fn registry(&self, oci: &OciSpec, reference: Reference) -> Result<Registry, SourceError> {
+        let login = match &oci.pull_secret {
+            Some(secret) => self.login(secret, &reference).await?,
+            None => Login::anonymous(),
+        };
+        Ok(Registry::with_access(
+            self.access.clone(),
+            reference,
+            login,
+        )?)
+    }
+
+    async fn login(
+        &self,
+        secret: &SecretReference,
+        reference: &Reference,
+    ) -> Result<Login, SourceError> {
+        let SecretReference { namespace, name } = secret;
+        let refused = |problem: &str| {
+            SourceError::Refused(format!("the pull secret {namespace}/{name} {problem}"))
+        };
+        let Some(client) = &self.secrets else {
+            return Err(refused("cannot be read: this host has no cluster for it"));
+        };
+        let api: Api<Secret> = Api::namespaced(client.clone(), namespace);
+        let found = api.get_opt(name).await.map_err(|error| {
+            let error = objects::describe_error(&error);
+            SourceError::Unavailable(format!(
+                "the pull secret {namespace}/{name} cannot be read: {error}"
+            ))
+        })?;
+        let found = found.ok_or_else(|| refused("does not exist"))?;
+        if found.type_.as_deref() != Some(LOGINS_SECRET_TYPE) {
+            return Err(refused(&format!(
+                "does not have the type {LOGINS_SECRET_TYPE}: create it with `kubectl create secret docker-registry`"
+            )));
+        }
+        let data = found.data.unwrap_or_default();
+        let text = data
+            .get(LOGINS_KEY)
+            .ok_or_else(|| refused(&format!("has no {LOGINS_KEY}")))?;
+        let login = Login::of(&text.0, reference.registry(), reference.repository());
+        login
+            .map_err(|error| refused(&format!("cannot be used: {error}")))?
+            .ok_or_else(|| refused(&format!("has no login at {}", reference.registry())))
+    }
+
+    /// Checks that these signatures satisfy every policy that requires one.
+    fn check_signatures(
+        &self,
+        policies: &ModulePolicies,
+        artifact: &Artifact,
+        signatures: &[Signature],
+    ) -> Result<(), PolicyError> {
+        let digest = artifact.digest();
+        for policy in policies.iter() {
+            let signers = policy.signers();
+            if !signers.is_empty() && !is_signed(&digest, signatures, signers) {
+                return Err(policy.unsigned(match signatures.len() {
+                    0 => format!("the manifest {digest} has no signature"),
+                    count => format!(
+                        "no signature of the manifest {digest} matches a signer ({count} checked)"
+                    ),
+                }));
+            }
+        }
+        Ok(())
+    }
+
+    async fn pull(
+        &self,
+        registry: &Registry,
+        policies: &ModulePolicies,
+    ) -> Result<(Artifact, PullRecord, ModuleBytes), SourceError> {
+        let artifact = registry.artifact().await?;
+        let groups = policies.iter().map(|policy| policy.signers());
+        let groups: Vec<&[Signer]> = groups.filter(|signers| !signers.is_empty()).collect();
+        let signatures = match &*groups {
+            [] => Vec::new(),
+            groups => registry.signatures(&artifact, groups).await?,
+        };
+        // Verify first, so that a rejected module is never downloaded.
+        self.check_signatures(policies, &artifact, &signatures)?;
+        let bytes = match self.copy(artifact.component()).await {
+            Some(bytes) => bytes,
+            None => registry.component(&artifact).await?,
+        };
+        let pulled = PullRecord {
+            manifest: String::from_utf8_lossy(artifact.text()).into_owned(),
+            signatures,
+        };
+        Ok((artifact, pulled, bytes))
+    }
+
+    async fn copy(&self, digest: &str) -> Option<ModuleBytes> {
+        let copies = self.copies.clone()?;
+        let digest = digest.to_owned();
+        let found = copies.on_thread(move |copies| copies.get(&digest));
+        found.await.flatten()
+    }
+
+    async fn store(&self, names: Vec<String>, pulled: PullRecord, bytes: ModuleBytes) {
+        let Some(copies) = self.copies.clone() else {
+            return;
+        };
+        let store = move |copies: &ModuleCopies| {
+            copies.put(&bytes);
+            for name in names {
+                copies.put_record(&name, &pulled);
+            }
+        };
+        copies.on_thread(store).await;
+    }
+
+    /// Returns the module cached under this name, if it matches the pinned digests and all policies currently allow it.
+    async fn cached(
+        &self,
+        name: String,
+        pinned: &PinnedDigests<'_>,
+        policies: &ModulePolicies,
+    ) -> Option<ModuleBytes> {
+        let copies = self.copies.clone()?;
+        let record = copies.on_thread(move |copies| copies.record(&name));
+        let pulled: PullRecord = record.await.flatten()?;
+        let artifact = Artifact::read(pulled.manifest.into_bytes()).ok()?;
+        if !pinned.matches(&artifact) {
+            return None;
+        }
+        self.check_signatures(policies, &artifact, &pulled.signatures)
+            .ok()?;
+        self.copy(artifact.component()).await
+    }
+}
+
+/// The digests that a Configurator pins: the manifest digest in its reference, and the component digest.
+struct PinnedDigests<'m> {
+    manifest: Option<&'m str>,
+    component: Option<&'m str>,
+}
+
+impl<'m> PinnedDigests<'m> {
+    fn of(module: &'m ModuleSpec, reference: &'m Reference) -> Self {
+        Self {
+            manifest: reference.digest(),
+            component: module.digest.as_deref(),
+        }
+    }
+
+    fn matches(&self, artifact: &Artifact) -> bool {
+        self.manifest
+            .is_none_or(|digest| digest == artifact.digest())
+            && self
+                .component
+                .is_none_or(|digest| digest == artifact.component())
+    }
+
+    /// Returns whether a digest is pinned, so that the module can never change.
+    fn is_pinned(&self) -> bool {
+        self.manifest.is_some() || self.component.is_some()
+    }
+}
+
+/// Returns the cache record name for a reference.
+fn by_reference(reference: &Reference) -> String {
+    format!("oci {}", reference.whole())
+}
+
+/// Returns the cache record name for a component of a repository.
+fn by_component(repository: &str, digest: &str) -> String {
+    format!("oci {repository} {digest}")
+}
+
+impl From<RegistryError> for SourceError {
+    fn from(error: RegistryError) -> Self {
+        let message = error.to_string();
+        match error {
+            // A malformed response may not come from the registry at all. As in an outage, the registry's content is unknown.
+            RegistryError::Unavailable(_)
+            | RegistryError::ServerError { .. }
+            | RegistryError::NotPermitted(_)
+            | RegistryError::Malformed(_) => Self::Unavailable(message),
+            RegistryError::Missing
+            | RegistryError::Unauthorized
+            | RegistryError::Forbidden
+            | RegistryError::Refused(_) => Self::Refused(message),
+        }
+    }
+}
+
+#[async_trait]
+impl ModuleSource for Registries {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Fetched, SourceError> {
+        let Some(oci) = &module.oci else {
+            return Err(SourceError::NoSource {
+                known: "oci".to_owned(),
+            });
+        };
+        let with_reference = |error: SourceError| match error {
+            SourceError::Refused(problem) => {
+                SourceError::Refused(format!("{}: {problem}", oci.reference))
+            }
+            SourceError::Unavailable(problem) => {
+                SourceError::Unavailable(format!("{}: {problem}", oci.reference))
+            }
+            error => error,
+        };
+        let policies = &policies.and(&self.policy);
+        let reference = self.reference(oci, policies)?;
+        let pinned = PinnedDigests::of(module, &reference);
+        let repository = repository(&reference);
+        let record_name = by_reference(&reference);
+        if pinned.is_pinned() {
+            let name = match pinned.component {
+                Some(digest) => by_component(&repository, digest),
+                None => record_name.clone(),
+            };
+            if let Some(bytes) = self.cached(name, &pinned, policies).await {
+                return Ok(bytes.into());
+            }
+        }
+        let pulled = match self.registry(oci, reference.clone()).await {
+            Ok(registry) => self.pull(&registry, policies).await,
+            Err(error) => Err(error),
+        };
+        match pulled {
+            Ok((artifact, pulled, bytes)) => {
+                let names = vec![record_name, by_component(&repository, artifact.component())];
+                self.store(names, pulled, bytes.clone()).await;
+                Ok(bytes.into())
+            }
+            Err(error @ SourceError::Unavailable(_)) => {
+                let error = with_reference(error);
+                match self.cached(record_name, &pinned, policies).await {
+                    Some(bytes) => Ok(Fetched {
+                        bytes,
+                        stale_reason: Some(error.to_string()),
+                    }),
+                    None => Err(error),
+                }
+            }
+            Err(error) => Err(with_reference(error)),
+        }
+    }
+
+    async fn version(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<String>, SourceError> {
+        let Some(oci) = &module.oci else {
+            return Ok(None);
+        };
+        let reference = self.reference(oci, &policies.and(&self.policy))?;
+        if PinnedDigests::of(module, &reference).is_pinned() {
+            return Ok(None);
+        }
+        let registry = self.registry(oci, reference).await?;
+        let resolved = registry.resolve().await;
+        let with_reference =
+            |error: RegistryError| SourceError::Unavailable(format!("{}: {error}", oci.reference));
+        resolved.map(Some).map_err(with_reference)
+    }
+
+    fn interval(&self, module: &ModuleSpec) -> Duration {
+        let interval = module.oci.as_ref().map(|oci| oci.interval());
+        interval.unwrap_or(MIN_INTERVAL).max(MIN_INTERVAL)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http::{Request, Response};
+    use kube::client::Body;
+
+    use super::super::artifact::ArtifactMetadata;
+    use super::*;
+    use crate::DEFAULT_COPIES_SIZE;
+
+    /// Returns a client whose requests all fail.
+    fn failing_cluster() -> Client {
+        let respond = async |_: Request<Body>| {
+            let response = Response::builder().status(500).body(Body::empty());
+            Ok::<_, std::convert::Infallible>(response.unwrap())
+        };
+        Client::new(tower::service_fn(respond), "default")
+    }
+
+    fn module(reference: &str) -> ModuleSpec {
+        let module = serde_json::json!({"oci": {
+            "reference": reference,
+            "pullSecret": {"namespace": "shop", "name": "logins"},
+        }});
+        serde_json::from_value(module).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_tag_resolves_to_its_cached_module_while_the_pull_secret_is_unreadable() {
+        let folder = tempfile::tempdir().unwrap();
+        let copies = ModuleCopies::open(folder.path(), DEFAULT_COPIES_SIZE).unwrap();
+        let policies = ModulePolicies::default();
+        let registries = |policy: &str| {
+            let policy = serde_json::from_str(policy).unwrap();
+            Registries::new(&RegistryOptions::default(), Arc::new(policy))
+                .pull_secrets(failing_cluster())
+        };
+        let (artifact, _) = Artifact::of(b"component", &ArtifactMetadata::default());
+        let pulled = PullRecord {
+            manifest: String::from_utf8(artifact.text().to_vec()).unwrap(),
+            signatures: Vec::new(),
+        };
+        let copies = Arc::new(copies);
+        let open = registries("{}").copies(copies.clone());
+        let tag = "example.com/team/a:1".to_owned();
+        let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
+        // A record stored under another manifest's name is not accepted as that manifest.
+        let names = [&tag, &other].map(|name| by_reference(&name.parse().unwrap()));
+        open.store(names.to_vec(), pulled, b"component".into())
+            .await;
+
+        let fetched = open.fetch(&module(&tag), &policies).await.unwrap();
+        assert_eq!(*fetched.bytes, *b"component");
+        let reason = fetched.stale_reason.unwrap();
+        assert!(
+            reason.contains("the pull secret shop/logins cannot be read"),
+            "{reason}"
+        );
+        assert!(open.fetch(&module(&other), &policies).await.is_err());
+        let closed = registries(r#"{"registries": []}"#).copies(copies);
+        let refused = closed.fetch(&module(&tag), &policies).await;
+        assert!(matches!(refused, Err(SourceError::Policy(_))));
+    }
+}

@@ -1,0 +1,232 @@
+//! Combines all module sources of a host into one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_resource::ModuleSpec;
+
+#[cfg(feature = "oci")]
+use super::oci::Registries;
+use super::{
+    ConfigMaps, Fetched, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
+    SourceError,
+};
+
+/// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
+///
+/// With a cache, a module pinned by `spec.module.digest` is found even if its source has changed or is unavailable. A module cached from one
+/// kind of source is never returned for another kind, because each kind has its own rules for what may run.
+#[derive(Default)]
+pub struct ModuleSources {
+    files: Option<ModuleDirectory>,
+    config_maps: Option<ConfigMaps>,
+    #[cfg(feature = "oci")]
+    registries: Option<Registries>,
+    copies: Option<Arc<ModuleCopies>>,
+    policy: Arc<ModulePolicy>,
+}
+
+impl ModuleSources {
+    /// Creates an empty set of sources.
+    #[must_use]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds the source for files.
+    #[must_use]
+    pub fn files(mut self, files: ModuleDirectory) -> Self {
+        self.files = Some(files);
+        self
+    }
+
+    /// Adds the source for ConfigMaps.
+    #[must_use]
+    pub fn config_maps(mut self, config_maps: ConfigMaps) -> Self {
+        self.config_maps = Some(config_maps);
+        self
+    }
+
+    /// Adds the source for OCI registries, which carries its own policy.
+    #[cfg(feature = "oci")]
+    #[must_use]
+    pub fn registries(mut self, registries: Registries) -> Self {
+        self.registries = Some(registries);
+        self
+    }
+
+    /// Sets the cache for fetched modules.
+    #[must_use]
+    pub fn copies(mut self, copies: Arc<ModuleCopies>) -> Self {
+        self.copies = Some(copies);
+        self
+    }
+
+    /// Sets the policy for files and ConfigMaps. The registry source carries its own policy.
+    #[must_use]
+    pub fn policy(mut self, policy: Arc<ModulePolicy>) -> Self {
+        self.policy = policy;
+        self
+    }
+
+    /// Returns the source that a Configurator names, and its kind.
+    fn source(
+        &self,
+        module: &ModuleSpec,
+    ) -> Result<(&'static str, &dyn ModuleSource), SourceError> {
+        let files = self.files.as_ref().map(|files| files as &dyn ModuleSource);
+        let maps = self.config_maps.as_ref();
+        let maps = maps.map(|maps| maps as &dyn ModuleSource);
+        #[cfg(feature = "oci")]
+        let registries = self.registries.as_ref();
+        #[cfg(feature = "oci")]
+        let registries = registries.map(|registries| registries as &dyn ModuleSource);
+        #[cfg(not(feature = "oci"))]
+        let registries = None;
+        let sources = [
+            ("file", module.file.is_some(), files),
+            ("configMap", module.config_map.is_some(), maps),
+            ("oci", module.oci.is_some(), registries),
+        ];
+        let named = sources.iter().find(|(_, is_named, _)| *is_named);
+        let named = named.and_then(|(kind, _, source)| Some((*kind, (*source)?)));
+        named.ok_or_else(|| {
+            let known = sources.iter().filter(|(_, _, source)| source.is_some());
+            let known: Vec<&str> = known.map(|(name, _, _)| *name).collect();
+            SourceError::NoSource {
+                known: known.join(", "),
+            }
+        })
+    }
+
+    /// Caches a module that came from this kind of source.
+    async fn store(&self, kind: &'static str, bytes: ModuleBytes) {
+        if let Some(copies) = self.copies.clone() {
+            let store = move |copies: &ModuleCopies| {
+                copies.put(&bytes);
+                copies.put_record(&origin(kind, &bytes.digest().to_string()), &kind);
+            };
+            copies.on_thread(store).await;
+        }
+    }
+
+    /// Returns the cached module with this digest, if it came from this kind of source.
+    async fn copy(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
+        let copies = self.copies.clone()?;
+        let digest = digest.to_owned();
+        let find = move |copies: &ModuleCopies| {
+            copies.record::<String>(&origin(kind, &digest))?;
+            copies.get(&digest)
+        };
+        copies.on_thread(find).await.flatten()
+    }
+}
+
+/// Returns the name of the record that links a module digest to a kind of source.
+fn origin(kind: &str, digest: &str) -> String {
+    format!("{kind} {digest}")
+}
+
+#[async_trait]
+impl ModuleSource for ModuleSources {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Fetched, SourceError> {
+        let (kind, source) = self.source(module)?;
+        // The registry source manages its own cache, because only it knows who signed the cached modules.
+        if module.oci.is_some() {
+            return source.fetch(module, policies).await;
+        }
+        policies.and(&self.policy).check_unsigned(module)?;
+        let fetched = source.fetch(module, policies).await;
+        let has_digest =
+            |fetched: &Fetched, digest: &String| fetched.bytes.digest().to_string() == *digest;
+        let digest = match (&fetched, &module.digest) {
+            (Err(SourceError::Policy(_) | SourceError::Outside { .. }), _) | (Err(_), None) => {
+                return fetched;
+            }
+            (Ok(fetched), Some(digest)) if !has_digest(fetched, digest) => digest,
+            (Err(_), Some(digest)) => digest,
+            (Ok(found), _) => {
+                self.store(kind, found.bytes.clone()).await;
+                return fetched;
+            }
+        };
+        match self.copy(kind, digest).await {
+            Some(bytes) => Ok(bytes.into()),
+            None => fetched,
+        }
+    }
+
+    async fn version(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<String>, SourceError> {
+        self.source(module)?.1.version(module, policies).await
+    }
+
+    fn interval(&self, module: &ModuleSpec) -> Duration {
+        self.source(module)
+            .map_or(Duration::from_secs(1), |(_, source)| {
+                source.interval(module)
+            })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::DEFAULT_COPIES_SIZE;
+
+    fn pinned_file(file: &str, bytes: &[u8]) -> ModuleSpec {
+        ModuleSpec {
+            file: Some(file.to_owned()),
+            digest: Some(ModuleBytes::from(bytes).digest().to_string()),
+            ..ModuleSpec::default()
+        }
+    }
+
+    #[tokio::test]
+    async fn a_pinned_file_is_served_only_from_copies_of_files() {
+        let folder = tempfile::tempdir().unwrap();
+        let copies = ModuleCopies::open(folder.path().join("copies"), DEFAULT_COPIES_SIZE).unwrap();
+        let copies = Arc::new(copies);
+        let policies = ModulePolicies::default();
+        let sources = ModuleSources::new()
+            .files(ModuleDirectory::new(folder.path()))
+            .copies(copies.clone());
+        let file = folder.path().join("a.wasm");
+        std::fs::write(&file, b"one").unwrap();
+        let fetched = sources
+            .fetch(&pinned_file("a.wasm", b"one"), &policies)
+            .await
+            .unwrap();
+        assert_eq!(*fetched.bytes, *b"one");
+
+        // The file has since been changed, deleted or renamed.
+        std::fs::write(&file, b"two").unwrap();
+        for name in ["a.wasm", "b.wasm"] {
+            let fetched = sources
+                .fetch(&pinned_file(name, b"one"), &policies)
+                .await
+                .unwrap();
+            assert_eq!(*fetched.bytes, *b"one");
+        }
+        // A cached module that never was a file came from a source with other rules.
+        copies.put(&b"three".into());
+        let fetched = sources
+            .fetch(&pinned_file("a.wasm", b"three"), &policies)
+            .await
+            .unwrap();
+        assert_eq!(*fetched.bytes, *b"two");
+        let missing = sources
+            .fetch(&pinned_file("b.wasm", b"three"), &policies)
+            .await;
+        assert!(matches!(missing, Err(SourceError::Io { .. })));
+    }
+}

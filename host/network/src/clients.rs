@@ -1,0 +1,358 @@
+//! HTTP clients that pool their connections and check each address when they connect.
+
+use std::collections::HashMap;
+use std::error::Error;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
+use reqwest::{Client, ClientBuilder, Url};
+use rustls::ClientConfig;
+use rustls::crypto::CryptoProvider;
+use rustls::pki_types::CertificateDer;
+use rustls_platform_verifier::Verifier;
+use tokio::time::Instant;
+
+use super::address::AddressClass;
+use super::names::{NameResolver, SystemResolver};
+use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, Reach};
+
+/// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
+const PING_INTERVAL: Duration = Duration::from_secs(4);
+
+/// Clients by trust domain and server.
+///
+/// # Guarantees
+/// - Each connection goes to an address that was checked for exactly this host and port when the connection was opened. A request that
+///   reuses a connection goes to that checked address.
+/// - A trust domain never uses the connections or resolved names of another trust domain.
+/// - A client follows no redirects, so each URL is checked separately.
+pub struct Clients {
+    options: Arc<ClientOptions>,
+    /// Reading the system's certificates takes milliseconds, so all clients share them.
+    tls: Mutex<Option<ClientConfig>>,
+    pools: Mutex<Pools>,
+}
+
+/// The options for creating clients.
+pub struct ClientOptions {
+    /// The addresses that clients may connect to.
+    pub reach: Reach,
+    /// The name of the setting that permits internal addresses, for error messages.
+    pub setting: &'static str,
+    /// The name resolver. Unused if `reach` is [`Reach::Anywhere`].
+    pub names: Arc<dyn NameResolver>,
+    /// Certificate authorities to trust in addition to the system's.
+    pub authorities: Vec<CertificateDer<'static>>,
+    /// The maximum number of servers with pooled connections per trust domain. A further server evicts the least recently used one.
+    pub servers: usize,
+    /// The maximum number of idle connections per server.
+    pub idle_connections: usize,
+    /// The time for which an idle connection is kept.
+    pub idle_timeout: Duration,
+    /// Customizes each client's builder.
+    pub customize: fn(ClientBuilder) -> ClientBuilder,
+}
+
+/// An error in connecting to a server. No message reveals the server's name or address.
+#[derive(Debug, thiserror::Error)]
+pub enum NetworkError {
+    /// The server has an internal address that the operator has not permitted.
+    #[error(
+        "not permitted by the operator (setting {setting}); the log of the runtime has the reason"
+    )]
+    NotPermitted {
+        /// The setting that permits internal addresses.
+        setting: &'static str,
+    },
+    /// The lookup of the server's name failed.
+    #[error("the name cannot be resolved: {0}")]
+    Unresolved(#[source] std::io::Error),
+    /// The lookup returned no address.
+    #[error("the name has no address")]
+    NoAddress,
+    /// The TLS configuration could not be created.
+    #[error("TLS cannot be used: {0}")]
+    Tls(#[source] rustls::Error),
+    /// The HTTP client could not be created.
+    #[error(transparent)]
+    Client(reqwest::Error),
+}
+
+struct Pools {
+    domains: HashMap<String, Domain>,
+    swept_at: Instant,
+}
+
+/// The clients of one trust domain, the most recently used last.
+struct Domain {
+    clients: Vec<(String, Client)>,
+    used_at: Instant,
+}
+
+impl Default for ClientOptions {
+    fn default() -> Self {
+        Self {
+            reach: Reach::default(),
+            setting: "",
+            names: Arc::new(SystemResolver),
+            authorities: Vec::new(),
+            servers: DEFAULT_SERVERS,
+            idle_connections: DEFAULT_IDLE_CONNECTIONS,
+            idle_timeout: DEFAULT_IDLE_TIMEOUT,
+            customize: |builder| builder,
+        }
+    }
+}
+
+impl NetworkError {
+    /// Finds the network error among the causes of a client error.
+    pub fn find_in(error: &reqwest::Error) -> Option<&Self> {
+        let mut cause = error.source();
+        while let Some(current) = cause {
+            if let Some(found) = current.downcast_ref() {
+                return Some(found);
+            }
+            cause = current.source();
+        }
+        None
+    }
+}
+
+/// Formats a client error with all its causes. Omits the URL, which may contain a secret.
+pub fn describe_client_error(error: reqwest::Error) -> String {
+    let error = error.without_url();
+    let first: &dyn Error = &error;
+    let chain = std::iter::successors(Some(first), |&cause| cause.source());
+    Vec::from_iter(chain.map(ToString::to_string)).join(": ")
+}
+
+/// Returns the host of a URL, with its port unless that is the scheme's default.
+pub fn authority(url: &Url) -> String {
+    let host = url.host_str().unwrap_or_default();
+    match url.port() {
+        Some(port) => format!("{host}:{port}"),
+        None => host.to_owned(),
+    }
+}
+
+impl Clients {
+    /// Creates an empty set of clients. Installs ring as the crypto provider of the process, unless it has one.
+    pub fn new(options: ClientOptions) -> Self {
+        // Creating a client requires a crypto provider. An error means that other code has just installed one.
+        if CryptoProvider::get_default().is_none() {
+            let _ = rustls::crypto::ring::default_provider().install_default();
+        }
+        Self {
+            options: Arc::new(options),
+            tls: Mutex::default(),
+            pools: Mutex::new(Pools {
+                domains: HashMap::new(),
+                swept_at: Instant::now(),
+            }),
+        }
+    }
+
+    /// Returns the client for a trust domain's requests to the server of a URL.
+    ///
+    /// # Errors
+    /// Fails if the URL contains a forbidden address, or TLS cannot be set up. A host name is checked later, on connecting. If that check
+    /// fails, the request fails, and [`NetworkError::find_in`] returns the reason.
+    pub fn client(&self, domain: &str, url: &Url) -> Result<Client, NetworkError> {
+        let guard = Guard {
+            options: self.options.clone(),
+            domain: domain.to_owned(),
+            authority: authority(url),
+        };
+        // An IP address in a URL bypasses the resolver, so check it here.
+        let host = url.host_str().unwrap_or_default();
+        let host = host.trim_start_matches('[').trim_end_matches(']');
+        if let Ok(address) = host.parse() {
+            guard.check(address)?;
+        }
+        let server = url.origin().ascii_serialization();
+        let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
+        pools.sweep(self.options.idle_timeout);
+        let domain_pool = pools.domains.entry(domain.to_owned());
+        let domain_pool = domain_pool.or_insert_with(|| Domain {
+            clients: Vec::new(),
+            used_at: Instant::now(),
+        });
+        domain_pool.used_at = Instant::now();
+        let found = domain_pool
+            .clients
+            .iter()
+            .position(|(name, _)| *name == server);
+        let entry = match found {
+            Some(position) => domain_pool.clients.remove(position),
+            None => (server, self.build(guard)?),
+        };
+        let client = entry.1.clone();
+        domain_pool.clients.push(entry);
+        if domain_pool.clients.len() > self.options.servers {
+            domain_pool.clients.remove(0);
+        }
+        Ok(client)
+    }
+
+    fn build(&self, guard: Guard) -> Result<Client, NetworkError> {
+        let builder = Client::builder()
+            .tls_backend_preconfigured(self.tls()?)
+            .redirect(reqwest::redirect::Policy::none())
+            .referer(false)
+            .pool_idle_timeout(self.options.idle_timeout)
+            .pool_max_idle_per_host(self.options.idle_connections)
+            .http2_keep_alive_interval(PING_INTERVAL)
+            .http2_keep_alive_timeout(PING_INTERVAL);
+        let builder = match self.options.reach {
+            Reach::Public(_) => builder.no_proxy().dns_resolver(guard),
+            Reach::Anywhere => builder,
+        };
+        let client = (self.options.customize)(builder).build();
+        client.map_err(NetworkError::Client)
+    }
+
+    fn tls(&self) -> Result<ClientConfig, NetworkError> {
+        let mut cached = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cached) = &*cached {
+            return Ok(cached.clone());
+        }
+        let provider = CryptoProvider::get_default().cloned();
+        let provider =
+            provider.unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider()));
+        let authorities = self.options.authorities.iter().cloned();
+        let verifier = Verifier::new_with_extra_roots(authorities, provider.clone());
+        let verifier = Arc::new(verifier.map_err(NetworkError::Tls)?);
+        let config = ClientConfig::builder_with_provider(provider);
+        let config = config.with_safe_default_protocol_versions();
+        let mut config = config
+            .map_err(NetworkError::Tls)?
+            .dangerous()
+            .with_custom_certificate_verifier(verifier)
+            .with_no_client_auth();
+        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        *cached = Some(config.clone());
+        Ok(config)
+    }
+}
+
+impl Pools {
+    /// Drops the clients of domains that have been unused for so long that no idle connection remains.
+    fn sweep(&mut self, idle: Duration) {
+        if self.swept_at.elapsed() > idle {
+            self.domains
+                .retain(|_, domain| domain.used_at.elapsed() <= idle);
+            self.swept_at = Instant::now();
+        }
+    }
+}
+
+/// Checks the addresses of one server for one trust domain.
+#[derive(Clone)]
+struct Guard {
+    options: Arc<ClientOptions>,
+    domain: String,
+    authority: String,
+}
+
+impl Guard {
+    fn check(&self, address: IpAddr) -> Result<(), NetworkError> {
+        let class = AddressClass::of(address);
+        let is_permitted = match &self.options.reach {
+            Reach::Anywhere => true,
+            Reach::Public(inner) => {
+                class == AddressClass::Public
+                    || inner
+                        .iter()
+                        .any(|host| host.permits(&self.authority, address))
+            }
+        };
+        if is_permitted {
+            return Ok(());
+        }
+        // Only the operator sees the address, because it would reveal the layout of the internal network.
+        tracing::warn!(
+            domain = self.domain,
+            host = self.authority,
+            %address,
+            %class,
+            "refused to connect to an address that is not public; the setting {} can permit it",
+            self.options.setting
+        );
+        Err(NetworkError::NotPermitted {
+            setting: self.options.setting,
+        })
+    }
+
+    /// Resolves a name to all its addresses. If any address is forbidden, the whole name is refused, so a mix of addresses cannot bypass the
+    /// check.
+    async fn resolve(&self, name: &str) -> Result<Vec<SocketAddr>, NetworkError> {
+        let found = self.options.names.resolve(name).await;
+        let found = found.map_err(NetworkError::Unresolved)?;
+        if found.is_empty() {
+            return Err(NetworkError::NoAddress);
+        }
+        found.iter().try_for_each(|address| self.check(*address))?;
+        // The client fills in the port.
+        Ok(found
+            .into_iter()
+            .map(|address| (address, 0).into())
+            .collect())
+    }
+}
+
+impl Resolve for Guard {
+    fn resolve(&self, name: Name) -> Resolving {
+        let guard = self.clone();
+        Box::pin(async move {
+            let resolved: Result<Addrs, Box<dyn Error + Send + Sync>> =
+                match guard.resolve(name.as_str()).await {
+                    Ok(found) => Ok(Box::new(found.into_iter())),
+                    Err(error) => Err(Box::new(error)),
+                };
+            resolved
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn least_recently_used_clients_and_idle_domains_are_evicted() {
+        let clients = Clients::new(ClientOptions::default());
+        let pooled = || {
+            let pools = clients.pools.lock().unwrap();
+            let mut pooled: Vec<(String, Vec<String>)> = pools
+                .domains
+                .iter()
+                .map(|(name, domain)| {
+                    let servers = domain.clients.iter().map(|(server, _)| server.clone());
+                    (name.clone(), servers.collect())
+                })
+                .collect();
+            pooled.sort();
+            pooled
+        };
+        let connect = |domain: &str, url: &str| {
+            clients.client(domain, &url.parse().unwrap()).unwrap();
+        };
+        for number in 0..=DEFAULT_SERVERS {
+            connect("a", &format!("https://s{number}.example.com/"));
+        }
+        connect("a", "https://s1.example.com/other");
+        let [(_, servers)] = &*pooled() else {
+            panic!("{:?}", pooled());
+        };
+        assert_eq!(servers.len(), DEFAULT_SERVERS);
+        assert_eq!(servers.last().unwrap(), "https://s1.example.com");
+        assert!(!servers.contains(&"https://s0.example.com".to_owned()));
+
+        tokio::time::advance(DEFAULT_IDLE_TIMEOUT * 2).await;
+        connect("b", "https://example.com/");
+        let only = ("b".to_owned(), vec!["https://example.com".to_owned()]);
+        assert_eq!(pooled(), [only]);
+    }
+}

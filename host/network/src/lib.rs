@@ -1,0 +1,41 @@
+//! The guard for outgoing HTTP: the addresses that a host name may resolve to, and the clients that enforce this.
+//!
+//! Handlers and authors of Configurators choose URLs, and the owner of a DNS zone chooses addresses. Every connection that they can trigger
+//! goes through `Clients`, which checks the address that it connects to.
+
+mod address;
+mod clients;
+mod inner_host;
+mod names;
+
+use std::time::Duration;
+
+pub use self::address::AddressClass;
+pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
+pub use self::inner_host::{InnerHost, InnerHostError};
+pub use self::names::{NameResolver, SystemResolver};
+
+/// The default number of servers with pooled connections per trust domain.
+pub const DEFAULT_SERVERS: usize = 16;
+/// The default number of idle connections kept per server.
+pub const DEFAULT_IDLE_CONNECTIONS: usize = 8;
+/// The default idle timeout of a connection. Servers also close idle connections, commonly after 5 s. If a request races with that close, it
+/// is unknown whether the server received it, so the client closes first.
+pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// The addresses that clients may connect to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Reach {
+    /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
+    /// proxies from the environment, since a proxy would resolve names itself.
+    Public(Vec<InnerHost>),
+    /// Any address, including through proxies from the environment. Intended for a user on their own machine.
+    Anywhere,
+}
+
+impl Default for Reach {
+    /// Public addresses only.
+    fn default() -> Self {
+        Self::Public(Vec::new())
+    }
+}

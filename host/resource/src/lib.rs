@@ -1,0 +1,221 @@
+//! The Configurator and ClusterConfigurator resources, as written in YAML. [`configurator_core::configurator::Configurator`] is their
+//! validated form.
+
+pub mod admission;
+mod capabilities;
+mod chain;
+mod cluster;
+pub mod command;
+mod counterpart;
+mod deletion;
+pub mod flow;
+mod limits;
+pub mod machine;
+mod module;
+pub mod object_set;
+mod parameters;
+mod pipeline;
+pub mod policy;
+mod scope;
+mod sets;
+mod status;
+mod watch;
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
+use serde::{Deserialize, Serialize};
+
+pub use self::capabilities::{
+    CapabilitiesSpec, ConfigVerbSpec, ConfigstoreRuleSpec, ExtensionRuleSpec, HttpRuleSpec,
+    KubernetesRuleSpec, KubernetesVerbSpec, SecretVerbSpec, SecretstoreRuleSpec,
+};
+pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
+pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
+pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
+pub use self::limits::{LimitsSpec, RetrySpec};
+use self::machine::{MachineSpec, any_object};
+pub use self::module::{
+    CanarySpec, ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec,
+    RolloutSpec, SecretReference,
+};
+pub use self::parameters::{ParametersReference, ParametersSourceSpec};
+pub use self::pipeline::PipelineStepSpec;
+pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
+pub use self::sets::{SetsSpec, UndoSpec};
+pub use self::status::{
+    CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
+    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
+};
+pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
+
+/// Declares which objects to watch, which module handles them, in which phases, and with which capabilities.
+#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
+#[kube(
+    group = "configurator.dev",
+    version = "v1alpha1",
+    kind = "Configurator",
+    plural = "configurators",
+    shortname = "cfgr",
+    namespaced,
+    doc = "Declares which objects of its namespace to watch, which module handles them, in which phases, and with which capabilities.",
+    status = "ConfiguratorStatus",
+    category = "cfgrs",
+    printcolumn = r#"{"name":"Watches","type":"string","jsonPath":".spec.watch.kind"}"#,
+    printcolumn = r#"{"name":"Mode","type":"string","jsonPath":".status.mode"}"#,
+    printcolumn = r#"{"name":"Module","type":"string","jsonPath":".status.module"}"#,
+    printcolumn = r#"{"name":"Objects","type":"integer","jsonPath":".status.counts.objects"}"#,
+    printcolumn = r#"{"name":"Failed","type":"integer","jsonPath":".status.counts.failed"}"#,
+    printcolumn = r#"{"name":"Suspended","type":"boolean","jsonPath":".spec.suspend"}"#,
+    printcolumn = r#"{"name":"Ready","type":"string","jsonPath":".status.conditions[?(@.type==\"Ready\")].status"}"#,
+    printcolumn = r#"{"name":"Reason","type":"string","jsonPath":".status.conditions[?(@.type==\"Ready\")].reason"}"#,
+    printcolumn = r#"{"name":"Age","type":"date","jsonPath":".metadata.creationTimestamp"}"#
+)]
+#[serde(rename_all = "camelCase")]
+#[x_kube(
+    validation = Rule::new("has(self.chain) != has(self.machine)")
+        .message("must have either a chain or a machine"),
+    validation = Rule::new("self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
+        .message("a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger")
+        .field_path(".deletion.by"),
+    validation = Rule::new("!has(self.sets) || !has(self.chain) || !has(self.chain.batch)")
+        .message("sets are not valid with batches: a set belongs to one object")
+        .field_path(".sets"),
+    validation = Rule::new("!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
+        .message("Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them")
+        .field_path(".sets")
+)]
+pub struct ConfiguratorSpec {
+    /// Suspends the Configurator. No new runs start, except for deletions that a finalizer is blocking.
+    #[serde(default)]
+    pub suspend: bool,
+    /// The objects to watch.
+    pub watch: WatchSpec,
+    /// The WebAssembly component with the handlers.
+    pub module: ModuleSpec,
+    /// Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
+    /// canary.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 16))]
+    pub modules: BTreeMap<String, ModuleSpec>,
+    /// How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`).
+    #[serde(default)]
+    pub instance_policy: InstancePolicySpec,
+    /// If true, runs are recorded for replay. Defaults to the host's setting.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub record: Option<bool>,
+    /// Parameters that are passed to each handler call.
+    #[serde(default)]
+    #[schemars(schema_with = "any_object")]
+    pub parameters: BTreeMap<String, serde_json::Value>,
+    /// ConfigMaps and Secrets with additional parameters. A later source overrides an earlier one, and `parameters` overrides them all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    pub parameters_from: Vec<ParametersSourceSpec>,
+    /// A sequence of phases that each run passes through. Set either this or `machine`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chain: Option<ChainSpec>,
+    /// A state machine. Each object is in one of its phases, and the object's progress is persisted. Set either this or `chain`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<Box<MachineSpec>>,
+    /// How the deletion of objects is handled.
+    #[serde(default)]
+    pub deletion: DeletionSpec,
+    /// Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
+    /// kind that may carry a finalizer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sets: Option<SetsSpec>,
+    /// Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
+    /// refused.
+    #[serde(default)]
+    pub capabilities: CapabilitiesSpec,
+    /// The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
+    /// ClusterConfigurator, which acts as the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub service_account_name: Option<String>,
+    /// Limits for each handler call.
+    #[serde(default)]
+    pub limits: LimitsSpec,
+    /// The maximum number of concurrent runs, and of concurrent requests within one run.
+    #[serde(default = "default_concurrency")]
+    #[schemars(range(min = 1, max = 1024))]
+    pub concurrency: u32,
+    /// How failed runs are retried.
+    #[serde(default)]
+    pub retry: RetrySpec,
+}
+
+impl ConfiguratorSpec {
+    /// Returns the sources of all modules, the main one first.
+    pub fn all_modules(&self) -> impl Iterator<Item = DeclaredModule<'_>> {
+        let additional = self.modules.iter().map(|(key, spec)| DeclaredModule {
+            key: Some(key),
+            spec,
+        });
+        std::iter::once(self.main_module()).chain(additional)
+    }
+
+    /// Returns the source of the main module.
+    #[must_use]
+    pub const fn main_module(&self) -> DeclaredModule<'_> {
+        DeclaredModule {
+            key: None,
+            spec: &self.module,
+        }
+    }
+}
+
+fn default_concurrency() -> u32 {
+    4
+}
+
+/// Returns the host's CustomResourceDefinitions.
+#[must_use]
+pub fn definitions() -> Vec<serde_json::Value> {
+    // Cache the definitions, because tests start many clusters and generating the schemas is slow. Text takes the least memory.
+    static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
+        generated()
+            .map(|definition| definition.to_string())
+            .collect()
+    });
+    let texts = TEXTS.iter();
+    texts
+        .filter_map(|text| serde_json::from_str(text).ok())
+        .collect()
+}
+
+fn generated() -> impl Iterator<Item = serde_json::Value> {
+    let definitions = [
+        Configurator::crd(),
+        counterpart::definition::<Configurator, ClusterConfigurator>(),
+        flow::Flow::crd(),
+        counterpart::definition::<flow::Flow, flow::ClusterFlow>(),
+        command::Command::crd(),
+        policy::ConfiguratorPolicy::crd(),
+        object_set::definition(),
+    ];
+    definitions.into_iter().map(|definition| {
+        let mut definition = serde_json::to_value(definition).unwrap_or_default();
+        normalize_integer_formats(&mut definition);
+        definition
+    })
+}
+
+/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
+/// excludes negative values.
+fn normalize_integer_formats(schema: &mut serde_json::Value) {
+    match schema {
+        serde_json::Value::Object(fields) => {
+            if let Some(serde_json::Value::String(format)) = fields.get_mut("format")
+                && format.starts_with("uint")
+            {
+                "int64".clone_into(format);
+            }
+            fields.values_mut().for_each(normalize_integer_formats);
+        }
+        serde_json::Value::Array(items) => items.iter_mut().for_each(normalize_integer_formats),
+        _ => {}
+    }
+}

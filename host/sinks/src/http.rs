@@ -1,0 +1,241 @@
+//! The sink for HTTP endpoints.
+//!
+//! The Configurator's capabilities and the host's policy decide which hosts a request may go to. This sink adds two rules that neither can
+//! express: the [guard](configurator_network) checks every address before connecting, and redirects are never followed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::capability::host_of;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::{HttpRequest, Operation, SinkName};
+use configurator_core::result::{HttpResponse, SinkResponse};
+use configurator_network::{
+    ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
+    InnerHost, NameResolver, NetworkError, Reach, SystemResolver, authority, describe_client_error,
+};
+use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
+
+use super::{Scope, Sink, is_safe, misrouted};
+
+/// The timeout for one attempt, if the request sets none.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+/// The maximum size of a response body, in bytes.
+const MAX_BODY: usize = 4 << 20;
+
+/// Sends requests to HTTP endpoints.
+///
+/// Only the Configurator that opened a connection reuses it, because a server may tie a login to a connection.
+#[derive(Clone)]
+pub struct HttpSink {
+    clients: Arc<Clients>,
+}
+
+/// The internal hosts that the operator allows, and the connection settings.
+#[derive(Debug, Clone)]
+pub struct HttpOptions {
+    /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
+    pub inner_hosts: Vec<InnerHost>,
+    /// The maximum number of servers with pooled connections per Configurator. A further server evicts the least recently used one, and 0
+    /// disables pooling. Default: [`DEFAULT_SERVERS`].
+    pub servers: usize,
+    /// The maximum number of idle connections per Configurator and server. 0 keeps none. Default: [`DEFAULT_IDLE_CONNECTIONS`].
+    pub idle_connections: usize,
+    /// How long an idle connection is kept. Default: [`DEFAULT_IDLE_TIMEOUT`].
+    pub idle_timeout: Duration,
+    /// Resolves the names of hosts. Default: the resolver of the operating system.
+    pub names: Arc<dyn NameResolver>,
+}
+
+impl Default for HttpOptions {
+    fn default() -> Self {
+        Self {
+            inner_hosts: Vec::new(),
+            servers: DEFAULT_SERVERS,
+            idle_connections: DEFAULT_IDLE_CONNECTIONS,
+            idle_timeout: DEFAULT_IDLE_TIMEOUT,
+            names: Arc::new(SystemResolver),
+        }
+    }
+}
+
+impl HttpSink {
+    /// Creates a sink with these options.
+    ///
+    /// TLS uses the process's default cryptographic provider. If the process has none, this installs `ring`.
+    #[must_use]
+    pub fn new(options: HttpOptions) -> Self {
+        let clients = Clients::new(ClientOptions {
+            reach: Reach::Public(options.inner_hosts),
+            setting: "http_inner_hosts",
+            names: options.names,
+            servers: options.servers,
+            idle_connections: options.idle_connections,
+            idle_timeout: options.idle_timeout,
+            ..ClientOptions::default()
+        });
+        Self {
+            clients: Arc::new(clients),
+        }
+    }
+
+    async fn run(&self, request: &HttpRequest, scope: &Scope) -> Result<SinkResponse, Fault> {
+        // Messages show only the host of a URL, because the rest may hold credentials.
+        let url: reqwest::Url = request
+            .url
+            .parse()
+            .map_err(|error| generic(format!("the URL cannot be read: {error}")))?;
+        // The connection must go to the same host that was checked against the capabilities.
+        let checked = host_of(&request.url).ok_or_else(|| {
+            generic("the URL must be http or https, with a host and without credentials".into())
+        })?;
+        let target_host = authority(&url);
+        if checked != target_host {
+            return Err(generic(format!(
+                "the host of the URL is ambiguous: {checked:?} is {target_host:?}"
+            )));
+        }
+        let client = self.clients.client(&scope.configurator.to_string(), &url);
+        let client = client.map_err(|error| unreachable(&target_host, &error))?;
+        let method = reqwest::Method::from_bytes(request.method.as_bytes())
+            .map_err(|_| generic(format!("{:?} is not an HTTP method", request.method)))?;
+        let mut outgoing = client.request(method, url);
+        for (name, value) in &request.headers {
+            let (name, value) = header(request, name, value)?;
+            outgoing = outgoing.header(name, value);
+        }
+        if !scope.idempotency_key.is_empty()
+            && !request
+                .headers
+                .iter()
+                .any(|(name, _)| name.eq_ignore_ascii_case("idempotency-key"))
+        {
+            outgoing = outgoing.header("idempotency-key", &scope.idempotency_key);
+        }
+        if let Some(body) = &request.body {
+            outgoing = outgoing.body(body.clone());
+        }
+        let mut response = outgoing.send().await.map_err(|error| {
+            if error.is_builder() {
+                Fault {
+                    kind: FaultKind::ResourceGeneric,
+                    ..unavailable(&target_host, error)
+                }
+            } else {
+                unavailable(&target_host, error)
+            }
+        })?;
+        let status = response.status().as_u16();
+        let headers = response
+            .headers()
+            .iter()
+            .map(|(name, value)| {
+                (
+                    name.as_str().to_owned(),
+                    String::from_utf8_lossy(value.as_bytes()).into_owned(),
+                )
+            })
+            .collect();
+        let mut body = Vec::new();
+        while let Some(chunk) = response
+            .chunk()
+            .await
+            .map_err(|error| unavailable(&target_host, error))?
+        {
+            let size = body.len() + chunk.len();
+            if size > MAX_BODY {
+                return Err(generic(format!(
+                    "the response of {target_host} has more than {MAX_BODY} bytes"
+                )));
+            }
+            scope.reservation.grow_to(size as u64).await?;
+            body.extend_from_slice(&chunk);
+        }
+        Ok(SinkResponse {
+            query_objects: Vec::new(),
+            http_response: Some(HttpResponse {
+                status,
+                headers,
+                body,
+            }),
+            changed: !is_safe(&request.method),
+        })
+    }
+}
+
+/// Validates a header for sending. Error messages name the header but never show its value.
+fn header(
+    request: &HttpRequest,
+    name: &str,
+    value: &str,
+) -> Result<(HeaderName, HeaderValue), Fault> {
+    let header_name = HeaderName::from_bytes(name.as_bytes())
+        .map_err(|_| generic(format!("{name:?} is not a valid header name")))?;
+    let value = HeaderValue::from_str(value).map_err(|_| {
+        generic(format!(
+            "the header `{header_name}` has a value with a control character"
+        ))
+    })?;
+    if header_name == HOST {
+        return Err(generic(
+            "a request cannot set the header `host`: it follows from the URL".into(),
+        ));
+    }
+    // The client would cut the body to this length, or wait for the rest of it.
+    let length = request.body.as_ref().map_or(0, Vec::len);
+    if header_name == CONTENT_LENGTH && value != length.to_string() {
+        return Err(generic(format!(
+            "the header `content-length` is not the length of the body, {length}"
+        )));
+    }
+    Ok((header_name, value))
+}
+
+/// Converts a connection error to a fault. A forbidden address is omitted, because it would reveal the layout of the internal network.
+fn unreachable(host: &str, error: &NetworkError) -> Fault {
+    let kind = match error {
+        NetworkError::NotPermitted { .. } => FaultKind::ResourcePermission,
+        _ => FaultKind::HttpUnavailable,
+    };
+    Fault::new(kind, format!("{host}: {error}"))
+}
+
+fn unavailable(host: &str, error: reqwest::Error) -> Fault {
+    if let Some(reason) = NetworkError::find_in(&error) {
+        return unreachable(host, reason);
+    }
+    let message = format!("{host}: {}", describe_client_error(error));
+    Fault::new(FaultKind::HttpUnavailable, message)
+}
+
+fn generic(message: String) -> Fault {
+    Fault::new(FaultKind::ResourceGeneric, message)
+}
+
+#[async_trait]
+impl Sink for HttpSink {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        let Operation::Http(request) = operation.operation() else {
+            return Err(misrouted(operation, SinkName::Http));
+        };
+        let timeout = scope.timeout.unwrap_or(DEFAULT_TIMEOUT);
+        tokio::time::timeout(timeout, self.run(request, scope))
+            .await
+            .unwrap_or_else(|_| {
+                Err(Fault::new(
+                    FaultKind::HttpUnavailable,
+                    format!("{operation}: no response within {timeout:?}"),
+                ))
+            })
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}

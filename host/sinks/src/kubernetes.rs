@@ -1,0 +1,253 @@
+//! The Kubernetes API as a sink.
+
+mod discovery;
+mod list_items;
+mod page;
+mod pieces;
+mod verbs;
+mod versions;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_background::owners::Owner;
+use configurator_background::work::Background;
+use configurator_cluster::faults::{StatusBody, classify, classify_error};
+use configurator_cluster::{Cluster, RequestSender};
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::SinkName;
+use configurator_core::result::SinkResponse;
+use http::response::Parts;
+use http::{Request, header};
+use http_body_util::BodyExt;
+use kube::client::Body;
+
+use self::discovery::Subresources;
+use self::pieces::Pieces;
+use self::verbs::Sender;
+use self::versions::Versions;
+use super::throttle::Throttle;
+use super::{Scope, Sink, misrouted};
+use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
+
+/// The timeout for one attempt, if the request sets none.
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+/// The timeout for a probe.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Executes requests against a Kubernetes API.
+pub struct KubernetesSink {
+    requests: RequestSender,
+    throttle: Throttle,
+    versions: Versions,
+    subresources: Subresources,
+    /// Parses large responses.
+    background: Background,
+    identifies_requests: bool,
+}
+
+impl KubernetesSink {
+    /// Creates a sink for this API.
+    #[must_use]
+    pub fn new(cluster: &Cluster) -> Self {
+        Self {
+            requests: cluster.requests.clone(),
+            throttle: Throttle::new(DEFAULT_MAX_RETRY_AFTER),
+            versions: Versions::default(),
+            subresources: Subresources::default(),
+            background: Background::default(),
+            identifies_requests: false,
+        }
+    }
+
+    /// Sets whether each request names its Configurator in a header. Default: false.
+    pub fn identify_requests(mut self, identifies: bool) -> Self {
+        self.identifies_requests = identifies;
+        self
+    }
+
+    /// Sets where large responses are parsed. Default: [`Background::default`].
+    #[must_use]
+    pub fn background(mut self, background: Background) -> Self {
+        self.background = background;
+        self
+    }
+
+    /// Sets the longest `Retry-After` that the sink honors. Default: 1 h.
+    #[must_use]
+    pub fn max_retry_after(mut self, max_retry_after: Duration) -> Self {
+        self.throttle = Throttle::new(max_retry_after);
+        self
+    }
+
+    /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `description` names the request in
+    /// messages. The response reserves memory on top of the `already_read` bytes that were read earlier.
+    async fn exchange(
+        &self,
+        description: &str,
+        outgoing: Request<Body>,
+        reservation: &ResponseReservation,
+        already_read: usize,
+    ) -> Result<(Parts, Pieces), Fault> {
+        if let Some((remaining, reason)) = self.throttle.remaining() {
+            let fault = Fault::new(
+                FaultKind::ApiServerUnavailable,
+                format!(
+                    "{description}: not sent, because the server has asked the host to back off: {reason}"
+                ),
+            );
+            return Err(fault.with_retry_after(Some(remaining)));
+        }
+        let response = self
+            .requests
+            .send(outgoing)
+            .await
+            .map_err(|error| classify_error(description, &error))?;
+        let (parts, mut body) = response.into_parts();
+        let announced = parts.headers.get(header::CONTENT_LENGTH);
+        let announced = announced.and_then(|length| length.to_str().ok()?.parse().ok());
+        let mut pieces = Pieces::default();
+        let mut size = announced.unwrap_or(0);
+        loop {
+            if size > MAX_RESPONSE_SIZE {
+                return Err(generic(format!(
+                    "{description}: the response has more than {MAX_RESPONSE_SIZE} bytes"
+                )));
+            }
+            reservation
+                .grow_to(already_read.saturating_add(size) as u64)
+                .await?;
+            let Some(frame) = body.frame().await else {
+                break;
+            };
+            let frame = frame.map_err(|error| {
+                Fault::new(
+                    FaultKind::ApiServerUnavailable,
+                    format!("{description}: the response was interrupted: {error}"),
+                )
+            })?;
+            if let Ok(data) = frame.into_data() {
+                pieces.push(data);
+                size = size.max(pieces.size());
+            }
+        }
+        Ok((parts, pieces))
+    }
+
+    /// Parses a body. A large body is parsed in the background, on behalf of `owner`.
+    async fn read<T: Send + 'static>(
+        &self,
+        description: &(impl fmt::Display + Sync + ?Sized),
+        body: Pieces,
+        owner: Owner,
+        read: impl FnOnce(Pieces) -> Result<T, Fault> + Send + 'static,
+    ) -> Result<T, Fault> {
+        let read = self
+            .background
+            .run_for(body.size(), owner, move || read(body));
+        let read = read.await;
+        read.map_err(|error| generic(format!("{description}: {error}")))?
+    }
+
+    /// Parses the error details of an unsuccessful response.
+    async fn read_status(&self, body: Pieces, owner: Owner) -> StatusBody {
+        let status_body = self.background.run_for(body.size(), owner, move || {
+            let text = body.into_text().ok()?;
+            serde_json::from_str(&text).ok()
+        });
+        status_body.await.ok().flatten().unwrap_or_default()
+    }
+
+    async fn get_version(&self) -> Result<(), Fault> {
+        const DESCRIPTION: &str = "get /version";
+        let outgoing = Request::get("/version")
+            .body(Body::empty())
+            .map_err(|error| generic(format!("{DESCRIPTION}: {error}")))?;
+        let reservation = ResponseReservation::default();
+        let (parts, body) = self
+            .exchange(DESCRIPTION, outgoing, &reservation, 0)
+            .await?;
+        if parts.status.is_success() {
+            return Ok(());
+        }
+        let status_body = self.read_status(body, Owner::default()).await;
+        let fault = classify(
+            DESCRIPTION,
+            false,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        );
+        // A `Retry-After` on a normal request applies only to that request. On a probe, it applies to the whole server.
+        let status = parts.status;
+        self.throttle
+            .record(status.as_u16(), fault.retry_after, || {
+                status_body.describe(status)
+            });
+        Err(fault)
+    }
+}
+
+#[async_trait]
+impl Sink for KubernetesSink {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        let Some(call) = operation.kubernetes() else {
+            return Err(misrouted(operation, SinkName::Kubernetes));
+        };
+        let timeout = scope.timeout.unwrap_or(DEFAULT_TIMEOUT);
+        let sender = Sender {
+            sink: self,
+            call,
+            may_read: operation.may_read(),
+            reservation: &scope.reservation,
+            owner: scope.owner,
+            service_account: scope.service_account.as_ref(),
+            configurator: self.identifies_requests.then_some(&scope.configurator),
+        };
+        tokio::time::timeout(timeout, sender.send_all())
+            .await
+            .unwrap_or_else(|_| {
+                Err(Fault::new(
+                    FaultKind::ApiServerUnavailable,
+                    format!("{call}: no response within {timeout:?}"),
+                ))
+            })
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        tokio::time::timeout(PROBE_TIMEOUT, self.get_version())
+            .await
+            .unwrap_or_else(|_| {
+                Err(Fault::new(
+                    FaultKind::ApiServerUnavailable,
+                    "get /version: no response",
+                ))
+            })
+    }
+}
+
+fn generic(message: String) -> Fault {
+    Fault::new(FaultKind::ResourceGeneric, message)
+}
+
+fn text(body: Pieces) -> Result<String, Fault> {
+    let text = body.into_text();
+    text.map_err(|error| generic(format!("the server's response cannot be read: {error}")))
+}
+
+fn document(body: Pieces) -> Result<Document, Fault> {
+    parsed(text(body)?)
+}
+
+fn parsed(text: impl Into<Arc<str>>) -> Result<Document, Fault> {
+    Document::parse(text).map_err(|error| generic(format!("the server's response is {error}")))
+}

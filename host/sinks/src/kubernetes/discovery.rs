@@ -1,0 +1,131 @@
+//! Discovers the resources and subresources of a server.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use configurator_background::owners::Owner;
+use configurator_cluster::faults::classify;
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::kubernetes_call::KubernetesCall;
+use http::Request;
+use kube::client::Body;
+use serde::{Deserialize, Serialize};
+
+use super::{KubernetesSink, generic, text};
+use crate::response_budget::ResponseReservation;
+
+/// The resource names that a group and version serves, such as `pods` and `pods/status`.
+type Names = Arc<BTreeSet<String>>;
+
+/// A cache of discovered subresources. Only subresources that exist are cached.
+#[derive(Default)]
+pub(super) struct Subresources(Mutex<HashMap<String, Names>>);
+
+#[derive(Deserialize)]
+struct ResourceList {
+    resources: Vec<Resource>,
+}
+
+/// A resource or a subresource. Handlers see these fields.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+struct Resource {
+    name: String,
+    kind: String,
+    namespaced: bool,
+    verbs: Vec<String>,
+}
+
+/// Returns the resource of the kind that a call names.
+///
+/// # Errors
+/// Fails with [`FaultKind::ResourceNotFound`] if the server does not serve the kind. Also fails if the discovery request fails.
+pub(super) async fn find_kind(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    owner: Owner,
+) -> Result<Document, Fault> {
+    let resources = discover(sink, call, call.url(), owner).await?;
+    let matches = |candidate: &&Resource| {
+        candidate.kind == call.request().kind && !candidate.name.contains('/')
+    };
+    let resource = resources.iter().find(matches).ok_or_else(|| {
+        let message = format!("{call}: the server does not serve it");
+        Fault::new(FaultKind::ResourceNotFound, message)
+    })?;
+    Document::of(resource).map_err(|error| generic(format!("{call}: {error}")))
+}
+
+impl Subresources {
+    /// Checks that the resource of a call has this subresource. Repeats discovery before it refuses a subresource, since that may be new.
+    ///
+    /// # Errors
+    /// Fails with [`FaultKind::UnsupportedResourceOperation`] if the server has no such subresource. Also fails if the discovery request
+    /// fails.
+    pub(super) async fn check(
+        &self,
+        sink: &KubernetesSink,
+        call: &KubernetesCall,
+        subresource: &str,
+        owner: Owner,
+    ) -> Result<(), Fault> {
+        let path = call.discovery_url();
+        let name = format!("{}/{subresource}", call.request().plural);
+        let known = self.lock().get(&path).cloned();
+        if known.is_some_and(|names| names.contains(&name)) {
+            return Ok(());
+        }
+        let resources = discover(sink, call, &path, owner).await?.into_iter();
+        let names: Names = Arc::new(resources.map(|resource| resource.name).collect());
+        let exists = names.contains(&name);
+        self.lock().insert(path, names);
+        match exists {
+            true => Ok(()),
+            false => Err(Fault::new(
+                FaultKind::UnsupportedResourceOperation,
+                format!("{call}: the server has no subresource {name:?}"),
+            )),
+        }
+    }
+
+    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<String, Names>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn discover(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    path: &str,
+    owner: Owner,
+) -> Result<Vec<Resource>, Fault> {
+    let description = format!("{call}: get {path}");
+    let outgoing = Request::get(path)
+        .body(Body::empty())
+        .map_err(|error| generic(format!("{description}: {error}")))?;
+    let reservation = ResponseReservation::default();
+    let (parts, body) = sink
+        .exchange(&description, outgoing, &reservation, 0)
+        .await?;
+    if !parts.status.is_success() {
+        let status_body = sink.read_status(body, owner).await;
+        return Err(classify(
+            &description,
+            false,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        ));
+    }
+    let error_context = description.clone();
+    let read = sink.read(&description, body, owner, move |body| {
+        let list: ResourceList = serde_json::from_str(&text(body)?).map_err(|error| {
+            generic(format!(
+                "{error_context}: the response cannot be read: {error}"
+            ))
+        })?;
+        Ok(list.resources)
+    });
+    read.await
+}

@@ -1,0 +1,337 @@
+//! The implementation of each Kubernetes verb.
+
+use configurator_background::owners::Owner;
+use configurator_cluster::faults::{classify, is_mismatch};
+use configurator_cluster::identification::identify;
+use configurator_cluster::impersonation::impersonate;
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::field;
+use configurator_core::kubernetes_call::KubernetesCall;
+use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
+use configurator_core::result::SinkResponse;
+use configurator_core::service_account::ServiceAccount;
+use http::{Request, StatusCode, header};
+use kube::client::Body;
+use serde_json::{Map, Value};
+
+use super::discovery::find_kind;
+use super::page::read_page;
+use super::pieces::Pieces;
+use super::versions::version_of;
+use super::{KubernetesSink, document, generic};
+use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
+
+/// The reason that a server reports for an object that already exists.
+const ALREADY_EXISTS: &str = "AlreadyExists";
+/// Replaces the server's message about an object that the handler may not read.
+const WITHHELD: &str =
+    "the server's message is withheld, because no rule grants `get` on the object";
+
+/// Sends one call.
+pub(super) struct Sender<'a> {
+    pub(super) sink: &'a KubernetesSink,
+    pub(super) call: &'a KubernetesCall,
+    /// True if the handler may see the object's content.
+    pub(super) may_read: bool,
+    /// The memory reservation for the response.
+    pub(super) reservation: &'a ResponseReservation,
+    /// The owner of work in the background.
+    pub(super) owner: Owner,
+    /// The ServiceAccount to impersonate. `None` sends the call as the host.
+    pub(super) service_account: Option<&'a ServiceAccount>,
+    /// The Configurator that the requests name in a header.
+    pub(super) configurator: Option<&'a ObjectRef>,
+}
+
+/// An unsuccessful response.
+struct Refusal {
+    fault: Fault,
+    /// The server's reason, such as `AlreadyExists`.
+    reason: String,
+}
+
+impl From<Fault> for Refusal {
+    fn from(fault: Fault) -> Self {
+        let reason = String::new();
+        Self { fault, reason }
+    }
+}
+
+impl Sender<'_> {
+    /// Sends the call, plus any requests that its verb needs before or after it.
+    pub(super) async fn send_all(&self) -> Result<SinkResponse, Fault> {
+        if let Some(subresource) = &self.request().subresource {
+            let subresources = &self.sink.subresources;
+            subresources
+                .check(self.sink, self.call, subresource, self.owner)
+                .await?;
+        }
+        match self.request().verb {
+            KubernetesVerb::Get if self.request().is_discovery() => Ok(SinkResponse {
+                query_objects: vec![find_kind(self.sink, self.call, self.owner).await?],
+                ..SinkResponse::default()
+            }),
+            KubernetesVerb::Get => self.get().await,
+            KubernetesVerb::List => self.list().await,
+            KubernetesVerb::Create => self.create().await,
+            KubernetesVerb::Delete => self.delete().await,
+            KubernetesVerb::Patch | KubernetesVerb::Replace => self.change().await,
+            KubernetesVerb::Apply => self.apply().await,
+        }
+    }
+
+    fn request(&self) -> &KubernetesRequest {
+        self.call.request()
+    }
+
+    async fn get(&self) -> Result<SinkResponse, Fault> {
+        let body = self.receive(&self.call.object_url(), 0).await?;
+        Ok(SinkResponse {
+            query_objects: vec![self.read(body, document).await?],
+            ..SinkResponse::default()
+        })
+    }
+
+    /// Reads a body, in the background if it is large.
+    async fn read<T: Send + 'static>(
+        &self,
+        body: Pieces,
+        read: impl FnOnce(Pieces) -> Result<T, Fault> + Send + 'static,
+    ) -> Result<T, Fault> {
+        self.sink.read(self.call, body, self.owner, read).await
+    }
+
+    async fn list(&self) -> Result<SinkResponse, Fault> {
+        let plural = &self.request().plural;
+        let mut objects = Vec::new();
+        let mut token: Option<String> = None;
+        let mut size = 0;
+        let mut restarted = false;
+        loop {
+            let url = match &token {
+                None => self.call.url().to_owned(),
+                Some(token) => self.call.page_url(token),
+            };
+            let page = match self.receive(&url, size).await {
+                // The continue token has expired. Restart the list once.
+                Err(fault) if fault.status == Some(410) && token.is_some() && !restarted => {
+                    restarted = true;
+                    token = None;
+                    objects.clear();
+                    size = 0;
+                    continue;
+                }
+                page => page?,
+            };
+            size += page.size();
+            if size > MAX_RESPONSE_SIZE {
+                return Err(generic(format!(
+                    "the list of {plural} has more than {MAX_RESPONSE_SIZE} bytes; use a selector"
+                )));
+            }
+            let request = self.request().clone();
+            let read = self.read(page, move |page| read_page(page, &request));
+            let (items, next) = read.await?;
+            objects.extend(items);
+            token = next;
+            if token.is_none() {
+                return Ok(SinkResponse {
+                    query_objects: objects,
+                    ..SinkResponse::default()
+                });
+            }
+        }
+    }
+
+    /// Creates an object. Without read permission, this skips the existence check and relies on the server to report an existing object.
+    async fn create(&self) -> Result<SinkResponse, Fault> {
+        let keeps_existing = self.request().precheck_exist && self.request().subresource.is_none();
+        if keeps_existing && self.may_read {
+            match self.get().await {
+                Err(fault) if fault.kind == FaultKind::ResourceNotFound => {}
+                existing => return existing,
+            }
+        }
+        match self.send().await {
+            Ok(body) => self.write_response(body).await,
+            Err(refusal) if keeps_existing && refusal.reason == ALREADY_EXISTS => {
+                match self.may_read {
+                    true => self.get().await,
+                    false => self.existing(),
+                }
+            }
+            Err(refusal) => Err(refusal.fault),
+        }
+    }
+
+    /// Returns the result for an existing object, using only the identity that the request contained.
+    fn existing(&self) -> Result<SinkResponse, Fault> {
+        let request = self.request();
+        let non_empty = |text: &str| (!text.is_empty()).then(|| Value::from(text));
+        let fields = |pairs: [(&str, Option<Value>); 2]| -> Map<String, Value> {
+            let pairs = pairs.into_iter();
+            pairs
+                .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+                .collect()
+        };
+        let mut object = fields([
+            (
+                "apiVersion",
+                non_empty(&api_version(&request.group, &request.version)),
+            ),
+            ("kind", non_empty(&request.kind)),
+        ]);
+        let metadata = fields([
+            ("name", non_empty(&request.name)),
+            ("namespace", non_empty(&request.namespace)),
+        ]);
+        object.insert("metadata".to_owned(), metadata.into());
+        let object = Document::of(&object).map_err(|error| generic(error.to_string()))?;
+        Ok(SinkResponse {
+            query_objects: vec![object],
+            ..SinkResponse::default()
+        })
+    }
+
+    async fn change(&self) -> Result<SinkResponse, Fault> {
+        let body = self.send().await.map_err(|refusal| refusal.fault)?;
+        self.write_response(body).await
+    }
+
+    /// Applies an object. An apply with a resource version also requires the object's uid, so that it cannot create a new object.
+    async fn apply(&self) -> Result<SinkResponse, Fault> {
+        if !self.call.reads_uid() {
+            return self.change().await;
+        }
+        let found = self.get().await.map_err(|fault| match fault.kind {
+            FaultKind::ResourceNotFound => Fault::new(
+                FaultKind::ResourceConflict,
+                format!("{}: the object does not exist any more", self.call),
+            ),
+            _ => fault,
+        })?;
+        let object = found.query_objects.first().map(Document::to_value);
+        let uid = object.as_ref().and_then(|object| {
+            let uid = field::at(object, "/metadata/uid")?;
+            uid.as_str()
+        });
+        let pinned = self
+            .call
+            .with_uid_precondition(uid.unwrap_or_default())
+            .map_err(generic)?;
+        let pinned_sender = Sender {
+            call: &pinned,
+            ..*self
+        };
+        pinned_sender.change().await
+    }
+
+    async fn delete(&self) -> Result<SinkResponse, Fault> {
+        match self.send().await {
+            Ok(body) => Ok(SinkResponse {
+                query_objects: vec![self.read(body, document).await?],
+                changed: true,
+                ..SinkResponse::default()
+            }),
+            Err(refusal) if refusal.fault.kind == FaultKind::ResourceNotFound => {
+                Ok(SinkResponse::default())
+            }
+            Err(refusal) => Err(refusal.fault),
+        }
+    }
+
+    async fn write_response(&self, body: Pieces) -> Result<SinkResponse, Fault> {
+        let read = self.read(body, |body| {
+            let object = document(body)?;
+            let version = version_of(object.as_str());
+            Ok((object, version))
+        });
+        let (object, version) = read.await?;
+        Ok(SinkResponse {
+            query_objects: vec![object],
+            changed: self.sink.versions.is_new(self.request(), version),
+            ..SinkResponse::default()
+        })
+    }
+
+    /// Fetches this path. `already_read` is the size of the earlier pages, in bytes.
+    async fn receive(&self, url: &str, already_read: usize) -> Result<Pieces, Fault> {
+        let outgoing = Request::get(url).body(Body::empty());
+        let received = self.exchange(outgoing, false, already_read).await;
+        received.map_err(|refusal| refusal.fault)
+    }
+
+    /// Sends the call itself.
+    async fn send(&self) -> Result<Pieces, Refusal> {
+        let body = self.call.body().unwrap_or_default().to_owned();
+        let outgoing = Request::builder()
+            .method(self.call.method().name())
+            .uri(self.call.url())
+            .header(header::CONTENT_TYPE, self.call.media_type())
+            .body(Body::from(body.into_bytes()));
+        self.exchange(outgoing, self.request().verb.is_mutating(), 0)
+            .await
+    }
+
+    async fn exchange(
+        &self,
+        outgoing: http::Result<Request<Body>>,
+        is_mutating: bool,
+        already_read: usize,
+    ) -> Result<Pieces, Refusal> {
+        let description = self.call.to_string();
+        let mut outgoing = outgoing.map_err(|error| generic(format!("{description}: {error}")))?;
+        outgoing.headers_mut().insert(
+            header::ACCEPT,
+            header::HeaderValue::from_static("application/json"),
+        );
+        if let Some(account) = self.service_account {
+            impersonate(outgoing.headers_mut(), account)
+                .map_err(|error| generic(format!("{description}: {error}")))?;
+        }
+        if let Some(configurator) = self.configurator {
+            identify(outgoing.headers_mut(), configurator);
+        }
+        let exchange = self
+            .sink
+            .exchange(&description, outgoing, self.reservation, already_read);
+        let (parts, body) = exchange.await?;
+        if parts.status.is_success() {
+            return Ok(body);
+        }
+        let status_body = self.sink.read_status(body, self.owner).await;
+        let mut fault = classify(
+            &description,
+            is_mutating,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        );
+        if is_mismatch(self.request(), parts.status, &status_body) {
+            fault.kind = FaultKind::ResourceConflict;
+        }
+        if is_mutating
+            && !self.may_read
+            && may_reveal_content(self.request().verb, parts.status)
+            && !status_body.was_refused_before_reading()
+        {
+            fault.message = match status_body.reason.as_str() {
+                "" => format!("{description}: {}; {WITHHELD}", parts.status),
+                reason => format!("{description}: {} ({reason}); {WITHHELD}", parts.status),
+            };
+        }
+        Err(Refusal {
+            fault,
+            reason: status_body.reason,
+        })
+    }
+}
+
+/// Returns whether the error response to a change may reveal stored content. For a `create`, only a conflict can.
+fn may_reveal_content(verb: KubernetesVerb, status: StatusCode) -> bool {
+    match verb {
+        KubernetesVerb::Create => status == StatusCode::CONFLICT,
+        _ => !matches!(status, StatusCode::UNAUTHORIZED | StatusCode::NOT_FOUND),
+    }
+}

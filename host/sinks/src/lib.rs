@@ -1,0 +1,151 @@
+//! Sinks execute requests at their servers and classify what fails.
+
+pub mod cipher;
+pub mod configstore;
+pub mod extensions;
+#[cfg(feature = "http")]
+pub mod http;
+pub mod kubernetes;
+pub mod partitions;
+pub mod random;
+pub mod response_budget;
+pub mod secretstore;
+pub mod throttle;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_background::owners::Owner;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::partition::Partition;
+use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::result::SinkResponse;
+use configurator_core::service_account::ServiceAccount;
+
+use self::configstore::{Companion, Fence};
+use crate::response_budget::ResponseReservation;
+
+/// Executes the operations of one server.
+///
+/// # Guarantees
+/// - One call sends an operation once. The caller decides whether and when to retry.
+/// - Every failure is classified, and says what happened and where.
+/// - Dropping the future may leave the outcome unknown, but never causes a partial write.
+#[async_trait]
+pub trait Sink: Send + Sync + 'static {
+    /// Executes one operation. Sends exactly the operation that was authorized.
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault>;
+
+    /// Checks that the server is reachable.
+    async fn probe(&self) -> Result<(), Fault>;
+}
+
+/// The context in which an operation is executed.
+#[derive(Debug, Clone, Default)]
+pub struct Scope {
+    /// The Configurator's namespace and name.
+    pub configurator: ObjectRef,
+    /// The Configurator's own partition of the stores.
+    pub partition: Partition,
+    /// The ServiceAccount to impersonate in Kubernetes. `None` acts as the host.
+    pub service_account: Option<ServiceAccount>,
+    /// Identifies the Configurator as the owner of background work. Its handler calls have the same `owner`.
+    pub owner: Owner,
+    /// The request's name.
+    pub request_name: String,
+    /// The object that the request is sent for, as `namespace/name`.
+    pub object: String,
+    /// The run's attempt number, starting at 1.
+    pub attempt: u32,
+    /// Identifies the effect of an HTTP request, as its `Idempotency-Key`. Empty for a request without one.
+    pub idempotency_key: String,
+    /// The timeout for one attempt. `None` uses the sink's default.
+    pub timeout: Option<Duration>,
+    /// The memory reservation for the response.
+    pub reservation: ResponseReservation,
+    /// The fences that must hold for a config store write to succeed.
+    pub fences: Vec<Fence>,
+    /// Additional keys to write in the same config store transaction.
+    pub companion: Companion,
+}
+
+/// The sinks of a host.
+#[derive(Clone)]
+pub struct Sinks {
+    /// The Kubernetes API.
+    pub kubernetes: Arc<dyn Sink>,
+    /// The config store.
+    pub configstore: Arc<dyn Sink>,
+    /// The secret store.
+    pub secretstore: Arc<dyn Sink>,
+    /// HTTP endpoints.
+    pub http: Arc<dyn Sink>,
+    /// The sinks of the embedder.
+    pub extension: Arc<dyn Sink>,
+}
+
+impl Sinks {
+    /// Wraps each sink in another sink.
+    #[must_use]
+    pub fn wrap<S: Sink>(self, wrap: impl Fn(Arc<dyn Sink>) -> S) -> Self {
+        Self {
+            kubernetes: Arc::new(wrap(self.kubernetes)),
+            configstore: Arc::new(wrap(self.configstore)),
+            secretstore: Arc::new(wrap(self.secretstore)),
+            http: Arc::new(wrap(self.http)),
+            extension: Arc::new(wrap(self.extension)),
+        }
+    }
+
+    /// Returns the sink with this name.
+    #[must_use]
+    pub fn get(&self, name: SinkName) -> &Arc<dyn Sink> {
+        match name {
+            SinkName::Kubernetes => &self.kubernetes,
+            SinkName::Configstore => &self.configstore,
+            SinkName::Secretstore => &self.secretstore,
+            SinkName::Http => &self.http,
+            SinkName::Extension => &self.extension,
+        }
+    }
+}
+
+/// A placeholder for a sink that the host was built without.
+#[derive(Debug, Clone, Copy)]
+pub struct AbsentSink(pub SinkName);
+
+#[async_trait]
+impl Sink for AbsentSink {
+    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<SinkResponse, Fault> {
+        Err(Fault::new(
+            FaultKind::UnsupportedResourceOperation,
+            format!("this host has no {} sink", self.0),
+        ))
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+/// Returns whether an HTTP method is safe, meaning that it changes nothing (RFC 9110, section 9.2.1).
+pub fn is_safe(method: &str) -> bool {
+    matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
+}
+
+/// Returns the fault for an operation that was routed to the wrong sink.
+pub fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
+    Fault::new(
+        FaultKind::UnsupportedResourceOperation,
+        format!(
+            "a request for the {} sink was routed to the {sink} sink",
+            operation.sink()
+        ),
+    )
+}

@@ -1,0 +1,106 @@
+//! The tasks and the [`clock`] of a host.
+//!
+//! A host spawns every task through [`Tasks`]. The [kind](TaskKind) of a task determines what happens to it when the host stops.
+
+pub mod clock;
+pub mod mutex;
+pub mod repoll;
+
+use std::future::Future;
+
+use futures::future::{self, Either, Pending};
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use crate::repoll::repoll;
+
+/// The purpose of a task.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TaskKind {
+    /// Watches objects and drives their runs. Observes the drain token itself, and ends when its runs have ended.
+    Worker,
+    /// Watches a resource for all Configurators of the host. Dropped in the first shutdown stage.
+    Watch,
+    /// One run. It may finish during the first shutdown stage, and is dropped in the second.
+    Run,
+    /// Sends declarative requests. Observes the drain token itself.
+    Declarative,
+    /// Publishes Events and statuses. Ends when all senders are dropped.
+    Publisher,
+    /// Keeps a login at a server alive. Ends when its owner is dropped.
+    Session,
+    /// Shares the objects with other hosts. Observes the drain token itself, and releases this host's shards.
+    Election,
+}
+
+/// The tasks of one host, and its two shutdown stages.
+#[derive(Debug, Clone, Default)]
+pub struct Tasks {
+    tracker: TaskTracker,
+    drain: CancellationToken,
+    abort: CancellationToken,
+}
+
+impl Tasks {
+    /// Spawns a task. It is dropped at its next await when the second stage starts.
+    pub fn spawn<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<F::Output>>
+    where
+        F: Future + Send + 'static,
+        F::Output: Send + 'static,
+    {
+        let abort = self.abort.clone();
+        tracing::trace!(?kind, "task");
+        // Box the future. Otherwise each wrapping future would hold its own copy of a large future.
+        let future = Box::pin(future);
+        let future = match Handle::current().runtime_flavor() {
+            RuntimeFlavor::CurrentThread => Either::Left(future),
+            _ => Either::Right(repoll(future)),
+        };
+        self.tracker
+            .spawn(async move { abort.run_until_cancelled(future).await })
+    }
+
+    /// Spawns a task that is dropped at its next await when the first stage starts.
+    pub fn spawn_until_drained<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<()>>
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let drain = self.drain.clone();
+        self.spawn(kind, async move {
+            drain.run_until_cancelled_owned(future).await;
+        })
+    }
+
+    /// Returns the token that is canceled in the first stage, after which nothing new starts.
+    #[must_use]
+    pub fn drain_token(&self) -> &CancellationToken {
+        &self.drain
+    }
+
+    /// Starts the first stage: nothing new starts, and running tasks may finish.
+    pub fn drain(&self) {
+        self.drain.cancel();
+        self.tracker.close();
+    }
+
+    /// Starts the second stage: running tasks are dropped at their next await.
+    pub fn abort(&self) {
+        self.drain();
+        self.abort.cancel();
+    }
+
+    /// Returns when every task has ended. Call [`drain`](Self::drain) first.
+    pub async fn wait(&self) {
+        self.tracker.wait().await;
+    }
+}
+
+/// Awaits the future. Never completes if it is `None`.
+pub fn if_some<F: Future>(future: Option<F>) -> Either<F, Pending<F::Output>> {
+    match future {
+        Some(future) => Either::Left(future),
+        None => Either::Right(future::pending()),
+    }
+}
