@@ -107,7 +107,7 @@ impl RunEnd {
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Finished(Finish::Succeeded) => "succeeded",
-            Self::Finished(Finish::Idle { .. }) => "rest",
+            Self::Finished(Finish::Idle { .. }) => "idle",
             Self::Finished(Finish::Restart { .. }) => "restart",
             Self::Finished(Finish::Failed { .. }) => "failed",
             Self::Finished(Finish::Split { .. }) => "split",
