@@ -119,7 +119,7 @@ enum Command {
         #[command(flatten)]
         object: flow::Object,
         #[command(flatten)]
-        giver: flow::RequesterArgs,
+        requester: flow::RequesterArgs,
         #[command(flatten)]
         cluster: NamespaceArgs,
     },
@@ -228,9 +228,9 @@ pub fn main() -> ExitCode {
         Command::Flow(args) => flow::flow(&args),
         Command::Approve {
             object,
-            giver,
+            requester,
             cluster,
-        } => flow::approve(cluster, object, giver),
+        } => flow::approve(cluster, object, requester),
         Command::Show { object, cluster } => flow::show(cluster, object),
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),

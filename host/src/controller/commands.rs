@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use configurator_core::document::Document;
 use configurator_core::handler::Signal;
-use configurator_core::machine::command::{Command as Order, Requester, Verb};
+use configurator_core::machine::command::{Command as MachineCommand, Requester, Verb};
 use configurator_core::machine::tree::RecoverFrom;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
@@ -81,7 +81,7 @@ pub(crate) struct PendingCommand {
     /// The uid of the target object.
     pub(crate) target_uid: String,
     /// The action to execute.
-    pub(crate) order: Order,
+    pub(crate) action: MachineCommand,
     /// True if the Command's status already reports that it is pending.
     pub(crate) is_reported_pending: bool,
 }
@@ -159,7 +159,7 @@ pub(crate) fn parse(
     };
     let status = command.status.as_ref();
     Some(PendingCommand {
-        order: Order {
+        action: MachineCommand {
             uid: reference.uid.clone(),
             requester: Requester {
                 name: spec.requested_by.clone(),

@@ -217,7 +217,7 @@ impl PendingCommands {
 
 #[cfg(test)]
 mod tests {
-    use configurator_core::machine::command::{Command as Order, Requester, Verb};
+    use configurator_core::machine::command::{Command as MachineCommand, Requester, Verb};
 
     use super::*;
     use crate::controller::commands::CommandRef;
@@ -238,7 +238,7 @@ mod tests {
             },
             target: key(target),
             target_uid: format!("{target}-uid"),
-            order: Order {
+            action: MachineCommand {
                 uid: uid.into(),
                 requester: Requester {
                     name: "ann".into(),

@@ -7,6 +7,7 @@ mod events;
 mod handlers;
 mod load;
 mod modules;
+mod notices;
 mod policy;
 pub(crate) mod preview;
 mod quotas;
@@ -336,7 +337,7 @@ impl Reconciler {
         if let Err(fault) = removed {
             tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");
         }
-        self.host.observer.on_notice(&key, &Notice::Stopped);
+        self.announce(&Notice::Stopped);
         tracing::info!(configurator = %key, "stopped");
     }
 

@@ -38,7 +38,7 @@ pub struct FlowArgs {
     #[command(flatten)]
     cluster: NamespaceArgs,
     #[command(subcommand)]
-    order: FlowCommand,
+    command: FlowCommand,
 }
 
 /// An object of a Configurator.
@@ -88,14 +88,14 @@ enum FlowCommand {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
     /// Cancel the running work. It can be resumed.
     Cancel {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
     /// Resume canceled or failed work.
     Resume {
@@ -105,14 +105,14 @@ enum FlowCommand {
         #[arg(long, value_enum)]
         from: Option<From>,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
     /// Restart the phase. In a terminal phase, or if the state is not trusted, restart from the initial phase.
     Restart {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
     /// Send a signal to the steps that wait for it.
     Signal {
@@ -124,7 +124,7 @@ enum FlowCommand {
         #[arg(long)]
         data: Option<String>,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
     /// Skip a step: mark it as done without running it.
     Skip {
@@ -136,7 +136,7 @@ enum FlowCommand {
         #[arg(long)]
         reason: String,
         #[command(flatten)]
-        giver: RequesterArgs,
+        requester: RequesterArgs,
     },
 }
 
@@ -155,7 +155,7 @@ enum From {
 /// Fails if the cluster is unreachable, the object does not exist, or a Command is rejected.
 pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
     args.cluster
-        .run(async |client| dispatch(client, &args.order).await)
+        .run(async |client| dispatch(client, &args.command).await)
 }
 
 /// Runs `configurator approve`.
@@ -169,9 +169,9 @@ pub fn approve(
 ) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         cluster,
-        order: FlowCommand::Approve {
+        command: FlowCommand::Approve {
             object,
-            giver: requester_args,
+            requester: requester_args,
         },
     })
 }
@@ -183,7 +183,7 @@ pub fn approve(
 pub fn show(cluster: NamespaceArgs, object: Object) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         cluster,
-        order: FlowCommand::Show(object),
+        command: FlowCommand::Show(object),
     })
 }
 
@@ -203,25 +203,29 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
             watch(client, object).await?;
             return Ok(ExitCode::SUCCESS);
         }
-        FlowCommand::Approve { object, giver } => (object, giver, json!({"verb": "Approve"})),
-        FlowCommand::Cancel { object, giver } => (object, giver, json!({"verb": "Cancel"})),
+        FlowCommand::Approve { object, requester } => {
+            (object, requester, json!({"verb": "Approve"}))
+        }
+        FlowCommand::Cancel { object, requester } => (object, requester, json!({"verb": "Cancel"})),
         FlowCommand::Resume {
             object,
             from,
-            giver,
+            requester,
         } => {
             let from = from.map(|from| match from {
                 From::FailedStep => "FailedStep",
                 From::FirstStep => "FirstStep",
             });
-            (object, giver, json!({"verb": "Resume", "from": from}))
+            (object, requester, json!({"verb": "Resume", "from": from}))
         }
-        FlowCommand::Restart { object, giver } => (object, giver, json!({"verb": "Restart"})),
+        FlowCommand::Restart { object, requester } => {
+            (object, requester, json!({"verb": "Restart"}))
+        }
         FlowCommand::Signal {
             object,
             name,
             data,
-            giver,
+            requester,
         } => {
             let data: Option<serde_json::Value> = data
                 .as_deref()
@@ -229,16 +233,20 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
                 .transpose()
                 .context("--data is not valid JSON")?;
             let signal = json!({"name": name, "data": data});
-            (object, giver, json!({"verb": "Signal", "signal": signal}))
+            (
+                object,
+                requester,
+                json!({"verb": "Signal", "signal": signal}),
+            )
         }
         FlowCommand::Skip {
             object,
             node,
             reason,
-            giver,
+            requester,
         } => {
             let skip = json!({"node": node, "reason": reason});
-            (object, giver, json!({"verb": "Skip", "skip": skip}))
+            (object, requester, json!({"verb": "Skip", "skip": skip}))
         }
     };
     command(client, object, requester_args, spec).await

@@ -60,7 +60,7 @@ impl Reconciler {
         let notice = Notice::Waiting {
             message: message.clone(),
         };
-        self.host.observer.on_notice(&key, &notice);
+        self.announce(&notice);
         self.last_claim_error = Some(message);
     }
 
@@ -74,7 +74,7 @@ impl Reconciler {
         self.status_reporter.remove_host_entry().await;
         let uid = resource.uid().unwrap_or_default();
         self.release_claim(&uid).await;
-        self.host.observer.on_notice(&key, &Notice::Stopped);
+        self.announce(&Notice::Stopped);
         tracing::info!(configurator = %key, "stopped: the Configurator is no longer in the scope of this host");
     }
 

@@ -152,7 +152,7 @@ impl Reconciler {
                 message: message.clone(),
             }
         };
-        self.host.observer.on_notice(&key, &notice);
+        self.announce(&notice);
         self.publish_warning(resource, reason, message.clone());
     }
 }

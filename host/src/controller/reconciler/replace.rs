@@ -161,8 +161,6 @@ impl Reconciler {
             claim: self.claim.clone(),
             reporter: self.reporter.clone(),
         }));
-        self.host
-            .observer
-            .on_notice(&key, &Notice::Started { digest });
+        self.announce(&Notice::Started { digest });
     }
 }

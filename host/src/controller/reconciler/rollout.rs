@@ -11,7 +11,6 @@ use super::handlers::check_handlers;
 use super::load::{Loaded, predecessor_missing};
 use crate::controller::canary::{self, Canary, CanaryEnd};
 use crate::controller::status::Refusal;
-use crate::events::{HostEvent, Subject};
 use crate::observer::Notice;
 use crate::resource::{self, RolledBackStatus};
 
@@ -114,15 +113,7 @@ impl Reconciler {
         };
         let digest = canary.candidate.digest().to_string();
         let percent = policy.fraction.percent();
-        let key = &worker.configurator.key;
-        tracing::info!(configurator = %key, digest, percent, "a canary started");
-        let subject = Subject::configurator(key, &worker.configurator.uid);
-        let message = format!("new runs of {percent} % of the objects use {digest}");
-        let action = format!("Start canary {digest}");
-        let event = HostEvent::normal(subject, "CanaryStarted", action, message);
-        self.host.publisher.publish(event);
-        let notice = Notice::CanaryStarted { digest, percent };
-        self.host.observer.on_notice(key, &notice);
+        self.announce(&Notice::CanaryStarted { digest, percent });
         let local = canary.host_status(RunCounts::default(), None);
         let progress = canary::progress(&local, &self.status_reporter.others());
         self.observed.rolled_back = None;
@@ -222,13 +213,8 @@ impl Reconciler {
 
     /// Rolls the canary back.
     fn roll_back(&mut self, rolled_back: RolledBackStatus) {
-        let resource = self.desired.borrow().clone();
-        let key = resource.key();
         let RolledBackStatus { digest, message } = rolled_back.clone();
-        tracing::warn!(configurator = %key, "{message}");
-        self.publish_warning(&resource, "ModuleRolledBack", message.clone());
-        let notice = Notice::RolledBack { digest, message };
-        self.host.observer.on_notice(&key, &notice);
+        self.announce(&Notice::RolledBack { digest, message });
         self.end_canary(Some(rolled_back));
     }
 
@@ -249,23 +235,6 @@ impl Reconciler {
             return;
         }
         self.observed.previous = Some(before.clone());
-        let (key, uid) = (&worker.configurator.key, &worker.configurator.uid);
-        tracing::info!(
-            configurator = %key,
-            before,
-            digest,
-            "the module was swapped"
-        );
-        let notice = Notice::Swapped {
-            before: before.clone(),
-            digest: digest.clone(),
-        };
-        self.host.observer.on_notice(key, &notice);
-        let subject = Subject::configurator(key, uid);
-        let message = format!("new runs use {digest} instead of {before}");
-        // Each swap gets its own Event.
-        let action = format!("Swap to {digest}");
-        let event = HostEvent::normal(subject, "ModuleSwapped", action, message);
-        self.host.publisher.publish(event);
+        self.announce(&Notice::Swapped { before, digest });
     }
 }

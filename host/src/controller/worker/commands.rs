@@ -92,11 +92,11 @@ impl Worker {
             let PendingCommand {
                 reference,
                 target,
-                order,
+                action,
                 ..
             } = command;
             return self
-                .wake_machine(&target, Wake::Command(reference, order))
+                .wake_machine(&target, Wake::Command(reference, action))
                 .await;
         }
         match self.pending.enqueue(command.clone(), now) {
@@ -186,7 +186,7 @@ impl Worker {
         for command in self.pending.take(key) {
             match self.is_known(&command) {
                 true => {
-                    self.wake_machine(key, Wake::Command(command.reference, command.order))
+                    self.wake_machine(key, Wake::Command(command.reference, command.action))
                         .await;
                 }
                 false => self.refuse_without_object(command),
