@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: tests/servers/helm/go.mod
+          go-version-file: tests/servers/controlplane/go.mod
           cache: false
       - name: Install tools
         run: |

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
 
+use crate::go::{Optimize, Program};
 use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
 
 const GRAPH_PARTS: [&str; 4] = ["plan", "embedded", "real", "memory"];
@@ -81,12 +82,12 @@ impl Bench {
                 parts
             }
             Benchmark::Chain { real: true, .. } => {
-                controlplane::build()?;
+                controlplane::build(Optimize::Everything)?;
                 vec!["real".to_owned()]
             }
             Benchmark::Flow { alone: true } => vec!["flow".to_owned()],
             Benchmark::Flow { alone: false } => {
-                let temporal = controlplane::temporal()?;
+                let temporal = Program::main("temporal").build(Optimize::Everything)?;
                 vec![
                     "flow".to_owned(),
                     format!("temporal={}", temporal.display()),
@@ -116,8 +117,8 @@ impl Bench {
             }
             Benchmark::Graph { parts } => {
                 if parts.iter().any(|part| part == "real" || part == "memory") {
-                    controlplane::build()?;
-                    controlplane::clients()?;
+                    controlplane::build(Optimize::Everything)?;
+                    controlplane::CLIENTS.build(Optimize::Everything)?;
                 }
                 parts.iter().map(|part| format!("graph-{part}")).collect()
             }
@@ -126,12 +127,12 @@ impl Bench {
                 vec!["cluster".to_owned()]
             }
             Benchmark::Workloads => {
-                controlplane::build()?;
+                controlplane::build(Optimize::Everything)?;
                 guests::build(&["workloads"])?;
                 vec!["workloads".to_owned(), "applications".to_owned()]
             }
             Benchmark::Tests => {
-                controlplane::build()?;
+                controlplane::build(Optimize::Everything)?;
                 guests::build(&["integration-test"])?;
                 // Including the benchmark's package gives both the same features, so they share their build.
                 let packages = [
@@ -157,7 +158,7 @@ impl Bench {
                 vec![format!("chainsaw={}", chainsaw::program()?.display())]
             }
             Benchmark::Objects => {
-                controlplane::build()?;
+                controlplane::build(Optimize::Everything)?;
                 vec!["objects".to_owned()]
             }
         };

@@ -1,6 +1,6 @@
 //! `cargo xtask book`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Result;
@@ -8,7 +8,7 @@ use anyhow::Result;
 use crate::{cache, cargo, languages};
 
 /// The version of mdBook. It is only a build tool, so its license (MPL-2.0) does not apply to the project.
-const MDBOOK: &str = "0.5.4";
+const MDBOOK: &str = "0.5.2";
 
 /// Builds the documentation site, which works offline. The test `tidy` checks its links.
 #[derive(clap::Args, Default)]
@@ -33,24 +33,43 @@ impl Book {
     }
 }
 
+/// Returns the path of mdBook. Downloads it from conda-forge if micromamba is installed, and compiles it otherwise.
 fn mdbook() -> Result<PathBuf> {
     let folder = cache::install(&format!("mdbook-{MDBOOK}"), &[], &[], |folder| {
-        // Without optimizations, mdBook compiles in a fraction of the time and still builds the site in seconds.
-        let mut install = cargo::command();
-        install
-            .args([
-                "install",
-                "mdbook",
-                "--version",
-                MDBOOK,
-                "--locked",
-                "--debug",
-            ])
-            .args(["--no-default-features", "--features", "search", "--root"])
-            .arg(folder)
-            .env_remove("CARGO_TARGET_DIR")
-            .env("CARGO_PROFILE_DEV_DEBUG", "false");
-        languages::run(&mut install)
+        let prefix = folder.join("prefix");
+        download(&prefix).or_else(|_| compile(&prefix))
     })?;
-    Ok(folder.join("bin/mdbook"))
+    Ok(folder.join("prefix/bin/mdbook"))
+}
+
+fn download(prefix: &Path) -> Result<()> {
+    let mut create = Command::new("micromamba");
+    create
+        .args(["create", "--yes", "--quiet", "--override-channels"])
+        .args([
+            "--channel=conda-forge",
+            &format!("mdbook=={MDBOOK}"),
+            "--prefix",
+        ])
+        .arg(prefix);
+    languages::run(&mut create)
+}
+
+fn compile(prefix: &Path) -> Result<()> {
+    // Without optimizations, mdBook compiles in a fraction of the time and still builds the site in seconds.
+    let mut install = cargo::command();
+    install
+        .args([
+            "install",
+            "mdbook",
+            "--version",
+            MDBOOK,
+            "--locked",
+            "--debug",
+        ])
+        .args(["--no-default-features", "--features", "search", "--root"])
+        .arg(prefix)
+        .env_remove("CARGO_TARGET_DIR")
+        .env("CARGO_PROFILE_DEV_DEBUG", "false");
+    languages::run(&mut install)
 }

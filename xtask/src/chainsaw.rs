@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde::Deserialize;
 
 use crate::cache;
+use crate::go::{self, Optimize};
 
 const MODULE: &str = "github.com/kyverno/chainsaw@v0.2.12";
 /// The checksum of the module, as in a `go.sum`.
@@ -65,18 +66,9 @@ pub fn program() -> Result<PathBuf> {
     ensure!(cp.status()?.success(), "cannot copy {}", source.display());
     std::fs::write(copy.join(SHIM.0), SHIM.1)?;
     eprintln!("chainsaw: building with Go; the first build takes a few minutes");
-    let mut go = Command::new("go");
-    go.args([
-        "build",
-        "-buildvcs=false",
-        "-gcflags=all=-dwarf=false",
-        "-ldflags=-s -w",
-        "-o",
-    ])
-    .arg(&program)
-    .arg(".");
-    go.env("CGO_ENABLED", "0")
-        .env("GOCACHE", cache::dir()?.join("go-build"))
+    let mut go = go::command("build", Optimize::Everything)?;
+    go.args(["-buildvcs=false", "-ldflags=-s -w", "-o"])
+        .arg(&program)
         .current_dir(copy);
     ensure!(
         go.status()?.success(),

@@ -1,26 +1,30 @@
 //! `cargo xtask controlplane`: real servers, for tests and for trying things out.
 
-use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread;
-use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use serde::Deserialize;
-use sha2::{Digest as _, Sha256};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::{cache, cargo, java, kopf};
+use crate::go::{Optimize, Program};
+use crate::{java, kopf};
 
-/// The folder of the Go modules, relative to the workspace.
-const SOURCES: &str = "tests/servers";
-/// The version of Kubernetes in `tests/servers/controlplane/go.mod`. Clients compare their own version with it.
-const KUBERNETES_VERSION: (&str, &str, &str) = ("1", "36", "v1.36.3");
-/// The number of compiled packages between two progress messages.
-const PROGRESS_INTERVAL: usize = 200;
+/// The control plane. It reports the version of Kubernetes in its `go.mod`, because clients compare their own version with it.
+const CONTROL_PLANE: Program = Program {
+    link_flags: "-X k8s.io/component-base/version.gitVersion=v1.36.3 \
+        -X k8s.io/component-base/version.gitMajor=1 \
+        -X k8s.io/component-base/version.gitMinor=36 \
+        -X k8s.io/component-base/version.gitTreeState=clean",
+    ..Program::main("controlplane")
+};
+/// Informers of client-go, and a manager of controller-runtime.
+pub const CLIENTS: Program = Program::main("controlplane/clients");
+/// Helm.
+pub const HELM: Program = Program::main("controlplane/helm");
 
 /// Starts etcd, a Kubernetes control plane and Vault on loopback, and stops them at the end.
 #[derive(clap::Args)]
@@ -44,9 +48,9 @@ pub struct Servers {
 impl Controlplane {
     /// Builds the servers, starts them, prints how to reach them, and keeps them running until an interrupt.
     pub fn run(self) -> Result<()> {
-        let servers = build()?;
+        let servers = build(Optimize::HotPackages)?;
         if self.build {
-            clients()?;
+            build_clients()?;
             kopf::install()?;
             java::install()?;
             println!("{}", servers.controlplane.display());
@@ -163,149 +167,31 @@ struct Vault {
 ///
 /// # Errors
 /// Fails if Go is not installed, or the build fails.
-pub fn build() -> Result<Servers> {
-    let sources = cargo::workspace().join(SOURCES);
-    let folder = folder()?;
-    let [major, minor, version] = [
-        KUBERNETES_VERSION.0,
-        KUBERNETES_VERSION.1,
-        KUBERNETES_VERSION.2,
-    ];
-    let flags = [
-        "-s -w".to_owned(),
-        format!("-X k8s.io/component-base/version.gitVersion={version}"),
-        format!("-X k8s.io/component-base/version.gitMajor={major}"),
-        format!("-X k8s.io/component-base/version.gitMinor={minor}"),
-        "-X k8s.io/component-base/version.gitTreeState=clean".to_owned(),
-    ]
-    .join(" ");
+pub fn build(optimize: Optimize) -> Result<Servers> {
     Ok(Servers {
-        controlplane: program(&sources.join("controlplane"), &folder, &flags)?,
-        vault: program(&sources.join("vault"), &folder, "-s -w")?,
+        controlplane: CONTROL_PLANE.build(optimize)?,
+        vault: Program::main("vault").build(optimize)?,
     })
 }
 
-/// Builds the clients that tests run against the servers, unless they are already built: client-go informers with a controller-runtime
-/// manager, Helm, a registry, and the Kubernetes conformance tests.
+/// Builds the other programs that tests need, unless they are already built.
 ///
 /// # Errors
 /// Fails in the same cases as [`build`].
-pub fn clients() -> Result<()> {
-    let sources = cargo::workspace().join(SOURCES);
-    let folder = folder()?;
-    for name in ["clients", "helm", "registry", "controlplane/conformance"] {
-        program(&sources.join(name), &folder, "-s -w")?;
+pub fn build_clients() -> Result<()> {
+    let example = Program {
+        is_test: true,
+        ..Program::main("controlplane/clients/example")
+    };
+    let conformance = Program::main("controlplane/conformance");
+    for program in [
+        CLIENTS,
+        example,
+        HELM,
+        conformance,
+        Program::main("registry"),
+    ] {
+        program.build(Optimize::HotPackages)?;
     }
     Ok(())
-}
-
-/// Builds Helm, unless it is already built.
-///
-/// # Errors
-/// Fails in the same cases as [`build`].
-pub fn helm() -> Result<PathBuf> {
-    let source = cargo::workspace().join(SOURCES).join("helm");
-    program(&source, &folder()?, "-s -w")
-}
-
-/// Builds the Temporal server of a benchmark, unless it is already built.
-///
-/// # Errors
-/// Fails in the same cases as [`build`].
-pub fn temporal() -> Result<PathBuf> {
-    let source = cargo::workspace().join(SOURCES).join("temporal");
-    program(&source, &folder()?, "-s -w")
-}
-
-/// Returns the folder of the programs.
-fn folder() -> Result<PathBuf> {
-    let folder = cache::dir()?.join("controlplane");
-    fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    Ok(folder)
-}
-
-/// Builds the Go module in `source` if it has changed, and returns the path of the program. The program is named after the module's folder.
-fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
-    let name = source
-        .file_name()
-        .context("the path of a Go module must end in a folder name")?
-        .to_string_lossy();
-    let path = folder.join(&*name);
-    let stamp = folder.join(format!("{name}.digest"));
-    let digest = digest(source, flags)?;
-    if path.is_file() && fs::read_to_string(&stamp).is_ok_and(|old| old == digest) {
-        return Ok(path);
-    }
-    let started_at = Instant::now();
-    eprintln!("controlplane: building {name} with Go; the first build takes a few minutes");
-    let temporary = folder.join(format!(".{name}.{}", std::process::id()));
-    let mut go = Command::new("go")
-        .args(["build", "-v", "-trimpath", "-buildvcs=false", "-mod=readonly"])
-        // The linker would discard the debug information.
-        .arg("-gcflags=all=-dwarf=false")
-        .arg(format!("-ldflags={flags}"))
-        .arg("-o")
-        .arg(&temporary)
-        .arg(".")
-        .current_dir(source)
-        .env("CGO_ENABLED", "0")
-        .env("GOCACHE", cache::dir()?.join("go-build"))
-        .env("GOFLAGS", "")
-        .env("GOWORK", "off")
-        // Collecting garbage less often saves the compiler about a fifth of its time.
-        .env("GOGC", "400")
-        .env("GOMEMLIMIT", "3GiB")
-        .stdin(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .context(
-            "cannot run `go`, which builds the test servers: install Go 1.26 or later and put it on the PATH",
-        )?;
-    let output = BufReader::new(go.stderr.take().context("cannot read the output of go")?);
-    let mut compiled = 0;
-    for line in output.lines() {
-        let line = line?;
-        // Package names only count as progress. All other lines are shown to the user.
-        if line.contains(' ') {
-            eprintln!("controlplane: {line}");
-            continue;
-        }
-        compiled += 1;
-        if compiled % PROGRESS_INTERVAL == 0 {
-            eprintln!(
-                "controlplane: {name}: {compiled} packages compiled ({:.0?})",
-                started_at.elapsed()
-            );
-        }
-    }
-    ensure!(
-        go.wait()?.success(),
-        "go could not build {name}: see the output above"
-    );
-    fs::rename(&temporary, &path).with_context(|| format!("cannot write {}", path.display()))?;
-    fs::write(&stamp, digest)?;
-    eprintln!("controlplane: built {name} ({:.0?})", started_at.elapsed());
-    Ok(path)
-}
-
-/// Returns a digest of a program's sources and flags. The program is rebuilt when the digest changes.
-fn digest(source: &Path, flags: &str) -> Result<String> {
-    let mut files: Vec<PathBuf> = fs::read_dir(source)
-        .with_context(|| format!("cannot read {}", source.display()))?
-        .map(|entry| Ok(entry?.path()))
-        .collect::<Result<_>>()?;
-    if !source.join("go.mod").is_file() {
-        files.push(source.join("../go.mod"));
-    }
-    files.sort();
-    let mut hasher = Sha256::new();
-    hasher.update(flags);
-    for file in files.iter().filter(|file| file.is_file()) {
-        hasher.update(fs::read(file)?);
-    }
-    Ok(hasher
-        .finalize()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect())
 }

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 
+use crate::go::Optimize;
 use crate::{cache, cargo, controlplane, debian, guests};
 
 /// Builds the modules and a host, and shows the whole life cycle: objects are created, configured, changed and deleted, individually and as
@@ -49,7 +50,7 @@ impl Demo {
         let data = std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id()));
         let servers = self
             .real
-            .then(|| controlplane::build()?.start(1))
+            .then(|| controlplane::build(Optimize::HotPackages)?.start(1))
             .transpose()?;
         if let Some(servers) = &servers {
             std::fs::write(&data, &servers.description)

@@ -15,6 +15,7 @@ mod cache;
 mod cargo;
 mod chainsaw;
 mod debian;
+mod go;
 mod languages;
 mod metadata;
 mod packages;

@@ -6,6 +6,7 @@ use std::thread::{self, ScopedJoinHandle};
 use anyhow::{Result, ensure};
 
 use crate::book::Book;
+use crate::go::Optimize;
 use crate::languages::Tools;
 use crate::metadata::Metadata;
 use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages, packages};
@@ -56,8 +57,8 @@ fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
 
 /// Builds the servers and their clients, and downloads the examples of Chainsaw.
 fn build_servers() -> Result<()> {
-    controlplane::build()?;
-    controlplane::clients()?;
+    controlplane::build(Optimize::HotPackages)?;
+    controlplane::build_clients()?;
     chainsaw::source()?;
     Ok(())
 }

@@ -16,7 +16,7 @@ pub struct Program {
 }
 
 impl Program {
-    /// Starts one of `tests/servers/clients`.
+    /// Starts one of `tests/servers/controlplane/clients`.
     pub fn start(cluster: &Cluster, client: &str, flags: &[&str]) -> Self {
         let path = guests::cache().unwrap().join("controlplane/clients");
         assert!(

@@ -496,7 +496,7 @@ fn the_example_for_a_shell_works() -> Result<()> {
 
 #[test]
 fn the_example_for_go_works() -> Result<()> {
-    let folder = guests::workspace().join("tests/servers/clients/example");
+    let folder = guests::workspace().join("tests/servers/controlplane/clients/example");
     let page = std::fs::read_to_string(guests::workspace().join("docs/embedded.md"))?;
     let example = page
         .split("```")
@@ -507,14 +507,8 @@ fn the_example_for_go_works() -> Result<()> {
         example.context("the page has no example")?
     )));
     let cluster = Cluster::start("--namespace-defaults")?;
-    // These settings share the compiled packages of the other Go clients.
-    let output = Command::new("go")
-        .args(["test", "-trimpath", "-vet=off", "-count=1"])
-        .arg("-gcflags=all=-dwarf=false")
-        .env("CGO_ENABLED", "0")
-        .env("GOCACHE", guests::cache()?.join("go-build"))
+    let output = Command::new(guests::cache()?.join("controlplane/example"))
         .env("KUBECONFIG", cluster.sandbox.path("kubeconfig"))
-        .current_dir(folder)
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     Ok(())

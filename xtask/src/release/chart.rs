@@ -6,13 +6,14 @@ use xshell::cmd;
 use super::staging::TIMESTAMP;
 use super::{Staging, VERSION};
 use crate::controlplane;
+use crate::go::Optimize;
 
 const SOURCES: &str = "deploy/helm/configurator";
 
 /// Packages the chart, and checks that the package deploys this version.
 pub fn build(staging: &Staging) -> Result<()> {
     let Staging { shell, output, .. } = staging;
-    let helm = controlplane::helm()?;
+    let helm = controlplane::HELM.build(Optimize::HotPackages)?;
     cmd!(shell, "{helm} package {SOURCES} --destination {output}")
         .env("SOURCE_DATE_EPOCH", TIMESTAMP)
         .run()?;

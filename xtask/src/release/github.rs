@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use xshell::{Shell, cmd};
+use xshell::cmd;
 
 use super::{Staging, VERSION};
-use crate::cache;
+use crate::go::{self, Optimize};
+use crate::{cache, languages};
 
 /// The version of actionlint (MIT).
 const ACTIONLINT: &str = "v1.7.12";
@@ -57,18 +58,9 @@ pub fn check(staging: &Staging, actionlint: &Path) -> Result<()> {
 /// Builds actionlint in the cache folder if needed, and returns its path.
 pub fn install_actionlint() -> Result<PathBuf> {
     let folder = cache::install(&format!("actionlint-{ACTIONLINT}"), &[], &[], |folder| {
-        let shell = Shell::new()?;
-        // The test servers use the same flags, so Go reuses their compiled standard library.
-        let go = cmd!(
-            shell,
-            "go install -trimpath -gcflags=all=-dwarf=false -ldflags=-s
-                github.com/rhysd/actionlint/cmd/actionlint@{ACTIONLINT}"
-        );
-        go.envs([("CGO_ENABLED", "0"), ("GOFLAGS", "")])
-            .env("GOCACHE", cache::dir()?.join("go-build"))
-            .env("GOBIN", folder)
-            .run()?;
-        Ok(())
+        let package = format!("github.com/rhysd/actionlint/cmd/actionlint@{ACTIONLINT}");
+        let mut go = go::command("install", Optimize::HotPackages)?;
+        languages::run(go.args(["-ldflags=-s", &package]).env("GOBIN", folder))
     })?;
     Ok(folder.join("actionlint"))
 }
