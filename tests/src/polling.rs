@@ -1,13 +1,35 @@
-//! The pauses of a test that polls a condition.
+//! Polls a condition of a test.
 
 use std::time::Duration;
 
+use anyhow::{Context as _, Result};
 use tokio::time::{Instant, sleep};
 
 const MIN_PAUSE: Duration = Duration::from_millis(20);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
 /// The length of a pause, as a multiple of the check before it.
 const PAUSE_FACTOR: u32 = 8;
+
+/// Waits until `condition` returns true.
+///
+/// # Errors
+/// Fails if that takes longer than `timeout`, or `condition` fails.
+pub async fn until(
+    description: &str,
+    timeout: Duration,
+    mut condition: impl AsyncFnMut() -> Result<bool>,
+) -> Result<()> {
+    let waiting = async {
+        let mut polling = Polling::start();
+        while !condition().await? {
+            polling.pause().await;
+        }
+        Ok(())
+    };
+    tokio::time::timeout(timeout, waiting)
+        .await
+        .with_context(|| format!("timed out waiting for: {description}"))?
+}
 
 /// Pauses longer after an expensive check, so that polling leaves the CPU to the work that the test awaits.
 pub struct Polling {

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_tests::guests;
+use configurator_tests::polling::until;
 use configurator_tests::program::{Program, Running};
 use expect_test::expect;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use crate::cluster::{Cluster, until};
+use crate::cluster::Cluster;
 use crate::front::{Authority, Front, closed_port, open};
 
 /// How long a token may remain in use after it is replaced in its file.

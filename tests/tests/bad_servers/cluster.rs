@@ -10,6 +10,7 @@ use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::resource::{ClusterConfigurator, definitions};
 use configurator_host::{cluster, objects};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
+use configurator_tests::polling::until;
 use configurator_tests::world::{Servers, WAIT_TIMEOUT};
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;
@@ -177,23 +178,6 @@ pub async fn until_condition(
     });
     waiting.await.with_context(|| format!("{kind}: {last}"))?;
     Ok(last)
-}
-
-/// Waits until `predicate` returns true.
-pub async fn until(
-    description: &str,
-    timeout: Duration,
-    mut predicate: impl AsyncFnMut() -> Result<bool>,
-) -> Result<()> {
-    let waiting = async {
-        while !predicate().await? {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        Ok(())
-    };
-    tokio::time::timeout(timeout, waiting)
-        .await
-        .with_context(|| format!("timed out waiting for: {description}"))?
 }
 
 /// A clock that runs twenty times faster than real time.

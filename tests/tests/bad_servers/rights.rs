@@ -6,6 +6,7 @@ use anyhow::Result;
 use bytes::Bytes;
 use configurator_host::resource::{ClusterConfigurator, FailureStatus};
 use configurator_tests::configurator::{configurator, scripted};
+use configurator_tests::polling::until;
 use configurator_tests::world::{Servers, StoreLocation, WAIT_TIMEOUT, World};
 use expect_test::expect;
 use http::{Request, Response};
@@ -18,7 +19,7 @@ use kube::client::Body;
 use serde_json::{Value, json};
 use tower::Service as _;
 
-use crate::cluster::{Cluster, FastClock, condition, until, until_condition};
+use crate::cluster::{Cluster, FastClock, condition, until_condition};
 
 /// Returns the RBAC rules that a host needs for itself and to watch these kinds of the core group.
 fn host_rules(watched: &str) -> Value {

@@ -3,12 +3,11 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
-use configurator_tests::guests;
 use configurator_tests::program::{Program, until};
 use configurator_tests::world::WAIT_TIMEOUT;
+use configurator_tests::{guests, polling};
 use expect_test::ExpectFile;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::{Api, Client};
@@ -132,14 +131,8 @@ impl Cluster {
 
     /// Waits until `condition` returns true.
     pub async fn until(&self, description: &str, mut condition: impl AsyncFnMut() -> bool) {
-        let waiting = async {
-            while !condition().await {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        tokio::time::timeout(WAIT_TIMEOUT, waiting)
-            .await
-            .unwrap_or_else(|_| panic!("timed out waiting for {description}"));
+        let waiting = polling::until(description, WAIT_TIMEOUT, async || Ok(condition().await));
+        waiting.await.unwrap();
     }
 }
 

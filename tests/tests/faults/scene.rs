@@ -17,6 +17,7 @@ use configurator_host::cluster::{self, Cluster};
 use configurator_host::objects;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
+use configurator_tests::polling::Polling;
 use configurator_tests::proxy::{ConnectionMode, Proxy, Rule};
 use configurator_tests::world::{Servers, WAIT_TIMEOUT, World};
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
@@ -331,10 +332,11 @@ async fn disruptable_servers() -> Result<ControlPlane> {
 /// Retries until the attempt succeeds. Use it for queries to servers that may be unavailable.
 pub async fn with_retries<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     let trying = async {
+        let mut polling = Polling::start();
         loop {
             match attempt().await {
                 Ok(found) => return found,
-                Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
+                Err(_) => polling.pause().await,
             }
         }
     };

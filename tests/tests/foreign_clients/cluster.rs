@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
 use configurator_host::objects;
@@ -11,9 +10,9 @@ use configurator_store::{OpenError, Store, StoreOptions};
 use configurator_tests::controlplane::{
     ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction,
 };
-use configurator_tests::guests;
 use configurator_tests::program::until;
 use configurator_tests::world::WAIT_TIMEOUT;
+use configurator_tests::{guests, polling};
 use kube::Client;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::runtime::wait::await_condition;
@@ -123,7 +122,7 @@ impl Cluster {
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace",
             "metadata": {"name": cluster.namespace}});
         cluster.apply(&namespace).await;
-        let file = guests::workspace().join("tests/servers/clients/widget.yaml");
+        let file = guests::workspace().join("tests/servers/controlplane/clients/widget.yaml");
         let text = std::fs::read_to_string(file).unwrap();
         let definition = serde_saphyr::from_str(&text).unwrap();
         cluster.apply(&definition).await;
@@ -181,16 +180,10 @@ impl Cluster {
         self.client = client(&self.kubeconfig).await;
         let is_ready = async || {
             let request = http::Request::get("/readyz").body(Vec::new()).unwrap();
-            self.client.request_text(request).await.is_ok()
+            Ok(self.client.request_text(request).await.is_ok())
         };
-        let waiting = async {
-            while !is_ready().await {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        tokio::time::timeout(WAIT_TIMEOUT, waiting)
-            .await
-            .expect("the server did not restart");
+        let waiting = polling::until("the server has restarted", WAIT_TIMEOUT, is_ready);
+        waiting.await.unwrap();
     }
 
     /// Returns the `Api` for a kind, scoped to the namespace if the kind is namespaced.

@@ -1,8 +1,8 @@
 //! A controller-runtime manager. It uses leader election with a Lease, a finalizer and owned objects, and writes statuses and Events.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
+use configurator_tests::polling;
 use configurator_tests::world::WAIT_TIMEOUT;
 use expect_test::expect;
 use kube::api::PostParams;
@@ -105,15 +105,11 @@ async fn check(cluster: Cluster) {
         cluster.until(api, "first", |found| found.is_none()).await;
     }
     // Events are sent asynchronously.
-    let deadline = Instant::now() + WAIT_TIMEOUT;
-    while events(&cluster, "v1", "involvedObject", "message")
-        .await
-        .len()
-        < 11
-    {
-        assert!(Instant::now() < deadline, "{}", state(&cluster).await);
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let sent = polling::until("11 Events", WAIT_TIMEOUT, async || {
+        let events = events(&cluster, "v1", "involvedObject", "message").await;
+        Ok(events.len() >= 11)
+    });
+    assert!(sent.await.is_ok(), "{}", state(&cluster).await);
     let second = standby.end();
 
     expect![[r##"

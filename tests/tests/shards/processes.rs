@@ -7,9 +7,9 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_core::ring::shard_of;
 use configurator_tests::configurator::scripted;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
-use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
 use configurator_tests::world::WAIT_TIMEOUT;
+use configurator_tests::{guests, polling};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, Patch, PatchParams};
@@ -147,24 +147,15 @@ impl Processes {
     async fn until(
         &self,
         description: &str,
-        mut condition: impl AsyncFnMut() -> Result<bool>,
+        condition: impl AsyncFnMut() -> Result<bool>,
     ) -> Result<()> {
-        let waiting = async {
-            while !condition().await? {
-                tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-            }
-            anyhow::Ok(())
-        };
-        match tokio::time::timeout(WAIT_TIMEOUT, waiting).await {
-            Ok(done) => done,
-            Err(_) => {
-                let logs = self.hosts.iter();
-                let logs: Vec<String> = logs
-                    .map(|(name, host)| format!("{name}: {}{}", host.stdout(), host.stderr()))
-                    .collect();
-                anyhow::bail!("timed out waiting until {description}; {}", logs.join("\n"))
-            }
-        }
+        let waited = polling::until(description, WAIT_TIMEOUT, condition).await;
+        waited.with_context(|| {
+            let logs = self.hosts.iter();
+            let logs =
+                logs.map(|(name, host)| format!("{name}: {}{}", host.stdout(), host.stderr()));
+            Vec::from_iter(logs).join("\n")
+        })
     }
 
     /// Returns when exactly these hosts have the shards.

@@ -14,6 +14,16 @@ use crate::writing::files;
 const MAX_LINES: usize = 600;
 /// Matches code that does I/O, awaits, or reads a clock.
 const IO_OR_CLOCK: &str = r"std::(fs|env|process|thread)\b|TcpStream|TcpListener|UdpSocket|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b";
+/// The sources of the host crate, and of the crates that it re-exports.
+const HOST: [&str; 7] = [
+    "host/cluster/src",
+    "host/modules/src",
+    "host/network/src",
+    "host/resource/src",
+    "host/sinks/src",
+    "host/src",
+    "host/tasks/src",
+];
 
 /// Returns the path and text of each Rust file in a folder, except the files of tests and benchmarks.
 pub fn sources(folder: &str) -> Vec<(String, String)> {
@@ -29,14 +39,18 @@ pub fn sources(folder: &str) -> Vec<(String, String)> {
     sources
 }
 
-/// Lists the files in a folder whose code matches a pattern. Ignores comments and inline tests.
-fn check(folder: &str, pattern: &str, expected: Expect) {
+/// Returns the lines of a file, except comments and inline tests.
+fn code(text: &str) -> impl Iterator<Item = &str> {
+    let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    code.lines().filter(|line| !line.trim().starts_with("//"))
+}
+
+/// Lists the files in some folders whose code matches a pattern.
+fn check(folders: &[&str], pattern: &str, expected: Expect) {
     let pattern = Regex::new(pattern).unwrap();
-    let matches = |(_, text): &(String, String)| {
-        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
-        (code.lines()).any(|line| !line.trim().starts_with("//") && pattern.is_match(line))
-    };
-    let found = sources(folder).into_iter().filter(matches);
+    let matches = |(_, text): &(String, String)| code(text).any(|line| pattern.is_match(line));
+    let found = folders.iter().flat_map(|folder| sources(folder));
+    let found = found.filter(matches);
     expected.assert_eq(&Vec::from_iter(found.map(|(path, _)| path)).join("\n"));
 }
 
@@ -44,39 +58,39 @@ fn check(folder: &str, pattern: &str, expected: Expect) {
 fn the_host_reads_the_system_clock_in_its_clock_and_for_the_age_of_files() {
     let now = r"(SystemTime|Timestamp|Zoned)::now";
     check(
-        "host/src",
+        &HOST,
         now,
         expect![[r#"
-        host/src/clock.rs
-        host/src/module_source/copies.rs"#]],
+        host/modules/src/copies.rs
+        host/tasks/src/clock.rs"#]],
     );
 }
 
 #[test]
 fn the_core_has_no_io_clock_or_global_state() {
     let impure = format!("{IO_OR_CLOCK}|std::net|static mut|thread_local!|Mutex|Atomic");
-    check("host/core/src", &impure, expect![""]);
+    check(&["host/core/src"], &impure, expect![""]);
 }
 
 #[test]
 fn the_host_spawns_its_tasks_in_one_place() {
-    // A task of `cluster.rs` ends with its request. An executor's task ends with its client.
+    // A task of the cluster client ends with its request. An executor's task ends with its client.
     // A watch of a load test outlives its host on purpose.
     check(
-        "host/src",
+        &HOST,
         r"tokio::spawn\(|\.spawn\(async|JoinSet",
         expect![[r#"
-            host/src/cluster.rs
-            host/src/cluster/executor.rs
-            host/src/tasks.rs
-            host/src/testplane/support/ready_watch.rs"#]],
+            host/cluster/src/executor.rs
+            host/cluster/src/lib.rs
+            host/src/testplane/support/ready_watch.rs
+            host/tasks/src/lib.rs"#]],
     );
 }
 
 #[test]
 fn only_authorization_creates_an_authorized_operation() {
     check(
-        "host",
+        &["host"],
         r"[(=] ?AuthorizedOperation \{",
         expect!["host/core/src/authorization.rs"],
     );
@@ -85,7 +99,7 @@ fn only_authorization_creates_an_authorized_operation() {
 #[test]
 fn only_the_kind_of_a_fault_defines_its_reaction() {
     check(
-        "host",
+        &["host"],
         r"(Self|FaultKind)::\w+ => Reaction::",
         expect!["host/core/src/fault.rs"],
     );
@@ -94,7 +108,7 @@ fn only_the_kind_of_a_fault_defines_its_reaction() {
 #[test]
 fn the_host_connects_to_a_cluster_in_one_place() {
     let connect = r"Client::try_(from|default)|Config::(infer|incluster)|base_uri_layer";
-    check("host/src", connect, expect!["host/src/cluster.rs"]);
+    check(&HOST, connect, expect!["host/cluster/src/lib.rs"]);
 }
 
 #[test]
@@ -112,27 +126,56 @@ fn only_the_host_and_the_preview_import_the_controller() {
     .assert_eq(&Vec::from_iter(users.map(|(path, _)| path)).join("\n"));
 }
 
-#[test]
-fn the_embedded_api_knows_nothing_about_configurators() {
-    let known = r"configurator_(core|host|guest)";
-    check("host/apiserver/src", known, expect![[""]]);
-}
-
-#[test]
-fn the_schema_crate_has_no_io_or_clock() {
-    check("host/schema/src", IO_OR_CLOCK, expect![""]);
-}
-
-#[test]
-fn no_sink_decides_to_retry() {
-    for folder in ["host/src/sinks", "host/etcd/src", "host/vault/src"] {
-        check(folder, r"retry::decide|RetryLayer", expect![""]);
+/// Returns the top-level modules of a crate that are part of a cycle of imports, or import such a module.
+fn cyclic_modules(folder: &str) -> BTreeSet<String> {
+    let import = Regex::new(r"\bcrate::(\w+)").unwrap();
+    let mut imports = BTreeSet::new();
+    for (path, text) in sources(folder) {
+        let module = path[folder.len() + 1..].split(['/', '.']).next().unwrap();
+        let found = code(&text).flat_map(|line| import.captures_iter(line));
+        imports.extend(found.map(|found| (module.to_owned(), found[1].to_owned())));
+    }
+    loop {
+        let importers = BTreeSet::from_iter(imports.iter().map(|(from, _)| from.clone()));
+        let count = imports.len();
+        imports.retain(|(from, to)| from != to && importers.contains(to));
+        if imports.len() == count {
+            return importers;
+        }
     }
 }
 
 #[test]
+fn the_modules_of_the_host_and_the_embedded_api_form_no_cycle() {
+    for folder in HOST.into_iter().chain(["host/apiserver/src"]) {
+        assert_eq!(cyclic_modules(folder), BTreeSet::new(), "{folder}");
+    }
+}
+
+#[test]
+fn the_embedded_api_knows_nothing_about_configurators() {
+    let known = r"configurator_(core|host|guest)";
+    check(&["host/apiserver/src"], known, expect![[""]]);
+}
+
+#[test]
+fn the_schema_crate_has_no_io_or_clock() {
+    check(&["host/schema/src"], IO_OR_CLOCK, expect![""]);
+}
+
+#[test]
+fn no_sink_decides_to_retry() {
+    let folders = ["host/sinks/src", "host/etcd/src", "host/vault/src"];
+    check(&folders, r"retry::decide|RetryLayer", expect![""]);
+}
+
+#[test]
 fn no_public_item_of_the_guest_runtime_names_wasmtime() {
-    check("host/guest/src", r"^\s*pub [^(].*\bwasmtime", expect![""]);
+    check(
+        &["host/guest/src"],
+        r"^\s*pub [^(].*\bwasmtime",
+        expect![""],
+    );
 }
 
 /// Returns the crates of this workspace, and wasmtime, among the dependencies of a crate.

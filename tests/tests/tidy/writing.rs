@@ -10,7 +10,7 @@ use regex::Regex;
 
 /// Words and phrases that have a standard replacement.
 const WORDS: &str = concat!(
-    r"(?i)\b((is|are) (no|none)( longer)?|nobody|somebody|anybody|everybody|whoever|anew|for ever|trials?|keepers?",
+    r"(?i)\b((is|are) (no|none)( longer)?|nobody|somebody|anybody|everybody|whoever|anew|for ever|trials?|keepers?|heed(s|ed)?|lets? go",
     r"|(gives?|gave|given|giving) up|(is|are|was|were|be|been) away|had (its|their) turn)\b",
 );
 /// A doc comment starts with a verb or a noun, not with one of these.

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
@@ -11,6 +10,7 @@ use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests::workspace;
 use configurator_tests::operator::Operator;
+use configurator_tests::polling;
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use serde_json::{Value, json};
@@ -156,27 +156,19 @@ impl Tenant {
 
 /// Waits until `condition` returns true.
 pub async fn until(description: &str, mut condition: impl FnMut() -> bool) -> Result<()> {
-    let waiting = async {
-        while !condition() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(WAIT_TIMEOUT, waiting)
-        .await
-        .with_context(|| format!("timed out waiting for: {description}"))
+    polling::until(description, WAIT_TIMEOUT, async || Ok(condition())).await
 }
 
 /// Waits until the store is usable. Until then, it must report that it is unavailable.
 pub async fn until_available(store: &VaultSecretStore) -> Result<()> {
-    let waiting = async {
-        while let Err(fault) = store.probe().await {
+    polling::until("the store is available", WAIT_TIMEOUT, async || {
+        let probed = store.probe().await;
+        if let Err(fault) = &probed {
             assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable, "{fault}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
         }
-    };
-    tokio::time::timeout(WAIT_TIMEOUT, waiting)
-        .await
-        .context("the store did not come back")
+        Ok(probed.is_ok())
+    })
+    .await
 }
 
 pub fn document(text: &str) -> Document {
