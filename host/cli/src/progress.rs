@@ -18,6 +18,12 @@ pub fn bar(message: String, items: usize) -> ProgressBar {
     start(Some(items as u64), template, message)
 }
 
+/// Shows the download of a known number of bytes.
+pub fn download(message: String, bytes: u64) -> ProgressBar {
+    let template = "{msg} {wide_bar} {bytes}/{total_bytes}, {eta} left";
+    start(Some(bytes), template, message)
+}
+
 /// Shows a transfer of unknown size. The position counts bytes.
 pub fn transfer(message: String) -> ProgressBar {
     start(None, "{spinner} {msg} {bytes}, {bytes_per_sec}", message)

@@ -125,10 +125,16 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .collect::<anyhow::Result<_>>()?;
     let registry = registry(&args.reference, &args.access)?;
     let pulled = block_on(async {
-        let _spinner = progress::spinner(format!("pulling {}", args.reference));
+        let message = format!("pulling {}", args.reference);
+        let spinner = progress::spinner(message.clone());
         let artifact = registry.artifact().await?;
         verify(&registry, &artifact, &signers).await?;
-        let bytes = registry.component(&artifact).await?;
+        drop(spinner);
+        let bar = progress::download(message, artifact.component_size());
+        let on_progress = |received| bar.set_position(received as u64);
+        let bytes = registry
+            .component_with_progress(&artifact, on_progress)
+            .await?;
         Ok((artifact, bytes))
     });
     let (artifact, bytes) = pulled?.map_err(|error| with_hint(&error, &registry, ""))?;

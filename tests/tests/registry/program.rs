@@ -9,6 +9,7 @@ use configurator_tests::program::Program;
 use configurator_tests::registry::RegistryServer;
 use expect_test::{Expect, expect};
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
+use regex::Regex;
 use serde_json::{Value, json};
 
 use crate::fixture::{push, scripted};
@@ -37,6 +38,23 @@ fn program(server: &RegistryServer, subcommand: &str, name: &str) -> Program {
         .arg(&server.ca)
         .without_env("REGISTRY_AUTH_FILE")
         .env("DOCKER_CONFIG", "/nonexistent")
+}
+
+#[tokio::test]
+async fn a_pull_shows_a_progress_bar_on_a_terminal() -> Result<()> {
+    let server = RegistryServer::start().await?;
+    let folder = tempfile::tempdir()?;
+    let module = guests::folder()?.join("scripted.wasm");
+    let target = format!("{}/team/scripted:1 --ca {:?}", server.address, server.ca);
+    let script = format!(
+        "export DOCKER_CONFIG=/nonexistent TERM=xterm
+        configurator push {module:?} {target}
+        script -qec 'stty cols 120 rows 24; configurator pull {target}' /dev/null"
+    );
+    let printed = configurator_tests::shell::run(folder.path(), &script)?;
+    let bar = Regex::new(r"pulling \S+ .* 0 B/[0-9.]+ [KM]iB")?;
+    assert!(bar.is_match(&printed), "{printed}");
+    Ok(())
 }
 
 #[tokio::test]

@@ -146,6 +146,12 @@ impl Artifact {
         &self.layer.digest
     }
 
+    /// Returns the size of the component in bytes, as the manifest declares it.
+    #[must_use]
+    pub fn component_size(&self) -> u64 {
+        u64::try_from(self.layer().size).unwrap_or_default()
+    }
+
     pub(super) fn layer(&self) -> &OciDescriptor {
         &self.layer
     }

@@ -204,13 +204,27 @@ impl Registry {
     /// # Errors
     /// See [`RegistryError`].
     pub async fn component(&self, artifact: &Artifact) -> Result<ModuleBytes, RegistryError> {
-        self.blob(artifact.layer(), TRANSFER_TIMEOUT).await
+        self.component_with_progress(artifact, |_| ()).await
+    }
+
+    /// Like [`component`](Self::component), but calls `on_progress` with the number of bytes received so far.
+    ///
+    /// # Errors
+    /// See [`RegistryError`].
+    pub async fn component_with_progress(
+        &self,
+        artifact: &Artifact,
+        on_progress: impl Fn(usize),
+    ) -> Result<ModuleBytes, RegistryError> {
+        self.blob(artifact.layer(), TRANSFER_TIMEOUT, on_progress)
+            .await
     }
 
     async fn blob(
         &self,
         blob: &OciDescriptor,
         timeout: Duration,
+        on_progress: impl Fn(usize),
     ) -> Result<ModuleBytes, RegistryError> {
         let malformed =
             |problem: String| RegistryError::Malformed(format!("the registry {problem}"));
@@ -230,7 +244,7 @@ impl Registry {
                 }
                 error => error,
             })?;
-            match receive(response, limit).await? {
+            match receive(response, limit, on_progress).await? {
                 (bytes, true) => Ok(bytes),
                 (_, false) => Err(malformed(format!(
                     "returned more than the {limit} bytes that the manifest declares"
@@ -339,7 +353,7 @@ impl Registry {
         };
         match layer.filter(is_small) {
             Some(layer) => Ok(Signature::of_bundle(
-                &self.blob(&layer, RESPONSE_TIMEOUT).await?,
+                &self.blob(&layer, RESPONSE_TIMEOUT, |_| ()).await?,
             )),
             None => Ok(Vec::new()),
         }
@@ -359,7 +373,7 @@ impl Registry {
             else {
                 continue;
             };
-            match self.blob(layer, RESPONSE_TIMEOUT).await {
+            match self.blob(layer, RESPONSE_TIMEOUT, |_| ()).await {
                 Ok(payload) => found.signatures.push(Signature {
                     payload: String::from_utf8_lossy(&payload).into_owned(),
                     signature: signature.clone(),

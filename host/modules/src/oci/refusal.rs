@@ -46,7 +46,7 @@ const CODES: [&str; 15] = [
 pub(super) async fn refusal(response: Response) -> RegistryError {
     let code = response.status();
     let host = authority(response.url());
-    let text = match receive(response, MAX_REFUSAL).await {
+    let text = match receive(response, MAX_REFUSAL, |_| ()).await {
         Ok((text, _)) => text,
         Err(_) => Vec::new(),
     };

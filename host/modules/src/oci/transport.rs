@@ -426,7 +426,7 @@ fn sensitive_header(text: &str) -> Result<HeaderValue, RegistryError> {
 
 /// Reads a response body. Fails if it exceeds `limit` bytes.
 pub(super) async fn read(response: Response, limit: usize) -> Result<Vec<u8>, RegistryError> {
-    match receive(response, limit).await? {
+    match receive(response, limit, |_| ()).await? {
         (body, true) => Ok(body),
         (_, false) => Err(RegistryError::Malformed(format!(
             "the registry returned more than the {limit} bytes that are allowed"
@@ -434,10 +434,12 @@ pub(super) async fn read(response: Response, limit: usize) -> Result<Vec<u8>, Re
     }
 }
 
-/// Reads up to `limit` bytes of a response body. Also returns whether the body is complete.
+/// Reads up to `limit` bytes of a response body. Also returns whether the body is complete. Calls `on_progress` with the
+/// number of bytes read so far.
 pub(super) async fn receive(
     mut response: Response,
     limit: usize,
+    on_progress: impl Fn(usize),
 ) -> Result<(Vec<u8>, bool), RegistryError> {
     let mut body = Vec::new();
     loop {
@@ -456,6 +458,7 @@ pub(super) async fn receive(
             return Ok((body, false));
         }
         body.extend_from_slice(&chunk);
+        on_progress(body.len());
     }
 }
 
