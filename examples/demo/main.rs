@@ -52,7 +52,7 @@ async fn main() -> Result<()> {
     };
     let demo = Demo::start(&modules, servers, Terminal::default()).await?;
 
-    title("A shop appears: Nodes, a Namespace, workloads, and Pods on them");
+    title("A shop is created: Nodes, a Namespace, workloads and Pods");
     demo.apply_file(&workspace.join("examples/shop/objects.yaml"))
         .await?;
     for name in ["pod-config", "workload-config"] {
@@ -68,7 +68,7 @@ async fn main() -> Result<()> {
     demo.settled().await?;
     demo.show().await?;
 
-    title("A change flows through: the Pod orders-0 loses its log level and takes the Namespace's");
+    title("The Pod orders-0 loses its log level, and inherits the level of its Namespace");
     let pods = demo.api("v1", "Pod").await?;
     let patch = json!({"metadata": {"annotations": {"config.configurator.dev/log-level": null}}});
     pods.patch("orders-0", &PatchParams::default(), &Patch::Merge(&patch))
@@ -82,7 +82,7 @@ async fn main() -> Result<()> {
     })
     .await?;
 
-    title("A Pod is deleted: its configuration, its secret and its ConfigMap go with it");
+    title("A Pod is deleted: the host removes its configuration, secret and ConfigMap");
     // No kubelet runs to complete a graceful termination.
     pods.delete(&victim, &DeleteParams::default().grace_period(0))
         .await?;
@@ -445,7 +445,7 @@ impl Demo {
         )
         .await?;
 
-        title("The Application is deleted: its objects go in reverse order");
+        title("The Application is deleted: the host deletes its objects in reverse order");
         applications
             .delete("books", &DeleteParams::default())
             .await?;

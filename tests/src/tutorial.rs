@@ -5,7 +5,12 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use regex::Regex;
 
-use crate::{guests, shell};
+use crate::{guests, shell, world};
+
+/// Reads a page. The path is relative to the workspace.
+pub fn page(path: &str) -> Result<String> {
+    world::read(&guests::workspace().join(path))
+}
 
 /// Concatenates the code blocks of a page that have this language.
 pub fn blocks(page: &str, language: &str) -> String {
@@ -26,19 +31,22 @@ pub fn check(name: &str) -> Result<PathBuf> {
 
 /// Like [`check`], after shell commands that provide the tutorial's prerequisites.
 pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
-    let path = guests::workspace().join(format!("docs/tutorials/{name}.md"));
-    let page = std::fs::read_to_string(path)?;
+    let page = page(&format!("docs/tutorials/{name}.md"))?;
     let folder = shell::empty_folder(name)?;
     let printed = shell::run(&folder, &format!("{setup}\n{}", blocks(&page, "sh")))?;
+    check_output(&page, &printed)?;
+    Ok(folder)
+}
 
-    // The expected lines must appear in order. `…` matches any text.
-    let expected = blocks(&page, "text");
-    ensure!(!expected.is_empty(), "{name} shows no output");
+/// Checks that the lines of a page's `text` blocks were printed in order. `…` matches any text.
+pub fn check_output(page: &str, printed: &str) -> Result<()> {
+    let expected = blocks(page, "text");
+    ensure!(!expected.is_empty(), "the page shows no output");
     let mut lines = printed.lines().map(normalize);
     for line in expected.lines() {
         let pattern = Regex::new(&regex::escape(&normalize(line)).replace('…', ".*"))?;
         let is_printed = lines.any(|actual| pattern.is_match(&actual));
         ensure!(is_printed, "`{line}` is missing from:\n{printed}");
     }
-    Ok(folder)
+    Ok(())
 }

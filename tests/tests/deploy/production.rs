@@ -58,6 +58,18 @@ async fn the_production_tutorial_works() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn the_readme_installs_with_the_commands_of_the_tutorial() -> Result<()> {
+    let page = tutorial::page("docs/tutorials/to-production.md")?;
+    let tested = tutorial::blocks(&page, "sh").replace("\"$CHART\"", "deploy/helm/configurator");
+    let readme = tutorial::blocks(&tutorial::page("README.md")?, "sh");
+    assert!(readme.contains("helm install"), "{readme}");
+    for command in readme.lines() {
+        assert!(tested.lines().any(|line| line == command), "{command}");
+    }
+    Ok(())
+}
+
 /// Sets up the Kubernetes login, with the policy from the documentation.
 async fn prepare_vault(cluster: &Cluster) -> Result<()> {
     let info = &cluster.info;
@@ -66,7 +78,7 @@ async fn prepare_vault(cluster: &Cluster) -> Result<()> {
         "create clusterrolebinding vault --clusterrole system:auth-delegator --serviceaccount default:vault",
         "",
     );
-    let page = fs::read_to_string(file("docs/vault.md"))?;
+    let page = tutorial::page("docs/vault.md")?;
     let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
     let config = json!({
         "kubernetes_host": info.kubernetes.url,

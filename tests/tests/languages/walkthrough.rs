@@ -97,17 +97,14 @@ fn check(setup: &LanguageSetup) -> Result<()> {
     }
     ensure!(!inspected.contains("-dirty"), "{inspected}");
 
-    let dev = walkthrough
-        .program("dev")
-        .args("--listen 127.0.0.1:0 --data-dir data")
-        .start()?;
+    let commands = tutorial::blocks(&tutorial::page("docs/languages.md")?, "sh");
+    let (dev, other_terminal) = commands.split_once('\n').context("no commands")?;
+    let flags = dev.strip_prefix("configurator dev").context("no `dev`")?;
+    let dev = walkthrough.program("dev");
+    let dev = dev.args(&flags.replace(":6480", ":0")).start()?;
     let is_served = |text: &str| text.contains("the API is served");
     dev.until_stdout_within("the API is served", BUILD_TIMEOUT, is_served)?;
-    walkthrough
-        .program("kubeconfig")
-        .args("--data-dir data -o data/kubeconfig")
-        .succeeds()?;
-    walkthrough.kubectl("create namespace shop")?;
+    shell::run(&walkthrough.folder, other_terminal)?;
     let greetings = "get configmaps -A --field-selector metadata.name=hello --watch";
     let output_flag = "-o jsonpath={.data.greeting}{\"\\n\"}";
     let greetings = Running::start(walkthrough.command(&format!("{greetings} {output_flag}")))?;

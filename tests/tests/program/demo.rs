@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::Command;
 
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
-use configurator_tests::guests;
 use configurator_tests::program::{Running, beside_tests};
 use configurator_tests::world::WAIT_TIMEOUT;
+use configurator_tests::{guests, tutorial};
 
 /// The last line about the set of the demo.
 const SET_DELETED: &str = "✓ the page, the database and the Application are gone";
@@ -29,6 +29,8 @@ fn demo(location: &Path) -> String {
 fn the_demo_runs_to_completion() {
     let folder = tempfile::tempdir().unwrap();
     let output = demo(folder.path());
+    let page = tutorial::page("docs/introduction.md").unwrap();
+    tutorial::check_output(&page, &output).unwrap();
     assert!(
         output.contains("✓ nothing of web-7d4b9-2 is left"),
         "{output}"
