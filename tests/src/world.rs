@@ -30,7 +30,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::polling;
+use crate::polling::Polling;
 use crate::program::SECRET_KEY;
 
 /// The label of the Configurators that the host of a scene runs. A scene is one test's part of a cluster.
@@ -383,11 +383,21 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
 ///
 /// # Errors
 /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `condition` fails.
-pub async fn until<F>(description: &str, condition: impl FnMut() -> F) -> Result<()>
+pub async fn until<F>(description: &str, mut condition: impl FnMut() -> F) -> Result<()>
 where
     F: Future<Output = Result<bool>>,
 {
-    polling::until(description, WAIT_TIMEOUT, condition).await
+    // The compiler cannot prove that the future of `polling::until` is `Send`, and some tests spawn this one.
+    let waiting = async {
+        let mut polling = Polling::start();
+        while !condition().await? {
+            polling.pause().await;
+        }
+        Ok(())
+    };
+    tokio::time::timeout(WAIT_TIMEOUT, waiting)
+        .await
+        .with_context(|| format!("timed out waiting for: {description}"))?
 }
 
 /// Opens the store in this file once its previous user has released it. A client's tasks end shortly after the client.
