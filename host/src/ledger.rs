@@ -34,7 +34,7 @@ struct Record {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     namespace: String,
     name: String,
-    /// Zero in records of earlier versions, which had no such field.
+    /// The life of the record. It is zero in records from earlier versions, which had no such field.
     #[serde(default, skip_serializing_if = "is_zero")]
     life: u64,
 }

@@ -37,7 +37,7 @@ impl Demo {
             .and_then(|module| module.parent())
             .context("there are no modules")?;
         eprintln!("demo: building the host; the first build takes a few minutes");
-        // The features of the whole workspace let both programs and the tests share one build of the host.
+        // `--workspace` unifies the features, so both programs and the tests share one build of the host.
         cargo::run(&[
             "build",
             "--workspace",

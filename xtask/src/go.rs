@@ -54,7 +54,7 @@ pub fn command(subcommand: &str, optimize: Optimize) -> Result<Command> {
         .env("GOGC", "400")
         .env("GOMEMLIMIT", "3GiB")
         .stdin(Stdio::null());
-    // The linker would discard the debug information. For each package, the last matching flag applies.
+    // Omit debug information, because the linker would discard it. For each package, the last matching flag applies.
     let optimized = |packages| format!("-gcflags={packages}=-dwarf=false");
     match optimize {
         Optimize::HotPackages => go

@@ -1,7 +1,7 @@
 //! `cargo xtask guests`: handler modules as components.
 //!
 //! A Rust guest is a workspace member in one of [`FOLDERS`] that is built as a `cdylib`. All Rust guests are built together. A guest in
-//! another language is a folder one or two levels below those, whose name is its language or starts with it:
+//! another language is a folder one or two levels below one of them. Its name is `LANGUAGE` or starts with `LANGUAGE-`:
 //! `configurators/workload-config/go`, `examples/go-hello`.
 
 use std::fs;

@@ -13,7 +13,8 @@ const PROJECT: &str = "tests/servers/java/pom.xml";
 /// Copies the dependencies of a project. The version is pinned because each version of Maven has a different default.
 const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
 
-/// Installs the client and its dependencies into the cache folder, for a class path, unless they are already installed.
+/// Installs the client and its dependencies into the cache folder, unless they are already installed. Returns the folder for the class
+/// path.
 ///
 /// # Errors
 /// Fails if a JDK or Maven is missing and cannot be installed, or if Maven fails.

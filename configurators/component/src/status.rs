@@ -11,7 +11,7 @@ use crate::component::{Component, Metadata, NAME_LABEL};
 use crate::phase::{self, Phase, Rollout};
 use crate::workload::HASH;
 
-/// The time between two reads during a rollout. A failing Pod does not change its StatefulSet.
+/// The time between two reads during a rollout. The handler polls because a failing Pod does not change its StatefulSet.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The status reasons that mark a Pod as failing.
 const FAILURES: [&str; 6] = [

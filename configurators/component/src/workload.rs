@@ -14,7 +14,7 @@ use crate::definition::{DEFINITION, Definition, PodSpec};
 pub const HASH: &str = "clusters.configurator.dev/template-hash";
 const RESTORE_TARGET: &str = "clusters.configurator.dev/restore-target";
 
-/// The StatefulSet comes after all other members, and is deleted before them.
+/// Plans the workload. The StatefulSet is created after all other members, and is deleted before them.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let (component, mut definition): (Component, Definition) =
         (input.object()?, input.arg(DEFINITION)?);
@@ -88,7 +88,8 @@ fn services(component: &Component, pod: &PodSpec) -> Vec<DesiredEntry> {
     services
 }
 
-/// These variables are in a ConfigMap, so that scaling or the end of a restore restarts no Pod.
+/// Returns the ConfigMap of environment variables. They are kept out of the Pod template, so that scaling or the end of a restore restarts
+/// no Pod.
 fn environment(component: &Component) -> DesiredEntry {
     let mut data = BTreeMap::from([
         ("COMPONENT_NAME", component.metadata.name.clone()),

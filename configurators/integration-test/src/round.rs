@@ -7,7 +7,7 @@ use testplane::{Context, Failure, Millis, Order, Sequence, Stall, Step, StepRun,
 
 use crate::spec::Spec;
 
-/// The time for the final expectations, in seconds.
+/// The default timeout of the final expectations, in seconds.
 const DEFAULT_FINAL_TIMEOUT: u32 = 300;
 /// The name of the final expectations in messages and requests.
 const FINAL: &str = "expectations";

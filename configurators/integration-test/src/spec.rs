@@ -20,14 +20,14 @@ pub struct Spec {
     pub catch: Vec<Step>,
     #[serde(flatten)]
     pub teardown: TeardownSpec,
-    /// `None`: one round for each combination of the matrix.
+    /// The repeat settings. If `None`, the test runs one round for each combination of the matrix.
     pub repeat: Option<Repeat>,
     matrix: BTreeMap<String, Vec<Value>>,
     /// The reason not to run the test.
     skip: Option<String>,
 }
 
-/// When to start another round. Zero means no limit.
+/// The conditions for starting another round. A limit of zero means no limit.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Repeat {
@@ -35,7 +35,7 @@ pub struct Repeat {
     pub count: u32,
     pub max_duration_seconds: u32,
     pub until_failure: bool,
-    /// In seconds.
+    /// The delay between two rounds, in seconds.
     pub delay_between_rounds: u32,
 }
 
@@ -46,7 +46,7 @@ impl Spec {
         sizes.fold(1, usize::saturating_mul)
     }
 
-    /// Returns a combination of the matrix. After the last one they repeat.
+    /// Returns a combination of the matrix. The index wraps around after the last one.
     pub fn combination(&self, mut index: usize) -> Map<String, Value> {
         let mut combination = Map::new();
         for (name, values) in self.matrix.iter().rev() {

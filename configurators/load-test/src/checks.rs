@@ -6,7 +6,7 @@ use testplane::{
     Verdict, seconds,
 };
 
-/// The seconds between two checks.
+/// The default interval between two checks, in seconds.
 const DEFAULT_INTERVAL: u32 = 10;
 /// The default number of consecutive failed checks that fail the test.
 const DEFAULT_THRESHOLD: u32 = 3;
@@ -43,7 +43,8 @@ impl Checks {
     /// Runs a check if one is due.
     ///
     /// # Errors
-    /// [`Stall::Pending`] during a check, [`Stall::Refused`] without a permission, and [`Stall::Final`] when the test has failed.
+    /// Returns [`Stall::Pending`] during a check, [`Stall::Refused`] if a permission is missing, and [`Stall::Final`] when the test has
+    /// failed.
     pub fn advance(
         &mut self,
         spec: &CheckSpec,
@@ -120,7 +121,7 @@ impl Checks {
     }
 }
 
-/// Zero stands for the default.
+/// Returns `value`, or `default` if `value` is zero.
 const fn or_default(value: u32, default: u32) -> u32 {
     if value == 0 { default } else { value }
 }

@@ -1,6 +1,7 @@
 //! Writes objects on a schedule, and measures the time until each is ready.
 //!
-//! The loop is open: the schedule does not wait for the system under test. The host watches the objects, and notes when each becomes ready.
+//! The load is open-loop: the schedule does not wait for the system under test. The host watches the objects, and notes when each becomes
+//! ready.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::task::Poll;
@@ -28,7 +29,7 @@ const MAX_BATCH: usize = 200;
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Generator {
-    /// The instant of the first write. `None` until the host watches.
+    /// The instant of the first write. `None` until the host's watch has started.
     start: Option<Millis>,
     /// The position of the next write in the schedule, and its number.
     position: f64,
@@ -64,13 +65,13 @@ struct Batch {
 #[derive(Serialize, Deserialize)]
 struct Write {
     index: u64,
-    /// `None` deletes the object.
+    /// The revision to write. `None` deletes the object.
     revision: Option<u64>,
-    /// In milliseconds since 1970.
+    /// The intended time of the write, in milliseconds since 1970.
     intended: i64,
 }
 
-/// The revision, and the intended and the acknowledged time. A tuple keeps thousands of them small.
+/// The revision, intended time and acknowledgment time of a write. A tuple keeps the notes small with thousands of writes.
 #[derive(Serialize, Deserialize)]
 struct Pending(u64, i64, i64);
 
@@ -136,7 +137,7 @@ impl Generator {
             if population < spec.objects {
                 population += 1;
             } else {
-                // An object that is written before it is ready would lose a sample.
+                // Reuse only ready objects. Overwriting an unready one would lose its latency sample.
                 match self.ready.pop_front() {
                     Some(old) if churns => writes.push(Write {
                         index: old,

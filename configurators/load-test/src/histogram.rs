@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-/// The leading bits of a value that its bucket keeps. A percentile is at most 1.6 % too high.
+/// The number of leading bits of a value that its bucket keeps. A percentile is at most 1.6 % too high.
 const BITS: u32 = 7;
 /// The names and ranks of the percentiles.
 pub const PERCENTILES: [(&str, u64); 5] = [

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use testplane::{Clock, Context, Millis, Stall, backoff};
 
-/// The time for the permission to be granted.
+/// The maximum time to wait for a missing permission.
 const PERMISSION_TIMEOUT: Millis = 300_000;
 
 /// The refused checks of a test.

@@ -56,7 +56,7 @@ impl Schedule {
         self.stages.iter().map(Stage::writes).sum()
     }
 
-    /// Returns the time of a position, which counts expected writes. `None` after the last stage.
+    /// Returns the time at which the expected number of writes reaches `position`. Returns `None` after the last stage.
     pub fn time_of(&self, mut position: f64) -> Option<Millis> {
         let mut start = 0;
         for stage in &self.stages {

@@ -18,11 +18,11 @@ const MAX_CLASSES: usize = 40;
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Statistics {
-    /// From the response to a write until the object is ready.
+    /// The time from the response to a write until the object is ready.
     pub latency: Histogram,
-    /// From the intended start of a write until the object is ready.
+    /// The time from the intended start of a write until the object is ready.
     response: Histogram,
-    /// From the intended start of a write until it is sent.
+    /// The time from the intended start of a write until it is sent.
     pub lag: Histogram,
     /// Settled objects in each window that lies within the stages.
     throughput: Histogram,
@@ -75,7 +75,7 @@ impl Statistics {
     pub fn observe(&mut self, time: Millis, measurements: Vec<Measurement>) {
         let cpu = |all: &[Measurement]| all.first().map(|one| one.cpu_millis);
         let used = cpu(&measurements).zip(cpu(&self.latest));
-        // The CPU time belongs to the time before the measurement.
+        // The CPU time was used before the measurement, so a measurement on a boundary counts toward the earlier window.
         self.window(time - 1).merge(&Point {
             queue_depth: measurements.iter().map(|one| one.queue_depth).sum(),
             cpu_millis: used.map_or(0, |(now, before)| now.saturating_sub(before)),

@@ -9,7 +9,7 @@ use testplane::{
 
 use crate::spec::Spec;
 
-/// The time for the target to become ready, in seconds.
+/// The default timeout for the target to become ready, in seconds.
 const DEFAULT_TIMEOUT: u32 = 300;
 
 #[derive(Default, Deserialize)]

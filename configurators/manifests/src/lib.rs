@@ -1,4 +1,4 @@
-//! Keeps the objects of manifests as one set.
+//! Manages the objects in manifests as one desired set.
 //!
 //! | handler | does |
 //! |---|---|

@@ -1,6 +1,6 @@
 //! Patterns of names, in which `*` stands for any number of characters.
 
-/// Returns whether the name matches the pattern. The time is at most the product of both lengths.
+/// Returns whether the name matches the pattern. The running time is bounded by the product of their lengths.
 pub(crate) fn matches(pattern: &str, name: &str) -> bool {
     let mut parts = pattern.split('*');
     let first = parts.next().unwrap_or_default();

@@ -124,7 +124,7 @@ impl<'a> Cloud<'a> {
         Ok(self.signed(name, post))
     }
 
-    /// Sends queries, and returns the responses in the entry that has all of them.
+    /// Sends queries. Returns their responses in a later entry, once all of them have arrived.
     ///
     /// # Errors
     /// Fails fatally if the cloud rejects the key.

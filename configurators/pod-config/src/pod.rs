@@ -29,7 +29,7 @@ pub struct Metadata<'a> {
     /// The uid.
     #[serde(borrow)]
     pub uid: Text<'a>,
-    /// The one label that matters.
+    /// The labels. Only `pod-template-hash` is read.
     #[serde(borrow, default)]
     pub labels: Option<Labels<'a>>,
     /// The Pod's own layer.
@@ -70,7 +70,7 @@ pub struct OwnerReference<'a> {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec<'a> {
-    /// Absent or empty until the Pod is scheduled.
+    /// The name of the Node. Absent or empty until the Pod is scheduled.
     #[serde(borrow, default)]
     pub node_name: Option<Text<'a>>,
 }

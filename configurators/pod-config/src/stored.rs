@@ -24,7 +24,7 @@ pub struct Entry<'a> {
     /// The uid of the Pod that owns the entry.
     #[serde(borrow, default)]
     pub uid: Option<Text<'a>>,
-    /// JSON in a string: [`Value`].
+    /// The [`Value`], serialized as JSON.
     #[serde(borrow, default)]
     pub value: Text<'a>,
 }

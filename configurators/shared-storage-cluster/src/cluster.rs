@@ -84,7 +84,7 @@ pub struct Status {
     pub storage: Option<Storage>,
 }
 
-/// `spec.parameters` of the Configurator, and of a node.
+/// The parameters from the Configurator's `spec.parameters` and from the flow's node.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Parameters {

@@ -11,7 +11,7 @@
 //! | Expanding | the spec has more storage or another number of read-only Pods | [`plan`](plan::plan), [`expand_storage`](expand_storage::expand_storage), `create_ro_pods`, [`remove_ro_pods`](remove_ro_pods::remove_ro_pods), `add_to_cluster_manager`, `update_running_status` |
 //!
 //! RebuildPods is `plan`, [`rebuild_ro_pods`](rebuild_pods::rebuild_ro_pods), [`rebuild_rw_pod`](rebuild_pods::rebuild_rw_pod),
-//! `add_to_cluster_manager`. The first step of a flow fixes its target state. If the object changes while a flow runs, the next flow applies
+//! `add_to_cluster_manager`. The first step of a flow pins its target state. If the object changes while a flow runs, the next flow applies
 //! that change.
 
 pub mod add_to_cluster_manager;

@@ -236,7 +236,7 @@ impl<'a> Reconcile<'a> {
         self.patch_status(json!([]));
     }
 
-    /// Returns whether the reconciled object controls another. Adopts it if it has no controller.
+    /// Returns whether the reconciled object controls `object`. Adopts `object` if it has no controller.
     pub fn claim(&mut self, resource: Resource, object: &Metadata) -> bool {
         if object.controller().is_some() || object.is_deleting() || self.object.is_deleting() {
             return object.is_controlled_by(self.object);

@@ -82,8 +82,8 @@ impl DesiredSet {
         self
     }
 
-    /// Sets the order of creation: groups of names, each after the one before it. It replaces the dependencies between the entries that
-    /// it names.
+    /// Sets the order of creation, as groups of entry names. Each group waits for the previous one. The order replaces the dependencies
+    /// between the entries that it names.
     #[must_use]
     pub fn provision(mut self, groups: &[&[&str]]) -> DesiredSet {
         self.orders().provision = owned(groups);
@@ -153,7 +153,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets when the entry is ready. Default: healthy for a Kubernetes object, exists for anything else.
+    /// Sets when the entry is ready. By default, a Kubernetes object must be healthy, and anything else must exist.
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> DesiredEntry {
         self.ready_when = Some(readiness);

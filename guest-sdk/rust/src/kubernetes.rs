@@ -275,8 +275,8 @@ impl<V> Kubernetes<V> {
 }
 
 impl<V: Reads> Kubernetes<V> {
-    /// Allows the host to answer from its watch cache, which can be slightly stale. By default, the host reads from the server. This version
-    /// of the host always reads from the server.
+    /// Allows the host to answer from its watch cache, which can be slightly stale. The current host ignores this option and always reads
+    /// from the server.
     pub fn cached(mut self) -> Self {
         self.request.cached = Some(true);
         self

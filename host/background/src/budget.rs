@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 /// The number of reservations that may overtake one that waits for more memory than is free.
 const MAX_OVERTAKES: u32 = 32;
 
-/// A number of bytes that reservations are taken from. A clone is the same budget.
+/// A number of bytes that reservations are taken from. Clones share the budget.
 ///
 /// # Guarantees
 /// - All reservations together never exceed the budget.
@@ -260,7 +260,7 @@ impl Wake for Unpark {
     }
 }
 
-/// Bytes of a budget. They are returned when it is dropped.
+/// Bytes reserved from a budget. Dropping the reservation releases them.
 #[derive(Debug)]
 pub struct Reservation {
     budget: MemoryBudget,
@@ -280,8 +280,8 @@ impl Reservation {
         self.bytes >= self.budget.limit()
     }
 
-    /// Grows by this many bytes if they are free, even ahead of waiting reservations. A blocked call that holds memory would only make the
-    /// others wait longer.
+    /// Grows by this many bytes if they are free, even ahead of waiting reservations. Blocking a caller that already holds memory would
+    /// only make the others wait longer.
     #[must_use]
     pub fn try_grow(&mut self, additional: u64) -> bool {
         let mut state = self.budget.state();

@@ -12,7 +12,7 @@ use rustix::process::nice;
 pub enum CpuShare {
     /// About a quarter, for work with a deadline.
     Quarter,
-    /// About a tenth, for work that must only make progress. At the lowest priority it would get a sixtieth.
+    /// About a tenth, for work without a deadline. At the lowest priority it would get a sixtieth.
     Tenth,
 }
 

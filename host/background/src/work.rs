@@ -12,8 +12,8 @@ use crate::owners::Owner;
 use crate::pause;
 use crate::priority::{CpuShare, lower_priority};
 
-/// Size in bytes from which a document is processed in the background. Parsing such a document takes several times as long as handing it to
-/// another thread.
+/// The size in bytes at or above which a document is processed in the background. Parsing such a document takes several times as long as
+/// handing it to another thread.
 pub const LARGE_DOCUMENT_BYTES: usize = 256 << 10;
 
 /// Runs CPU-bound work, a limited number of jobs at a time. Cloning is cheap, and clones share the limit.

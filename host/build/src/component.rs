@@ -9,7 +9,7 @@ use wit_parser::{Resolve, WorldId, WorldItem};
 
 use crate::error::BuildError;
 
-/// The only interface with functions that a module imports if its language has no runtime.
+/// The logging interface. A module whose language has no runtime may import no other functions.
 const LOG: &str = "configurator:handler/log@0.1.0";
 /// The interface that every module exports.
 const HANDLER: &str = "configurator:handler/handler@0.1.0";

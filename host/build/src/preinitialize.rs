@@ -35,8 +35,8 @@ struct HostState {
     rng: u64,
 }
 
-/// Starts a core module, and returns its snapshot and its output. The snapshot is `None` unless the export `ready_export` exists and returns 1, by
-/// which the module confirms that a snapshot is safe.
+/// Starts a core module, and returns its snapshot and its output. The module confirms that a snapshot is safe by returning 1 from the
+/// export `ready_export`. Otherwise the snapshot is `None`.
 ///
 /// # Errors
 /// Fails if the initialization fails. The message includes the module's output.
@@ -165,7 +165,7 @@ fn call_import(
             memory.write(caller, argument(1), &[0; 4])?;
         }
         "clock_time_get" => {
-            // The runtime treats a clock that reads zero as broken.
+            // The runtime treats a monotonic clock that reads zero as broken.
             let time = u64::from(argument(0) != 0);
             memory.write(caller, argument(2), &time.to_le_bytes())?;
         }

@@ -111,7 +111,7 @@ impl Scaffold {
         Ok(())
     }
 
-    /// Returns the `.gitignore`. It lists build outputs, and the folder in which a host stores its files in the documentation's examples.
+    /// Returns the `.gitignore`. It lists build outputs, and the data folder that the documentation's examples use.
     fn gitignore(&self) -> &'static str {
         match self.language {
             Language::Rust => "*.wasm\n/data/\n/target/\n",

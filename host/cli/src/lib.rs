@@ -188,7 +188,7 @@ impl Cli {
 pub fn main() -> ExitCode {
     let cli = match Cli::from_command_line() {
         Ok(cli) => cli,
-        // For these commands, the usual exit code 2 of a usage error would mean that there are changes.
+        // Usage errors normally exit with 2, but `plan` and `undo` use that code to report changes.
         Err(error)
             if error.use_stderr()
                 && std::env::args_os()

@@ -21,7 +21,8 @@ use tower::{BoxError, Service};
 use super::in_flight::InFlight;
 use super::socket::{Deregister, Socket};
 
-/// The pause after a small batch of responses, for each apply in flight. A server needs longer for a larger wave.
+/// The pause after a small batch of responses, for each apply in flight. A server needs longer for a larger wave (a group of concurrent
+/// applies).
 const RESPONSE_PAUSE: Duration = Duration::from_millis(1);
 /// The pause after a small batch of events, for each apply in flight. It is longer, because a wave rarely waits for events.
 const EVENT_PAUSE: Duration = Duration::from_millis(3);
@@ -29,10 +30,10 @@ const EVENT_PAUSE: Duration = Duration::from_millis(3);
 const MIN_WAVE: u32 = 5;
 /// The number of applies in flight at which the pauses stop growing.
 const MAX_WAVE: u32 = 20;
-/// A batch of this many bytes starts no pause. New requests still start one.
+/// The batch size, in bytes, at or above which no pause follows. New requests still start a pause.
 const LARGE_BATCH: usize = 32 << 10;
 
-/// The way to read a connection. Batching depends on the member applies in flight.
+/// The way to read a connection. Batching depends on how many applies of set members are in flight.
 #[derive(Debug, Clone)]
 pub(super) enum ReadMode {
     /// Reads data as soon as it arrives.

@@ -30,7 +30,7 @@ enum FlushState {
     Flushed,
     /// Data was written after the last flush.
     Written,
-    /// The task is woken, or waits until the inner stream accepts more data.
+    /// A flush is pending. The task has been woken, or waits until the inner stream accepts more data.
     Deferred,
 }
 

@@ -120,8 +120,8 @@ pub fn is_mismatch(request: &KubernetesRequest, status: StatusCode, body: &Statu
         }
 }
 
-/// The message prefixes of etcd errors and etcd connection errors. A Kubernetes API passes them on in a 500 without a reason, which is also
-/// its response to an apply with wrongly typed fields.
+/// The message prefixes of etcd errors and etcd connection errors. A Kubernetes API passes them on in a 500 without a reason. Only the
+/// prefix distinguishes them from its response to an apply with wrongly typed fields.
 const STORAGE_ERROR_PREFIXES: [&str; 3] =
     ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 

@@ -9,7 +9,7 @@ use crate::headers::with_headers;
 /// The header that holds `NAMESPACE/NAME`, or the `NAME` of a ClusterConfigurator.
 pub const HEADER: HeaderName = HeaderName::from_static("x-configurator");
 
-/// Adds the header. The API accepts only names that are valid in a header.
+/// Adds the header. Every name that the API accepts is a valid header value.
 pub fn identify(headers: &mut HeaderMap, configurator: &ObjectRef) {
     if let Ok(name) = HeaderValue::from_str(&configurator.to_string()) {
         headers.insert(HEADER, name);

@@ -147,7 +147,7 @@ impl From<Client> for Cluster {
             let client = sender.clone();
             async move {
                 let response = async move { client.send(request).await };
-                // An embedded API works inside this future. A task lets the requests of one run use all threads.
+                // An embedded API handles the request inside this future. Spawning a task lets the requests of one run use all threads.
                 let response = match Handle::current().runtime_flavor() {
                     RuntimeFlavor::CurrentThread => response.await?,
                     _ => AbortOnDropHandle::new(tokio::spawn(response.in_current_span())).await??,
@@ -163,6 +163,8 @@ impl From<Client> for Cluster {
 }
 
 impl RequestSender {
+    /// Sends a request, and returns the raw response.
+    ///
     /// # Errors
     /// Fails if no response arrives, with the error that a [`Client`] would return.
     pub async fn send(
@@ -385,7 +387,7 @@ impl Service<Request<Body>> for Connections {
     }
 }
 
-/// A response body that is counted until it is dropped.
+/// A response body whose request counts as in flight until the body is dropped.
 struct CountedBody {
     body: hyper::body::Incoming,
     _guard: Option<RequestGuard>,

@@ -72,7 +72,8 @@ pub enum Recovery {
 }
 
 impl Commit {
-    /// Creates a commit. `conditions` refer to the results of `reads`. If a condition fails, etcd executes the reads again instead.
+    /// Creates a commit. `conditions` refer to the results of `reads`. If a condition fails, etcd skips the writes and executes the reads
+    /// again.
     pub fn new(prefix: &str, reads: &[Read], conditions: Vec<Compare>, writes: &[Write]) -> Self {
         let read_ops = read_operations(prefix, reads);
         let outer_ops = conditions.len().max(read_ops.len());

@@ -48,7 +48,7 @@ impl Snapshot {
         )
     }
 
-    /// Builds a snapshot from a failed commit, which returned these reads instead.
+    /// Builds a snapshot from a failed commit, for which etcd executed these reads instead of the writes.
     pub fn from_failed_commit(prefix: &str, reads: &[Read], committed: &CommitOutcome) -> Self {
         Self::from_responses(prefix, reads, &committed.responses, committed.revision)
     }
@@ -96,8 +96,8 @@ impl Snapshot {
 
     /// Returns the conditions that must still hold for these writes to be valid.
     ///
-    /// For a layer, all that matters is whether any key remains in it. One key that exists and is not deleted serves as a witness, whatever
-    /// happens to the others. Without a witness, no key may have been added.
+    /// For a layer, all that matters is whether any key remains in it. One existing key that these writes do not delete serves as a
+    /// witness, whatever happens to the others. Without a witness, the condition is that no key has been added.
     pub fn conditions(&self, prefix: &str, writes: &[Write]) -> Vec<Compare> {
         self.reads
             .iter()

@@ -168,7 +168,7 @@ mod tests {
             &[(1, "a"), (1, "b"), (2, "c"), (1, "d"), (2, "e")],
             &[0, 2, 1, 4, 3],
         );
-        // The owner of the module that was compiled before comes last.
+        // Owner 0 has just compiled a module, so it comes last.
         check(&[(0, "a"), (1, "b")], &[1, 0]);
     }
 

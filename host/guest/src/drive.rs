@@ -43,8 +43,8 @@ pub(crate) enum Progress<'a, T> {
 }
 
 /// Runs a call on this thread until it yields or finishes.
-/// Most calls take less time than waking another thread. A call yields at the first tick at which it has used a tick of CPU time, so no
-/// call holds a thread of the caller's runtime for more than two ticks.
+/// Most calls take less time than waking another thread. Once a call has used one tick's worth of CPU time, it yields at the next tick. No
+/// call therefore holds a thread of the caller's runtime for more than two ticks.
 pub(crate) fn run_until_yield<T>(mut call: Fiber<'_, T>) -> Result<Progress<'_, T>, DriveError> {
     Ok(match step(&mut call)? {
         Poll::Ready(result) => Progress::Finished(result),

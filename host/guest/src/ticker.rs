@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// The time between ticks while a long call [sleeps](crate::long_calls) briefly at each of them.
+/// The tick interval that applies while a long call [sleeps](crate::long_calls) briefly at each tick.
 const SHORT_TICK: Duration = Duration::from_millis(1);
 
 /// A thread that increments the engine's epoch while calls run. The thread stops when the ticker is dropped.

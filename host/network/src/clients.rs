@@ -138,7 +138,7 @@ pub fn authority(url: &Url) -> String {
 }
 
 impl Clients {
-    /// Creates an empty set of clients. Installs ring as the crypto provider of the process, unless it has one.
+    /// Creates an empty set of clients. Installs `ring` as the crypto provider if the process has none.
     pub fn new(options: ClientOptions) -> Self {
         // Creating a client requires a crypto provider. An error means that other code has just installed one.
         if CryptoProvider::get_default().is_none() {

@@ -17,8 +17,8 @@ use super::address::AddressClass;
 /// characters. Each `ADDRESS` is the class `private` or `shared`, a network such as `10.0.0.0/8`, or an exact address. Without `=`, a host
 /// that is an IP address permits that address, and any other host permits `private`.
 ///
-/// A class or a network never includes an address that [needs to be listed itself](AddressClass::needs_exact_address),
-/// such as a loopback, link-local or metadata address.
+/// A class or a network never includes an address that [must be listed individually](AddressClass::needs_exact_address), such as a
+/// loopback, link-local or metadata address.
 ///
 /// ```
 /// # use configurator_network::InnerHost;
@@ -96,7 +96,7 @@ impl Addresses {
         }
         let (first, last) = (network.network(), network.broadcast());
         let class = AddressClass::of(first);
-        // The networks of these classes do not overlap with those of others.
+        // Checking both ends is enough, because the networks of these classes do not overlap with other classes.
         if class.needs_exact_address() && class == AddressClass::of(last) {
             return Err(format!(
                 "{text} has {class} addresses, which must be listed one by one"

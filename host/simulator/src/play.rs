@@ -67,7 +67,7 @@ pub(super) struct ScenarioResult {
 /// The final state of a scenario that settled.
 pub(super) struct FinalState {
     pub(super) outcome: Outcome,
-    /// The outcome after the host was restarted for a repeat pass, if it was.
+    /// The outcome after the host restarted for the repeat pass. `None` if there was no repeat pass.
     pub(super) after_restart: Option<Outcome>,
 }
 

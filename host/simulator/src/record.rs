@@ -1,4 +1,4 @@
-//! Records what runs do.
+//! Records the calls and outcomes of runs.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,9 +1,9 @@
 //! Removes the host's records of deleted Configurators.
 //!
-//! The ledger and the causes of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records are
-//! keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and still
-//! rejects states older than the recorded ones. If it is not recreated in time, the state records are removed, and every state that they
-//! covered is rejected from then on.
+//! The ledger and the idempotency records of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records
+//! are keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and
+//! still rejects states older than the recorded ones. If it is not recreated in time, the state records are removed, and every state that
+//! they covered is rejected from then on.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -30,8 +30,8 @@ struct Names {
     uids: BTreeSet<String>,
 }
 
-/// Removes the ledger and the causes of HTTP requests of the Configurator that had this uid. If hosts share objects, only the host that
-/// holds the uid's shard does this.
+/// Removes the ledger and the idempotency records of the Configurator that had this uid. With sharding, only the host that holds the uid's
+/// shard does this.
 ///
 /// # Errors
 /// Fails if the config store cannot be written.

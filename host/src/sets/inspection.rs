@@ -17,7 +17,8 @@ use super::turn::{Goal, Hold};
 use crate::events::HostEvent;
 
 impl SetRun<'_> {
-    /// Inspects the set of an owner whose phase has no upkeep. Does nothing if the host does not have the set in memory.
+    /// Inspects the set of an owner whose phase has no upkeep (no handler that maintains the set). Does nothing if the host does not have
+    /// the set in memory.
     ///
     /// # Errors
     /// Fails if members cannot be read, or if the status of the set cannot be written.

@@ -167,9 +167,9 @@ impl Election {
                     let message = "the Lease reverted to an older state: the control plane was restored from a backup. The host reads all Leases again. Watches of other objects may see no change until the host is restarted";
                     self.warn_about(&lease, message);
                 }
-                // A watch from a version in the future reports nothing.
+                // Restart the watch. Its resource version is now ahead of the server's, so it would report nothing.
                 events = watch();
-                // The claims of Configurators are Leases too.
+                // The claims of Configurators are Leases too, so they may also have been rolled back.
                 self.shards.renew_tenure();
             }
             if self.ring.has_left(now) {

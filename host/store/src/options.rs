@@ -10,8 +10,8 @@ pub struct StoreOptions {
     /// The percentage of the file that may be free before it is compacted. Compaction runs when the file is opened, and later whenever the
     /// writer is idle and no reader is active. 100 disables compaction. Default: 50.
     pub free_percent: u8,
-    /// The maximum number of bytes in use for a file to be compacted while it is open, because readers and writers wait during compaction. A
-    /// file with more data is compacted only when it is opened. Default: 64 MiB, which takes less than a second on an ordinary disk.
+    /// The maximum number of used bytes in a file that is compacted while open. Readers and writers wait during compaction, so a file with
+    /// more data is compacted only when it is opened. Default: 64 MiB, which takes less than a second on an ordinary disk.
     pub compact_open_bytes: u64,
 }
 

@@ -50,7 +50,7 @@ enum Change {
     Length(usize),
 }
 
-/// How one operation of a [`Disk`] fails.
+/// The way in which one operation of a [`Disk`] fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// An I/O error. Unsynced changes stay pending, and the next sync retries them. For a write, only the first half is written.

@@ -9,7 +9,7 @@ use configurator_core::time::Timestamp;
 /// A source of the current time and of timers. An embedder can provide its own.
 #[async_trait]
 pub trait Clock: Send + Sync + 'static {
-    /// Returns the current time. It never moves backward by more than the system clock does.
+    /// Returns the current time. It may move backward, but only as far as the system clock does.
     fn now(&self) -> Timestamp;
 
     /// Returns when `span` has passed.

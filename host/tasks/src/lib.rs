@@ -1,6 +1,6 @@
 //! The tasks and the [`clock`] of a host.
 //!
-//! A host spawns every task through [`Tasks`]. The [kind](TaskKind) of a task determines what happens to it when the host stops.
+//! A host spawns every task through [`Tasks`]. The [kind](TaskKind) of a task documents what happens to it when the host stops.
 
 pub mod clock;
 pub mod mutex;
@@ -31,7 +31,7 @@ pub enum TaskKind {
     Publisher,
     /// Keeps a login at a server alive. Ends when its owner is dropped.
     Session,
-    /// Shares the objects with other hosts. Observes the drain token itself, and releases this host's shards.
+    /// Divides the objects among the hosts. Observes the drain token itself, and releases this host's shards.
     Election,
 }
 

@@ -18,7 +18,8 @@ use crate::options::VaultOptions;
 mod error;
 mod response;
 
-/// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
+/// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six bytes, such as
+/// `\u003c`.
 const MAX_RESPONSE_SIZE: usize = 8 << 20;
 /// The timeout for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -115,8 +115,8 @@ impl ErrorHint {
 /// use come from a proxy.
 ///
 /// A problem that affects all of the host's access to Vault parks the runs, because it can resolve without any change to the object. This
-/// includes a missing mount and a refused login. The credential may be replaced at any time, and objects that had failed permanently would
-/// not be retried then.
+/// includes a missing mount and a refused login. An operator may replace the credential at any time, but the host would not retry objects
+/// that had already failed permanently.
 fn kind_of(step: Step, cause: Cause) -> FaultKind {
     match (step, cause) {
         (

@@ -1,6 +1,6 @@
 //! The secret store on Vault's KV version 2 engine.
 //!
-//! Every write is a check-and-set. If a response is lost, the store reads the secret to learn the outcome.
+//! Every write is a check-and-set. If a response is lost, the call fails, and the next attempt reads the secret to learn the outcome.
 
 mod client;
 mod failure;
@@ -288,7 +288,7 @@ impl VaultSecretStore {
             .send(subject, &Method::POST, &path, Some(&body.to_string()))
             .await?;
         if response.status == 204 {
-            // This response comes from version 1, which has been mounted here since the check.
+            // Only KV version 1 responds with 204, so the mount has changed since the check.
             return Err(self.unversioned_mount(subject));
         }
         let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);

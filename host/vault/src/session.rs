@@ -389,7 +389,7 @@ impl Sessions {
         self.replace(session, lease);
     }
 
-    /// Handles a refused renewal. Discards the session if its token has expired, and otherwise uses it until it does.
+    /// Handles a refused renewal. Discards the session if its token has expired. Otherwise keeps the session until the token expires.
     async fn on_refused_renewal(&self, session: &Session, refusal: &VaultResponse) {
         let fault = refusal.to_failure().fault(Step::Login, "renew the token");
         if self.is_accepted(session).await.unwrap_or(true) {

@@ -512,7 +512,7 @@ async fn machine(scene: Scene) -> Result<()> {
 }
 on_both!(a_machine_is_planned_from_its_stored_phase, machine);
 
-/// The embedded API has no RBAC.
+/// Runs only on a real control plane, because the embedded API has no RBAC.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_plan_as_a_user_names_each_missing_permission() -> Result<()> {
     let scene = Scene::real("plan-as-user").await?;

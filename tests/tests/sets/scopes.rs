@@ -34,7 +34,7 @@ async fn kinds(scene: &Scene) -> Result<String> {
 }
 
 on_both!(
-    /// In input order, the only attempt to write the ConfigMap would fail.
+    /// If the host wrote the entries in input order, its only attempt to write the ConfigMap would fail.
     a_namespace_is_created_before_its_contents_without_a_dependency,
     async |scene: Scene| {
         scene.configure(|object| {

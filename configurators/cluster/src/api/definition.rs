@@ -36,7 +36,7 @@ pub struct ClusterDefinition {
     pub topologies: Vec<Topology>,
 }
 
-/// The components and shardings of a Cluster, and their orders.
+/// The components and shardings of a Cluster, and the order in which they are created, updated and deleted.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Topology {

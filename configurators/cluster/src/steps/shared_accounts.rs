@@ -14,9 +14,9 @@ use crate::api::cluster::Cluster;
 use crate::context::{GROUPS, Group, is_first_call, read_result};
 use crate::refusal::run_and_report;
 
-/// Plans a generated password in the secret store and a Secret with it, for each shared account without a user-provided Secret.
+/// Plans a generated password in the secret store, and a Secret that holds it, for each shared account without a user-provided Secret.
 ///
-/// The first run cannot read the password yet. Its Secret stays unready and blocks the shards until the next run.
+/// The first run cannot read the password yet. The Secret stays unready and blocks the shards until the next run.
 ///
 /// # Errors
 /// Fails if the Cluster cannot be parsed. The outcome is `failed` when the secret store refuses a read.

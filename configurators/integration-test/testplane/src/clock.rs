@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Milliseconds. As an instant, they count from the start of the test.
+/// A duration in milliseconds, or an instant in milliseconds since the start of the test.
 pub type Millis = i64;
 
 /// The maximum lateness of a call. A later call indicates an outage.
@@ -11,7 +11,7 @@ const TOLERANCE: Millis = 15_000;
 /// The time that an outage adds to the clock. Even a test whose calls are all late reaches its deadlines.
 const OUTAGE_DURATION: Millis = 1_000;
 
-/// Converts a duration of the spec.
+/// Converts seconds to milliseconds.
 #[must_use]
 pub fn seconds(seconds: u32) -> Millis {
     Millis::from(seconds) * 1_000

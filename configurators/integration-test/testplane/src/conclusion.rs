@@ -73,7 +73,7 @@ impl Stall {
         Self::Final(Conclusion::invalid(message))
     }
 
-    /// Creates the stall for a condition whose absence fails the test when time runs out.
+    /// Creates the stall for an unmet condition. The test fails if it is still unmet when time runs out.
     pub(crate) fn unmet(message: impl AsRef<str>) -> Self {
         Self::Unmet(Conclusion::new(Verdict::Failed, "Timeout", message))
     }

@@ -42,7 +42,7 @@ pub(crate) enum CelFunction {
     Cel { expression: Box<Expression> },
 }
 
-/// A function of all objects together.
+/// A function that checks all objects together.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) enum SetFunction {

@@ -45,7 +45,7 @@ struct Notes<P> {
     is_paused: bool,
     /// The digest of the status that was written last.
     status: u64,
-    /// The status fields of the calls so far in this entry. Its last call returns them.
+    /// The status fields that earlier calls of this entry have set. The last call of the entry returns them.
     unwritten: Map<String, Value>,
 }
 
@@ -143,7 +143,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     }
 }
 
-/// Completes the status, and returns it unless it is empty or has the digest that was `written` last.
+/// Completes the status and returns it. Returns `None` if it is empty, or if its digest equals `written`, the digest of the last write.
 fn changed_status(
     context: &mut Context<'_>,
     written: &mut u64,

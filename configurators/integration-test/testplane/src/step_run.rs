@@ -38,7 +38,7 @@ enum Stage {
     Finished,
 }
 
-/// The state of one step in one round. Each call reads and writes it, so it omits the fields that have their default.
+/// The state of one step in one round. Each call reads and writes it, so fields with default values are not serialized.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StepRun {
@@ -215,7 +215,7 @@ impl StepRun {
         })
     }
 
-    /// Waits until deleted objects are gone, and the controllers of all others have seen their generation.
+    /// Waits until deleted objects are gone, and the controller of each other object has observed its current generation.
     fn converge(&mut self, step: &Step, context: &mut Context<'_>) -> Result<(), Stall> {
         let Some(resource) = step
             .resource

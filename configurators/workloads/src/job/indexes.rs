@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::api::Pod;
 
-/// The label and annotation of a Pod with its index.
+/// The key of the label and annotation that hold a Pod's index.
 pub const INDEX: &str = "batch.kubernetes.io/job-completion-index";
 
 pub fn index_of(pod: &Pod) -> Option<u32> {

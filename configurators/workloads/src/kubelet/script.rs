@@ -48,7 +48,7 @@ pub enum State {
     Exited { code: i64, at: Timestamp },
 }
 
-/// The last reported status of a Pod. A change of the annotations continues from it.
+/// The last reported status of a Pod. If the annotations change, the script continues from this status.
 pub struct Reported {
     pub is_running: bool,
     pub restarts: i64,
@@ -125,7 +125,7 @@ impl<'a> Script<'a> {
         (state, restarts + i64::from(reported.exited_at.is_some()))
     }
 
-    /// Returns the seconds until the next restart. The restarts of the annotation do not lengthen the wait.
+    /// Returns the seconds until the next restart. Restarts that the `restarts` annotation presets do not lengthen the wait.
     fn backoff(&self, restarts: i64) -> i64 {
         let doublings = (restarts - i64::from(self.restarts)).clamp(0, 5);
         (FIRST_BACKOFF << doublings).min(MAX_BACKOFF)

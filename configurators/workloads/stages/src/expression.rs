@@ -31,7 +31,8 @@ enum Operator {
 }
 
 impl Expression {
-    /// Returns the results that are not null, as text. A query that fails for this object has none. One that does not compile is an error.
+    /// Returns the results that are not null, as text. A query that fails for this object has no results. A query that does not compile is
+    /// an error.
     pub fn evaluate(&self, object: &Value) -> Result<Vec<String>> {
         let results = match &self.cel {
             Some(source) => Vec::from_iter(cel(&source.expression, object)?),

@@ -17,7 +17,7 @@ use crate::template::Renderer;
 pub struct Stage {
     #[serde(rename = "resourceRef")]
     _resource_ref: IgnoredAny,
-    /// The player always looks for the next Stage at once.
+    /// Ignored, because the player always looks for the next Stage at once.
     #[serde(rename = "immediateNextStage")]
     _immediate_next_stage: IgnoredAny,
     selector: Option<Selector>,
@@ -47,7 +47,7 @@ struct Delay {
 }
 
 impl Stage {
-    /// A Stage without a selector matches nothing.
+    /// Returns whether the selector matches the object. A Stage without a selector matches nothing.
     pub fn matches(&self, object: &Value) -> Result<bool> {
         let Some(selector) = &self.selector else {
             return Ok(false);

@@ -91,7 +91,7 @@ impl Renderer<'_> {
     }
 }
 
-/// Returns the facts of the simulated cluster. An address is a hash of the arguments.
+/// Returns the [`FACTS`] functions for the simulated cluster. IP addresses are derived from a hash of the arguments.
 pub fn facts(now: Timestamp) -> Functions {
     Arc::new(move |name, arguments| {
         let mut hasher = DefaultHasher::new();

@@ -1,4 +1,5 @@
-//! Compares the player with the input and output pairs of KWOK. They come from the Go module that the real control plane of the tests is built with.
+//! Checks the player against KWOK's test inputs and expected outputs. They come from the KWOK version that `tests/servers/controlplane`
+//! uses.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 

@@ -12,7 +12,7 @@ use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
-    /// Gives each affected object a run that starts after this call. It never shortens a backoff, and ignores objects that are being
+    /// Ensures that a run of each affected object starts after this call. Never shortens a backoff, and ignores objects that are being
     /// deleted.
     pub fn on_related(&mut self, affected: BTreeSet<Affected>, now: Timestamp) -> Vec<Action<R>> {
         let mut keys = BTreeSet::new();

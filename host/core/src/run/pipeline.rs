@@ -29,8 +29,8 @@ pub(super) struct PipelineRun {
 }
 
 impl Run {
-    /// Returns the step that is being called, or whose reads are being executed. `None`: the phase has a single handler, or the pipeline
-    /// has produced its plan.
+    /// Returns the step that is being called, or whose reads are being executed. Returns `None` if the phase has a single handler, or if
+    /// the pipeline has produced its plan.
     #[must_use]
     pub fn pipeline_step(&self) -> Option<&PipelineStep> {
         self.steps().get(self.pipeline.as_ref()?.step)
@@ -120,7 +120,7 @@ impl Run {
         let pipeline = self.pipeline.get_or_insert_default();
         let is_first = pipeline.draft.is_empty();
         pipeline.draft.merge(output).map_err(invalid)?;
-        // The call has checked the size of a single output.
+        // The size of a single output was already checked when the handler returned it.
         if is_first {
             return Ok(pipeline);
         }
@@ -167,7 +167,7 @@ impl Run {
 
     /// Calls the current step again, with the results of its reads.
     pub(super) fn on_reads(&mut self, plan: &Plan, results: Vec<RequestResult>) -> Step {
-        // The plan may have requests for any object of a batch, so no object can leave it. The batch fails as a whole, and is split.
+        // The plan may have requests for any object of a batch, so no object can leave the batch. The batch fails as a whole, and is split.
         let concluded = plan::conclude(plan, results, false, false);
         if let Some(failure) = concluded.failure {
             return self.react(failure);

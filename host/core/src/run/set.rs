@@ -1,4 +1,4 @@
-//! The progress of a run with the object's set.
+//! A run's progress in reconciling the object's set.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ pub struct SetRequest {
     pub is_partial: bool,
 }
 
-/// The progress of a run with the object's set.
+/// A run's progress in reconciling the object's set.
 #[derive(Debug, Clone, Default)]
 pub(super) enum SetProgress {
     /// No handler has returned a set.

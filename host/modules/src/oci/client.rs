@@ -48,8 +48,7 @@ const MAX_SIGNATURES: usize = 32;
 pub struct RegistryOptions {
     /// Certificate authorities to trust in addition to the system's.
     pub ca: Vec<Authority>,
-    /// The addresses that registries, their token servers and the servers that they redirect to may have. Default: public
-    /// addresses only.
+    /// The permitted addresses of registries, their token servers and their redirect targets. Default: public addresses only.
     pub reach: Reach,
     /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
     /// sent to them in plain text. All other servers require TLS.
@@ -500,10 +499,10 @@ impl Registry {
     }
 }
 
-/// The signatures of a manifest that could be fetched.
+/// The signatures fetched so far for a manifest.
 struct FetchedSignatures<'s> {
     manifest: String,
-    /// The signers. One of each group must have signed.
+    /// The groups of signers. One signer from each group must have signed.
     groups: &'s [&'s [Signer]],
     signatures: Vec<Signature>,
     /// The error that prevented fetching a signature that may exist.

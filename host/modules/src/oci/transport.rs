@@ -178,7 +178,8 @@ impl Transport {
         }
     }
 
-    /// Sends a request and follows redirects, checking each like the first URL. Only the registry receives the credentials.
+    /// Sends a request and follows redirects. Each redirect target gets the same checks as the first URL. Only the registry receives the
+    /// credentials.
     async fn send_once(
         &self,
         url: &Url,

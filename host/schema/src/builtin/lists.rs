@@ -18,11 +18,11 @@ pub(super) enum MergeRule {
     MergedRetain(&'static str),
     /// A list that is atomic for an apply. A strategic merge patch merges it by this field.
     PatchOnly(&'static str),
-    /// A set for apply, replaced by a patch.
+    /// A list that an apply merges as a set. A strategic merge patch replaces it.
     Set,
-    /// A set for apply and patch.
+    /// A list that both an apply and a strategic merge patch merge as a set.
     MergedSet,
-    /// A map that merges as a whole.
+    /// An atomic map, which an apply replaces as a whole.
     AtomicMap,
     /// An object whose `$retainKeys` are honored.
     RetainKeys,
@@ -41,7 +41,7 @@ pub(super) fn rules(definition: &str) -> &'static [(&'static str, MergeRule)] {
         .unwrap_or_default()
 }
 
-/// Returns whether values of a definition merge as a whole.
+/// Returns whether values of a definition are atomic.
 pub(super) fn is_atomic(definition: &str) -> bool {
     ATOMIC.binary_search(&short_name(definition)).is_ok()
 }
@@ -58,7 +58,7 @@ fn short_name(definition: &str) -> &str {
     definition.strip_prefix("io.k8s.api.").unwrap_or(definition)
 }
 
-/// The definitions whose values merge as a whole, sorted by name.
+/// The definitions whose values are atomic, sorted by name.
 const ATOMIC: &[&str] = &[
     "admissionregistration.v1.MatchResources",
     "admissionregistration.v1.NamedRuleWithOperations",

@@ -26,7 +26,7 @@ const OPTIONAL_FUNCTIONS: [&str; 4] = [
 pub(super) struct MeteredProgram(IdedExpr);
 
 impl MeteredProgram {
-    /// Adds the calls of the meter to a program. The caller must have checked its nesting depth.
+    /// Inserts calls to the meter into a program. The caller must have checked its nesting depth.
     pub(super) fn new(program: &Program) -> Self {
         let references = program.references();
         let mut rewrite = Rewrite {
@@ -137,7 +137,7 @@ impl Rewrite {
     /// Visits a value that may be read or copied in full.
     fn operand(&mut self, operand: &mut IdedExpr) {
         self.visit(operand);
-        // Their parts are already charged. The library also recognizes these forms, to build the result of a loop in place.
+        // The parts of these expressions are already charged. The `cel` crate also needs them unwrapped to build a loop's result in place.
         let is_charged = match &operand.expr {
             Expr::Literal(_) | Expr::List(_) => true,
             Expr::Call(call) => call.args.first().is_some_and(is_accumulator),

@@ -65,7 +65,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// A handler whose output depends on the clock or the random seed. If this has consequences, it is also reported as a [`Finding`].
+/// A handler whose output depends on the clock or the random seed. If that causes a problem, the explorer also reports a [`Finding`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Entropy {
     /// The handler.

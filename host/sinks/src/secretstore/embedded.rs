@@ -26,7 +26,7 @@ pub enum OpenSecretsError {
     /// The file cannot be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The file cannot be read.
+    /// The file cannot be read or written.
     #[error(transparent)]
     Read(#[from] StoreError),
     /// The file was sealed with another key.

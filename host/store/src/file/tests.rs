@@ -152,7 +152,7 @@ async fn an_error_means_that_nothing_was_written() {
     }
 }
 
-/// A process has a failed sync and is killed before it rewrites the lost data. The next process must not build on data that is readable but
+/// A sync fails, and the process is killed before it rewrites the lost data. The next process must not build on data that is readable but
 /// not on the disk. The store must open after a power loss at any point.
 #[test]
 fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {

@@ -101,7 +101,7 @@ impl Writer {
     }
 }
 
-/// The failure of a group, which is not known to have been written.
+/// The failure of a group of transactions. The group may or may not have been written.
 pub(super) struct GroupFailure {
     pub(super) error: StoreError,
     /// Set if the commit itself failed. If the file has this revision, the group was written despite the error.

@@ -41,7 +41,7 @@ impl VaultResponse {
 
     /// Reads the body.
     pub fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, VaultFailure> {
-        // The error could show a part of the body.
+        // Discard the parse error, because it could quote part of the body.
         serde_json::from_slice(&self.body).map_err(|_| self.unreadable())
     }
 

@@ -185,14 +185,14 @@ struct Failure {
     message: String,
     #[serde(default)]
     is_fatal: bool,
-    /// The attempts that fail. Other attempts continue.
+    /// The attempts that fail. If empty, all attempts fail.
     #[serde(default)]
     attempts: Vec<u32>,
     #[serde(default)]
     after_ms: Option<u64>,
     #[serde(default)]
     code: Option<String>,
-    /// The causes for which the call fails. For other causes it continues.
+    /// The causes for which the call fails. If empty, it fails for all causes.
     #[serde(default)]
     causes: Vec<String>,
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::name_and_namespace;
 
-/// How many calls this instance has served.
+/// The number of calls that this instance has served.
 static CALLS: AtomicU32 = AtomicU32::new(0);
 
 pub(crate) fn placeholders(input: &Input) -> Result<Vec<(&'static str, String)>, HandlerError> {

@@ -1,4 +1,4 @@
-//! Functions of one object of a built-in kind.
+//! Functions that check one object of a built-in kind.
 
 use serde::Deserialize;
 use serde_json::Value;

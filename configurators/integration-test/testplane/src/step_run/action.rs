@@ -40,7 +40,7 @@ pub(super) fn perform(
         context.client.forget(id);
         return Ok(());
     }
-    // The writes before the first stall are sent together. A definition among them may end the stall.
+    // The writes before the first stall are sent together. One of them may create the CRD that the stalled write needs.
     let mut is_sending = false;
     for (index, object) in objects.iter().enumerate().skip(*written) {
         match write(
@@ -84,7 +84,7 @@ fn write(
                 Action::Apply => {
                     (request.verb, request.force) = (KubernetesVerb::Apply, Some(true))
                 }
-                // A repeated call finds its own object, and that is a success.
+                // A repeated call finds the object that the test already created, which counts as success.
                 _ => {
                     request.verb = KubernetesVerb::Create;
                     request.precheck_exist = Some(is_owned_by_test && !expects_error);

@@ -57,7 +57,7 @@ fn kind(kind: configurator_sdk::ErrorKind) -> &'static str {
     }
 }
 
-/// Reports each result in order. Also reports whether the required result `wanted` was found, and that `absent` is missing.
+/// Reports each result in order. Also reports whether the required result `wanted` was found, and whether a result named `absent` exists.
 pub fn results(input: &Input) -> Result<Output, HandlerError> {
     let mut summaries = Vec::new();
     for (_, entry) in &input.request_results {
@@ -93,7 +93,7 @@ pub fn groups(input: &Input) -> Result<Output, HandlerError> {
         .pass("none", &names(input.group_opt("none")))
 }
 
-/// Reads the result `asked`, the group `asked`, or the reason the object is in the run, depending on the parameter `read`.
+/// Reads the result `asked`, the group `asked`, or the object's watch event, depending on the parameter `read`.
 pub fn reads(input: &Input) -> Result<Output, HandlerError> {
     let names = |group: &[RequestResult]| -> Vec<String> {
         group
