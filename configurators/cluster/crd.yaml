@@ -167,7 +167,7 @@ spec:
                     method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
                     enabled: {type: boolean, description: Enables backups.}
                     cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
-                    retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
+                    retentionPeriod: {type: string, description: "The retention period of a backup, such as 7d."}
             status:
               type: object
               properties:
@@ -533,7 +533,7 @@ spec:
                       method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
                       enabled: {type: boolean, description: Enables backups.}
                       cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
-                      retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
+                      retentionPeriod: {type: string, description: "The retention period of a backup, such as 7d."}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -612,4 +612,4 @@ spec:
                       method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
                       enabled: {type: boolean, description: Enables backups.}
                       cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
-                      retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
+                      retentionPeriod: {type: string, description: "The retention period of a backup, such as 7d."}

@@ -162,7 +162,7 @@ spec:
                   type: object
                   description: Deletes the objects that the test has created, newest first, after the steps of finally.
                   properties:
-                    policy: {type: string, enum: [Always, OnSuccess, Never], default: Never, description: When to clean up.}
+                    policy: {type: string, enum: [Always, OnSuccess, Never], default: Never, description: The condition under which the cleanup runs.}
                     timeoutSeconds: {type: integer, minimum: 1, maximum: 86400, description: The time for the objects to go. Defaults to 120.}
                 bindings:
                   type: object

@@ -76,7 +76,7 @@ spec:
                         minLength: 1
                         maxLength: 4096
                       failedWhen: {type: string, minLength: 1, maxLength: 4096, description: A CEL expression over `object`. The object has failed while it is true.}
-                      timeoutSeconds: {type: integer, minimum: 1, maximum: 86400, description: "How long an object may take to be ready. Default: no limit."}
+                      timeoutSeconds: {type: integer, minimum: 1, maximum: 86400, description: "The time that an object may take to become ready. Default: no limit."}
                       onExisting: {type: string, enum: [Refuse, Adopt, CreateOnly], description: "The policy for an object that already exists. Default: Refuse."}
                       onConflict: {type: string, enum: [Fail, Force], description: "The policy for a field that another field manager owns. Default: Fail."}
                       onImmutable: {type: string, enum: [Fail, Recreate], description: "The policy for a change to an immutable field. Default: Fail."}

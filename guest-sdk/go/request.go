@@ -85,7 +85,7 @@ func WhenObserved() Readiness { return Readiness{Kind: ReadinessObserved} }
 // is complete, or a volume claim is bound.
 func WhenHealthy() Readiness { return Readiness{Kind: ReadinessHealthy} }
 
-// When is met when this CEL expression over `object` is true.
+// When returns a readiness condition that is met if this CEL expression over `object` is true.
 func When(expression string) Readiness {
 	return Readiness{Kind: ReadinessExpression, Expression: expression}
 }

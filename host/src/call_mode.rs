@@ -22,7 +22,7 @@ pub enum CallMode {
     Charged(ChargedCalls),
 }
 
-/// Declares how long a call takes.
+/// A function that returns the duration of a call.
 type DurationFn = dyn Fn(&Call) -> Duration + Send + Sync;
 
 /// Calls that take a declared time on the host's clock. They queue for turns like calls through

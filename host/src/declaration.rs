@@ -168,7 +168,7 @@ pub fn check(
     if sets.is_none() && mode.is_some_and(|mode| mode.machine.has_upkeep()) {
         return Err(invalid_field(
             "spec.machine.phases",
-            "the upkeep of a phase returns the set of the object, which needs spec.sets",
+            "a phase with an upkeep needs spec.sets, because the upkeep returns the object's set",
         ));
     }
     if mode.is_some()

@@ -20,7 +20,7 @@ pub const QUEUE_CAPACITY: usize = 1024;
 const MAX_DELAYED: usize = 64;
 /// The longest note that the API accepts, in bytes.
 const MAX_NOTE: usize = 1024;
-/// The longest action that the API server accepts.
+/// The longest action that the API server accepts, in bytes.
 const MAX_ACTION: usize = 128;
 /// The action for Events that concern no specific action.
 pub(crate) const CONFIGURE: &str = "Configure";
@@ -82,10 +82,10 @@ pub struct HostEvent {
     pub subject: Subject,
     /// True if the Event is a warning.
     pub is_warning: bool,
-    /// One CamelCase word.
+    /// The reason, as one CamelCase word.
     pub reason: String,
-    /// The action taken, or its target. Events that also share the action form one series, which keeps the first message. Truncated to 128
-    /// bytes.
+    /// The action taken, or its target. Events with the same subject, reason and action form one series, which keeps the first message.
+    /// Truncated to 128 bytes.
     pub action: String,
     /// The human-readable message. Truncated to 1,024 bytes.
     pub message: String,

@@ -44,7 +44,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) redactor: &'a Arc<Redactor>,
     /// The permit that admits mutating requests, if sharding is enabled.
     pub(crate) permit: Option<&'a Permit>,
-    /// The limit on requests that all suspects of the Configurator share. Set only for the run of a suspect.
+    /// The limit on requests that all suspects of the Configurator share. Set only for the run of a suspect, which is an object that may
+    /// slow down others.
     pub(crate) suspects: Option<&'a SuspectRequests>,
     /// True to yield to other tasks between requests, because an in-process store can serve many requests without yielding. A simulation
     /// does not yield, so that the order of its requests is reproducible.
@@ -72,7 +73,7 @@ pub struct Executor {
 /// The outcome of executing a plan.
 #[derive(Debug, Default)]
 pub struct PlanOutcome {
-    /// One result per step, in order. If requests remain, one result per entry of [`sent`](Self::sent) instead.
+    /// One result per step, in order. If requests remain, it holds one result per entry of [`sent`](Self::sent) instead.
     pub results: Vec<RequestResult>,
     /// The indexes of the steps that were sent. Set only if requests remain.
     pub sent: Vec<usize>,
@@ -308,7 +309,7 @@ impl Executor {
     }
 }
 
-/// Returns the object that a request is sent for: the object that it names, or else the first of the run.
+/// Returns the object that a request is sent for: the object that it names, or else the run's first object.
 fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a Member> {
     let members = run.members();
     match &step.request.of {
@@ -351,7 +352,7 @@ fn note_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &Step
     }
 }
 
-/// Returns the new version of a written object of the watched kind, so that the host does not enter the object again from a stale copy.
+/// Returns the new version of a written object of the watched kind, so that the host does not start a run from a stale copy.
 fn own_write(
     operation: &Operation,
     response: &SinkResponse,

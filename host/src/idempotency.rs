@@ -57,7 +57,7 @@ pub(crate) struct Effects {
     completed: Mutex<HashSet<String>>,
 }
 
-/// The effects of one run that were read so far.
+/// The effects that one run has read so far.
 #[derive(Default)]
 pub(crate) struct RunEffects {
     /// The effects of each object, by its uid.
@@ -224,7 +224,7 @@ impl Effects {
         }
         self.completed().extend(completed);
         if let Err(fault) = self.write(Vec::new(), fences).await {
-            tracing::warn!(%fault, "completed HTTP requests could not be removed from the config store; the host retries with the next ones");
+            tracing::warn!(%fault, "completed HTTP requests could not be removed from the config store; the host retries when it stores the next requests");
         }
     }
 
@@ -478,6 +478,6 @@ fn put_key(write: &Write) -> Option<&String> {
 }
 
 fn store_fault(error: &dyn std::fmt::Display) -> Fault {
-    let message = format!("an HTTP request could not be stored before it is sent: {error}");
+    let message = format!("an HTTP request could not be stored before sending: {error}");
     Fault::new(FaultKind::ResourceGeneric, message)
 }

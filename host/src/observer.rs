@@ -125,7 +125,7 @@ pub enum Notice {
     },
     /// The Configurator, or its new version, cannot run.
     Refused {
-        /// One CamelCase word.
+        /// The reason, as one CamelCase word.
         reason: String,
         /// A description of the problem.
         message: String,

@@ -81,7 +81,7 @@ impl Redactor {
         &self.needles
     }
 
-    /// Learns the needles of another redactor.
+    /// Learns the texts that another redactor replaces.
     pub(crate) fn learn_needles<'a>(&mut self, needles: impl Iterator<Item = &'a String>) {
         self.needles.extend(needles.cloned());
         self.finder.take();

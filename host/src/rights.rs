@@ -1,8 +1,9 @@
 //! The RBAC permissions that the host needs for itself and for each Configurator, and that the ServiceAccounts of Configurators need.
 //!
-//! The permissions follow from the requests that the host sends: its own (the supervisor, statuses, finalizers, Events), and the kubernetes
-//! sink's for each verb of a capability. Where RBAC cannot express a limit, the host's own capability check still enforces it, and a note
-//! records this. `configurator rbac` prints the permissions, and the reconciler checks them against the cluster.
+//! The permissions follow from the requests that the host sends. These are its own requests (the supervisor, statuses, finalizers, Events),
+//! and those that the kubernetes sink sends for each verb of a capability. Where RBAC cannot express a limit, the host's own capability
+//! check still enforces it, and a note records this. `configurator rbac` prints the permissions, and the reconciler checks them against the
+//! cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -329,13 +330,13 @@ impl Rights {
         }
     }
 
-    /// Grants the permissions for a Configurator's watch and for writes to the watched objects. `statuses` is true if handlers write
+    /// Grants the permissions for a Configurator's watch and for writes to the watched objects. `writes_status` is true if handlers write
     /// statuses.
     pub fn grant_watch(
         &mut self,
         configurator: &Configurator,
         watched: &WatchedResource,
-        statuses: bool,
+        writes_status: bool,
     ) {
         self.grant_reads(configurator, watched);
         let watch = &configurator.watch;
@@ -343,7 +344,7 @@ impl Rights {
         let status = format!("{}/status", watched.plural);
         let uses_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
         for scope in &scopes {
-            if statuses && watched.has_status {
+            if writes_status && watched.has_status {
                 self.grant(scope, &watch.group, &status, &[], &["patch"]);
             }
             if uses_finalizer {
@@ -425,7 +426,7 @@ impl Rights {
     ) {
         match verb {
             KubernetesVerb::Get => self.grant(scope, group, resource, names, &["get"]),
-            // A list has no name, so a rule with names allows none.
+            // A list request has no name, so a rule with names allows no list.
             KubernetesVerb::List if names.is_empty() => {
                 self.grant(scope, group, resource, &[], &["list"]);
             }

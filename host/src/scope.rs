@@ -7,9 +7,10 @@ use kube::core::{Selector, SelectorExt as _};
 
 /// The Configurators that a host runs. By default, it runs all of them.
 ///
-/// A selector matches the labels of a Configurator's namespace, never the Configurator's own labels. A user who can write Configurators in a
-/// namespace therefore cannot choose which host runs them, or which capability limit applies. For a ClusterConfigurator, a selector matches
-/// its own labels, which only cluster administrators can write. With [`namespaces`](Self::namespaces), no ClusterConfigurator is in scope.
+/// A selector matches the labels of a Configurator's namespace, never the Configurator's own labels. A user who can write Configurators in
+/// a namespace therefore cannot choose which host runs them, or which capability limit applies. For a ClusterConfigurator, a selector
+/// matches the resource's own labels, which only cluster administrators can write. With [`namespaces`](Self::namespaces), no
+/// ClusterConfigurator is in scope.
 ///
 /// # Examples
 /// ```

@@ -45,7 +45,7 @@ impl StateKey {
         URL_SAFE_NO_PAD.encode(self.mac(parts).finalize().into_bytes())
     }
 
-    /// Derives a key for another purpose. It reveals nothing about this one.
+    /// Derives a key for another purpose. The derived key reveals nothing about the state key.
     pub(crate) fn derive(&self, purpose: &[u8]) -> [u8; 32] {
         self.mac(&[b"derived key", purpose])
             .finalize()
@@ -98,7 +98,7 @@ impl HostKey {
         Self::new(store, self.key.get().cloned())
     }
 
-    /// Returns the key. Creates it if the secret store does not have one yet.
+    /// Returns the key. Creates the key if it is missing from the secret store.
     ///
     /// # Errors
     /// Fails if the secret store is unreachable, or the stored value is not a valid key.
@@ -121,7 +121,7 @@ impl HostKey {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
         bytes.map(StateKey::new).ok_or_else(|| {
-            invalid(format!("the secret {KEY_NAME:?} is not the key that seals states: 32 bytes in URL-safe Base64"))
+            invalid(format!("the secret {KEY_NAME:?} is not a valid state key: it must be 32 bytes in URL-safe Base64"))
         })
     }
 }

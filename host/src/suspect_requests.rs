@@ -1,4 +1,4 @@
-//! The shared limit on in-flight requests from the suspects of a Configurator.
+//! The shared limit on in-flight requests from the suspects of a Configurator. A suspect is an object that may slow down others.
 //!
 //! A server handles requests roughly in arrival order, so the requests of other runs queue behind those of suspects. The limit keeps that
 //! queue short, regardless of how many suspects run and how many requests each makes. Even a few back-to-back requests can keep a fast

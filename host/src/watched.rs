@@ -97,7 +97,7 @@ impl LazyObject {
         labels.get(name).copied().map(str::to_owned)
     }
 
-    /// Returns the owner references. Malformed ones count as none.
+    /// Returns the owner references. Returns an empty list if they are malformed.
     #[must_use]
     pub fn owners(&self) -> Vec<OwnerReference> {
         #[derive(Deserialize)]
@@ -114,7 +114,7 @@ impl LazyObject {
             .unwrap_or_default()
     }
 
-    /// Adds the type, which servers leave out of the items of lists.
+    /// Adds `apiVersion` and `kind`, which servers omit from list items.
     pub fn add_type_meta(&mut self, api_version: &str, kind: &str) {
         for (field, value) in [("apiVersion", api_version), ("kind", kind)] {
             let exists = self.fields.iter().any(|(name, _)| name == field);
@@ -258,14 +258,14 @@ pub(crate) fn is_marked_cancelled(metadata: Option<&Value>) -> bool {
 
 impl<'de> Deserialize<'de> for LazyObject {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Object)
+        deserializer.deserialize_map(ObjectVisitor)
     }
 }
 
 /// A visitor that reads an object. Kubernetes sends an event's type before its object, so the object can be read in place.
-struct Object;
+struct ObjectVisitor;
 
-impl<'de> Visitor<'de> for Object {
+impl<'de> Visitor<'de> for ObjectVisitor {
     type Value = LazyObject;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -283,19 +283,19 @@ impl<'de> Visitor<'de> for Object {
             labels: None,
             metadata: OnceLock::new(),
         };
-        let name = watched.field(METADATA);
-        let name = name.and_then(|text| serde_json::from_str(text).ok());
-        let name: Name = name.unwrap_or_default();
+        let metadata = watched.field(METADATA);
+        let metadata = metadata.and_then(|text| serde_json::from_str(text).ok());
+        let metadata: RoutingMetadata = metadata.unwrap_or_default();
         let text = |value: Option<Value>| match value {
             Some(Value::String(text)) => Some(text),
             _ => None,
         };
-        watched.labels = name.labels;
+        watched.labels = metadata.labels;
         watched.meta = ObjectMeta {
-            name: text(name.name),
-            namespace: text(name.namespace),
-            uid: text(name.uid),
-            resource_version: text(name.resource_version),
+            name: text(metadata.name),
+            namespace: text(metadata.namespace),
+            uid: text(metadata.uid),
+            resource_version: text(metadata.resource_version),
             ..ObjectMeta::default()
         };
         Ok(watched)
@@ -305,7 +305,7 @@ impl<'de> Visitor<'de> for Object {
 /// The fields of metadata that are needed to route an event.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Name {
+struct RoutingMetadata {
     name: Option<Value>,
     namespace: Option<Value>,
     uid: Option<Value>,
@@ -354,7 +354,7 @@ enum Managers {
     HostsOnly,
 }
 
-/// Reads a map of an object.
+/// A visitor that reads one map within an object.
 #[derive(Clone, Copy)]
 struct Fields {
     depth: Depth,

@@ -34,10 +34,11 @@ pub enum WorkloadsError {
     Request(#[from] kube::Error),
 }
 
-/// Applies the ClusterConfigurators, and returns their names. The first installation also creates three Nodes, a default StorageClass
-/// and the definition of Stages. Later ones leave these as they are, even if they were deleted.
+/// Applies the ClusterConfigurators, and returns their names. The first installation also creates three Nodes, a default StorageClass and
+/// the definition of Stages. Later installations do not update or recreate these objects.
 ///
-/// The API must have the [definitions](crate::resource::definitions). Never use this on a real cluster, whose own controllers would fight these.
+/// The API must have the [definitions](crate::resource::definitions). Never use this on a real cluster, whose own controllers would
+/// conflict with the simulated ones.
 ///
 /// # Errors
 /// Fails if the API is unavailable or refuses an object. Retrying is safe.

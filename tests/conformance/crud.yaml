@@ -186,7 +186,7 @@ cases:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: default, namespace: x}, {kind: User, name: jane}]}
 - name: The role of a RoleBinding cannot change
-  left_out: both refuse. The embedded API shows the role with its JSON field names, and a real server with its Go field names
+  left_out: both refuse. The embedded API shows the role with its JSON field names. A real server uses the Go field names
   steps:
   - POST: /apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}}
@@ -202,12 +202,12 @@ cases:
   steps:
   - PUT: /apis/rbac.authorization.k8s.io/v1/clusterroles/{id}
     body: {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: "{id}"}, rules: [{nonResourceURLs: [/x], verbs: [get]}]}
-- name: An Event is created in the core group and read in its own
+- name: An Event is created in the core group and read in events.k8s.io
   steps:
   - POST: /api/v1/namespaces/{ns}/events
     body: {apiVersion: v1, kind: Event, metadata: {name: a}, involvedObject: {kind: ConfigMap, namespace: "{ns}", name: x, apiVersion: v1}, reason: Tested, message: hello, type: Normal, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2020-01-01T00:00:00Z", count: 1, source: {component: me}}
   - GET: /apis/events.k8s.io/v1/namespaces/{ns}/events/a
-- name: An Event is created in its own group and read in the core group
+- name: An Event is created in events.k8s.io and read in the core group
   steps:
   - POST: /apis/events.k8s.io/v1/namespaces/{ns}/events
     body: {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: ConfigMap, namespace: "{ns}", name: x, apiVersion: v1}, reason: Tested, note: hello, type: Warning, eventTime: "2020-01-01T00:00:00.000000Z", reportingController: me.example.com, reportingInstance: me-1, action: Testing}
@@ -216,7 +216,7 @@ cases:
   steps:
   - POST: /api/v1/namespaces/{ns}/events
     body: {apiVersion: v1, kind: Event, metadata: {name: a}, involvedObject: {kind: ConfigMap, namespace: other, name: x, apiVersion: v1}, reason: Tested, message: hello, type: Normal}
-- name: An Event of the new group needs a time, a controller and an action
+- name: An Event in events.k8s.io needs a time, a controller and an action
   steps:
   - POST: /apis/events.k8s.io/v1/namespaces/{ns}/events
     body: {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: ConfigMap, namespace: "{ns}", name: x}, reason: Tested, type: Normal}
@@ -322,7 +322,7 @@ cases:
 - name: An unsupported method on an object is refused
   steps:
   - {POST: "{cms}/a", body: "{cm}"}
-- name: Creating across namespaces is refused
+- name: Creating a namespaced object without a namespace in the path is refused
   steps:
   - {POST: /api/v1/configmaps, body: "{cm}"}
 - name: A cluster-wide object with a namespace is refused

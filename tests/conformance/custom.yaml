@@ -250,7 +250,7 @@ cases:
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {map: {a: 1}}}}
   - {APPLY: "{ws}/a?fieldManager=n", body: "{w}", with: {spec: {map: {b: 2}}}}
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}"}
-- name: Unknown fields of a custom resource are applied by their own structure
+- name: An apply infers the structure of a custom resource's unknown fields from their values
   steps:
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {raw: {x: {a: 1}, l: [1, 2]}}}}
   - {APPLY: "{ws}/a?fieldManager=n", body: "{w}", with: {spec: {raw: {x: {b: 2}}}}}

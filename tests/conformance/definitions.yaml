@@ -19,7 +19,7 @@ cases:
 - name: A definition with a mismatched name is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {metadata: {name: other}}}]
 - name: A definition without a group, names or versions is refused
-  left_out: both refuse, but the embedded API does not report the list name, which gets its default
+  left_out: both refuse, but the embedded API reports no error for listKind, because it sets a default for that field
   steps:
   - {POST: "{crds}", body: {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: "things.{group}"}, spec: {}}}
 - name: A definition with malformed names is refused

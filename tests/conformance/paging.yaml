@@ -27,7 +27,7 @@ cases:
   - {GET: "{list}?limit=1", as: p}
   - {GET: "{list}?limit=100&continue={p.metadata.continue}"}
   - {GET: "{list}?continue={p.metadata.continue}"}
-- name: Pages of a selection omit the remaining item count
+- name: Pages of a list with a selector omit the remaining item count
   steps:
   - {GET: "{list}?limit=1&labelSelector=odd%3D1", as: p}
   - {GET: "{list}?limit=1&labelSelector=odd%3D1&continue={p.metadata.continue}", as: q}
@@ -101,7 +101,7 @@ cases:
   steps: [{GET: "{list}/a?resourceVersion=x"}]
 - name: Initial events of a list are refused without a watch
   steps: [{GET: "{list}?sendInitialEvents=true&resourceVersionMatch=NotOlderThan"}]
-- name: Pages may be metadata or tables
+- name: Metadata-only lists and tables support paging
   steps:
   - {GET: "{list}?limit=1", accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"}
   - {GET: "{list}?limit=1&includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /metadata/continue, /metadata/remainingItemCount, /rows]}

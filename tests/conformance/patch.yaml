@@ -53,7 +53,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
-- name: A merge patch cannot rename or move
+- name: A merge patch cannot change the name, namespace or API version
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {metadata: {name: b}}}
@@ -63,7 +63,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {kind: Secret}}
-  left_out: both refuse, but a real server reports an error from decoding the data as a Secret's
+  left_out: both refuse, but a real server tries to decode the object as a Secret and reports the decoding error
 - name: A merge patch cannot remove the name
   steps:
   - {POST: "{cms}", body: "{cm}"}
@@ -77,7 +77,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a", type: application/yaml, raw: "data: {k: z}"}
-- name: A patch of plain JSON is refused
+- name: A patch with the content type application/json is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a", type: application/json, body: {data: {k: z}}}
@@ -142,7 +142,7 @@ cases:
   - {JSON: "{cms}/a", body: []}
 - name: A JSON patch of a missing object is refused
   steps: [{JSON: "{cms}/a", body: []}]
-- name: A JSON patch to a wrong type is refused
+- name: A JSON patch that sets a value of the wrong type is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: replace, path: /data, value: [1]}]}

@@ -42,8 +42,8 @@ runs:
         put basic seen: "[{\"body\":null,\"error\":null,\"name\":\"first\",\"objects\":[\"{\\\"key\\\":\\\"basic/first\\\",\\\"value\\\":\\\"66fe852a2133e781eaa06cd3850ef7d0\\\"}\"],\"status\":null},{\"body\":null,\"error\":null,\"name\":\"second\",\"objects\":[\"{\\\"key\\\":\\\"basic/second\\\",\\\"value\\\":\\\"1\\\"}\"],\"status\":null}]"
       name: seen
   ends:
-  - "sent again: ResourceMutation: injected by the scenario"
-  - "sent again: ResourceMutation: injected by the scenario"
+  - "resent: ResourceMutation: injected by the scenario"
+  - "resent: ResourceMutation: injected by the scenario"
   - succeeded
   objects:
   - Added default/web

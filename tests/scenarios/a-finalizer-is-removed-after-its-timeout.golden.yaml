@@ -23,7 +23,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -32,7 +32,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -41,7 +41,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -50,7 +50,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -59,7 +59,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -68,7 +68,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -77,7 +77,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -86,7 +86,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -95,7 +95,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -104,7 +104,7 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web
 - calls:
@@ -113,6 +113,6 @@ runs:
     phase: clean
   chain: deletion
   ends:
-  - "begins again: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
+  - "restarted: ResourceGeneric: phase \"clean\": the handler returned an error: the other side does not answer"
   objects:
   - Deleted default/web

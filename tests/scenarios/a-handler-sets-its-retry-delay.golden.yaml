@@ -10,7 +10,7 @@ runs:
     fault: "the handler returned an error: not yet"
     phase: root
   ends:
-  - "begins again: ResourceGeneric: phase \"root\": the handler returned an error: not yet"
+  - "restarted: ResourceGeneric: phase \"root\": the handler returned an error: not yet"
   objects:
   - Added default/web
 - calls:

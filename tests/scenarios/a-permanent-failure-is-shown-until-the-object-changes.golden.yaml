@@ -10,7 +10,7 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "begins again: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "restarted: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Added default/web
 - calls:
@@ -18,7 +18,7 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "begins again: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "restarted: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Added default/web
 - calls:
@@ -34,7 +34,7 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "begins again: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "restarted: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Modified default/web
 - calls:
@@ -42,7 +42,7 @@ runs:
     fault: "the handler returned an error: the level is not to be had"
     phase: root
   ends:
-  - "begins again: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
+  - "restarted: ResourceGeneric: phase \"root\": the handler returned an error: the level is not to be had"
   objects:
   - Modified default/web
 - calls:

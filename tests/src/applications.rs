@@ -163,7 +163,7 @@ fn api_of(world: &World, workload: &Value) -> Api<DynamicObject> {
     )
 }
 
-/// Reads files and folders of the shared data. `None` if this machine does not have them.
+/// Reads files and folders of the shared data. Returns `None` if this machine does not have them.
 fn manifests(paths: &[&str]) -> Result<Option<Vec<Value>>> {
     let mut files = Vec::new();
     for path in paths {

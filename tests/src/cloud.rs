@@ -31,13 +31,13 @@ pub const SECRET_KEY: &str = "the-key-that-nobody-may-see";
 /// The configurable behavior of the cloud.
 #[derive(Debug, Clone)]
 pub struct CloudOptions {
-    /// How long an operation takes.
+    /// The duration of an operation.
     pub latency: Duration,
-    /// Every nth request is refused with 429. 0 disables throttling.
+    /// The cloud refuses every nth request with status 429. Set this to 0 to disable throttling.
     pub throttle_every: usize,
     /// The number of times that attaching several interfaces stops halfway.
     pub partial_attachments: usize,
-    /// The maximum number of interfaces, excluding the first of each instance.
+    /// The maximum number of interfaces, excluding each instance's first interface.
     pub quota: usize,
 }
 
@@ -104,8 +104,8 @@ impl Cloud {
         Self::start_with_hook(instances, options, |_, _| true).await
     }
 
-    /// Like [`start`](Self::start), but calls `hook` for each request before it takes effect (with `true`) and after. If `hook` returns
-    /// false, the connection is aborted.
+    /// Like [`start`](Self::start), but calls `hook` twice per request: with `true` before the request takes effect, and with `false`
+    /// afterward. If `hook` returns false, the connection is aborted.
     ///
     /// # Errors
     /// Same as [`start`](Self::start).

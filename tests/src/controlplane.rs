@@ -291,7 +291,7 @@ impl ControlPlane {
         })
     }
 
-    /// Returns the servers shared by all tests of a process that do not disturb them. They accept no commands.
+    /// Returns the servers that the tests of a process share. Tests must not disrupt these servers, and cannot send commands to them.
     ///
     /// # Errors
     /// Same as [`start`](Self::start).

@@ -91,10 +91,10 @@ impl CrashPoints {
         self.shared().effects.clone()
     }
 
-    /// Passes a point. Kills the host unless an earlier host was killed there.
+    /// Records that the host has reached a crash point. Kills the host unless an earlier host was killed there.
     ///
     /// # Errors
-    /// Fails if the host was killed. It must then get no response.
+    /// Fails if this call killed the host. The caller must then send no response.
     pub fn pass(&self, point: &str, moment: Moment) -> Result<()> {
         let mut shared = self.shared();
         let times = shared.passed.entry((point.to_owned(), moment)).or_default();

@@ -29,11 +29,11 @@ struct State {
 #[derive(Default)]
 struct Records {
     drops_responses: bool,
-    /// Bodies by key.
+    /// The response bodies, by idempotency key.
     responses: BTreeMap<String, String>,
-    /// Bodies in the order in which they took effect.
+    /// The request bodies, in the order in which they took effect.
     effects: Vec<String>,
-    /// Keys in the order in which they arrived.
+    /// The idempotency keys, in the order in which they arrived.
     keys: Vec<String>,
 }
 
@@ -66,7 +66,7 @@ impl Endpoint {
     /// Returns options that let an HTTP sink reach the endpoint.
     ///
     /// # Errors
-    /// Never.
+    /// Fails if the endpoint's address cannot be parsed.
     pub fn options(&self) -> Result<HttpOptions> {
         Ok(HttpOptions {
             inner_hosts: vec![format!("{}=127.0.0.1", self.authority).parse()?],

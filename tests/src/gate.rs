@@ -104,7 +104,7 @@ impl Gate {
 struct GatedSink {
     gate: Gate,
     inner: Arc<dyn Sink>,
-    /// Kubernetes requests with another verb bypass the gate.
+    /// The verb to gate. Kubernetes requests with another verb bypass the gate.
     verb: Option<KubernetesVerb>,
 }
 

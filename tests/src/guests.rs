@@ -44,7 +44,7 @@ pub fn digest(module: &[u8]) -> String {
     Digest::of(module).to_string()
 }
 
-/// Returns the folder in which tasks store their build output.
+/// Returns the folder in which `cargo xtask` commands store their build output.
 ///
 /// # Errors
 /// Fails if the home folder is unknown.

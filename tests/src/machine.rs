@@ -37,7 +37,7 @@ pub fn definition(kind: &str) -> Value {
     })
 }
 
-/// The objects of one kind and namespace, whose states are in their status.
+/// The objects of one kind in one namespace. Each object stores its machine state in its status.
 #[derive(Clone)]
 pub struct Machine {
     /// The objects.
@@ -246,7 +246,7 @@ pub fn step(name: &str, script: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"script": script}})
 }
 
-/// Like [`step`], with one script per entry.
+/// Like [`step`], with one script for each time that the step is entered.
 #[must_use]
 pub fn steps(name: &str, scripts: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})

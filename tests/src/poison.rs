@@ -31,7 +31,7 @@ const LARGE_CONFIG_MAPS: usize = 60;
 const REQUESTS: usize = 1000;
 /// The Configurators of the healthy objects.
 pub const CONFIGURATORS: [&str; 2] = ["same", "other"];
-/// The time between two healthy objects of a Configurator.
+/// The interval at which healthy objects are created for each Configurator.
 const HEALTHY_INTERVAL: Duration = Duration::from_millis(20);
 /// The time between two changes of each poisoned object. Each change calls its handler again.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
@@ -160,7 +160,7 @@ fn healthy() -> Value {
 /// whose names start with `poison`.
 ///
 /// # Errors
-/// Fails if the API refuses one.
+/// Fails if the API refuses an object.
 async fn declare(world: &World, poison: Poison) -> Result<()> {
     for namespace in NAMESPACES.into_iter().chain(["large"]) {
         let object =
@@ -205,8 +205,8 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
     }
 }
 
-/// Creates `healthy` objects of each Configurator of [`CONFIGURATORS`] beside `poisoned` ones, on a new host with its stores at `location`.
-/// Returns the milliseconds that each healthy object waited until it was handled, in creation order.
+/// Starts a host with its stores at `location`. Creates `poisoned` poisoned objects, and `healthy` healthy objects for each of the
+/// [`CONFIGURATORS`]. Returns the milliseconds that each healthy object waited until it was handled, in creation order.
 ///
 /// The poisoned objects are created `head_start` before the first healthy one, because the host treats an object's first two runs
 /// like any others.

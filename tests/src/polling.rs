@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep};
 
 const MIN_PAUSE: Duration = Duration::from_millis(20);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
-/// The length of a pause, as a multiple of the check before it.
+/// The length of a pause, as a multiple of the duration of the previous check.
 const PAUSE_FACTOR: u32 = 8;
 
 /// Waits until `condition` returns true.

@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 /// The key of secret stores in tests.
 pub const SECRET_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
-/// The timeout for any wait in a test.
+/// The default timeout for waiting on a child process.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A command line of the program.

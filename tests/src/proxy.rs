@@ -116,7 +116,7 @@ pub struct Refused {
 struct Shared {
     mode: watch::Sender<ConnectionMode>,
     rule: Mutex<Rule>,
-    /// Closes all open connections.
+    /// The token that closes all open connections when it is cancelled.
     disconnect: Mutex<CancellationToken>,
     seed: u64,
     draw_count: AtomicU64,

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 
 use crate::world::{WAIT_TIMEOUT, until};
 
-/// The values written to `data.value`, in order, by the name of the object in the namespace `shop`.
+/// Maps the name of each object in the namespace `shop` to the values written to its `data.value`, in order.
 pub type Changes = BTreeMap<String, Vec<String>>;
 
 /// The observed runs and notices. Clones share state.
@@ -84,10 +84,10 @@ impl RunRecorder {
             .map_or(0, |recorded| recorded.calls.len())
     }
 
-    /// Waits until each object of `changes` has called another module since it last called `module`.
+    /// Waits until each object of `changes` has made its latest call to a module other than `module`.
     ///
-    /// The host merges swaps that happen during one run. If they lead back to the module of that run, the next run looks like a duplicate. So a
-    /// test awaits this before it uses a module again.
+    /// The host merges swaps that happen during one run. If the last swap restores the module of that run, the next run looks like a
+    /// duplicate. Call this before you swap back to an earlier module.
     ///
     /// # Errors
     /// Fails if that takes longer than [`WAIT_TIMEOUT`].

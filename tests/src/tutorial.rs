@@ -29,7 +29,7 @@ pub fn check(name: &str) -> Result<PathBuf> {
     check_after("", name)
 }
 
-/// Like [`check`], after shell commands that provide the tutorial's prerequisites.
+/// Like [`check`], but first runs the shell commands in `setup`, which provide the tutorial's prerequisites.
 pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
     let page = page(&format!("docs/tutorials/{name}.md"))?;
     let folder = shell::empty_folder(name)?;

@@ -1,4 +1,4 @@
-//! Clusters that run workloads. Their hosts ignore ClusterConfigurators with the label [`SCENE`], which the tests' own hosts run.
+//! Clusters that run workloads. Their hosts ignore ClusterConfigurators with the label [`SCENE`]. Each test runs those on its own host.
 
 use std::collections::hash_map::{Entry, HashMap};
 use std::time::Duration;
@@ -155,7 +155,7 @@ pub async fn real() -> Result<(ControlPlane, World)> {
     Ok((plane, world))
 }
 
-/// Adds a label selector to a list or a watch of ClusterConfigurators, unless it has one.
+/// Adds a label selector to a request that lists or watches ClusterConfigurators. Keeps an existing selector instead.
 #[must_use]
 pub fn with_label_selector(mut request: Request<Body>, selector: &str) -> Request<Body> {
     let uri = request.uri();

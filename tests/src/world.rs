@@ -322,7 +322,7 @@ impl World {
         lines.join("\n")
     }
 
-    /// Returns the sum of the lines of a metric that contain `part`.
+    /// Sums the values of a metric, using only the lines that contain `part`.
     #[must_use]
     pub fn metric_sum(&self, name: &str, part: &str) -> u64 {
         let lines = self.metric(name);

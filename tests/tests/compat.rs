@@ -91,7 +91,7 @@ fn a_module_built_for_0_1_still_runs() {
     expect_file![folder.join("golden.txt")].assert_eq(&text);
 }
 
-/// The types of a released version never change. Until 0.1.0 is released they may, but the copy must change with them.
+/// The types of a released version never change. Until 0.1.0 is released, they may change if the copy in `tests/compat` changes too.
 #[test]
 fn the_contract_matches_the_newest_version() {
     let root = guests::workspace();

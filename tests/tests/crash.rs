@@ -24,7 +24,7 @@ use serde_json::Value;
 const PODS: usize = 20;
 const KILLS: u64 = 50;
 
-/// Returns the manifest of a shop whose Pods' configuration contains the round number.
+/// Returns the manifest of the namespace `shop` and its Pods. Their configuration contains the round number.
 fn manifest(round: u64) -> String {
     let mut text = format!(
         "apiVersion: v1\nkind: Namespace\nmetadata: {{name: shop, annotations: {{config.configurator.dev/round: \"{round}\"}}}}\n"

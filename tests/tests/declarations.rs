@@ -1,4 +1,4 @@
-//! Configurators that are invalid, late, or changed while they run.
+//! Configurators that are invalid, lack a module or kind at first, or change while they run.
 
 #![allow(
     clippy::unwrap_used,
@@ -20,7 +20,7 @@ use expect_test::{Expect, expect};
 use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams, ValidationDirective};
 use serde_json::{Value, json};
 
-/// Returns a Configurator for Namespaces with the smallest module.
+/// Returns a Configurator that runs the smallest module on Namespaces.
 fn hello() -> Value {
     let watch =
         json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=shop"});
@@ -96,7 +96,7 @@ async fn a_missing_handler_is_reported_with_the_available_handlers() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_memory_limit_above_that_of_the_host_is_refused() -> Result<()> {
+async fn a_memory_limit_above_the_host_limit_is_refused() -> Result<()> {
     let guest = GuestRuntime::new(GuestOptions {
         memory: 100 << 20,
         ..GuestOptions::default()

@@ -115,7 +115,7 @@ async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
     world.stop().await
 }
 
-/// More objects than fit in two pages of a list.
+/// A number of objects that fills more than two pages of a list.
 const MANY: usize = 1_200;
 
 /// Checks that each of many objects in a separate namespace is listed and gets a run.

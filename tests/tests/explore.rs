@@ -66,9 +66,9 @@ fn findings_text(explored: &ExplorationReport) -> String {
         }
         .to_string()
     });
-    let entropy = explored.entropy.iter().map(ToString::to_string);
+    let varying_handlers = explored.varying_handlers.iter().map(ToString::to_string);
     findings
-        .chain(entropy)
+        .chain(varying_handlers)
         .map(|line| format!("{line}\n"))
         .collect()
 }
@@ -143,7 +143,7 @@ fn a_set_that_spans_the_stores_converges() {
 }
 
 #[test]
-fn a_set_of_a_machine_converges() {
+fn a_set_that_a_machine_maintains_converges() {
     check_convergence("a-machine-keeps-up-its-set", 40);
 }
 
@@ -366,13 +366,17 @@ parameters:
         ..Exploration::default()
     };
     let explored = simulator()?.explore(&scenario, &exploration)?;
-    assert!(explored.unplayable.is_empty(), "{:?}", explored.unplayable);
+    assert!(
+        explored.setup_errors.is_empty(),
+        "{:?}",
+        explored.setup_errors
+    );
     assert!(explored.singles.worlds > 10, "{:?}", explored.singles);
     assert_eq!(explored.singles.worlds, explored.singles.total);
     Ok(())
 }
 
-/// The number of calls, including repeated ones, never exceeds the budget, however small.
+/// The number of calls, including repeated ones, never exceeds the budget, even if the budget is very small.
 #[test]
 fn the_number_of_calls_never_exceeds_the_budget() -> Result<()> {
     let folder = TempDir::new()?;
@@ -389,7 +393,11 @@ parameters:
         let exploration = Exploration { seed: 1, max_calls };
         let explored = simulator.explore(&scenario, &exploration)?;
         assert!(explored.calls <= max_calls, "{explored:?} of {max_calls}");
-        assert!(explored.unplayable.is_empty(), "{:?}", explored.unplayable);
+        assert!(
+            explored.setup_errors.is_empty(),
+            "{:?}",
+            explored.setup_errors
+        );
         worlds_by_budget.push(explored.singles.worlds + explored.pairs.worlds);
     }
     // A larger budget explores more worlds.

@@ -30,7 +30,7 @@ use serde_json::{Value, json};
 #[derive(Clone, Default)]
 struct Zones {
     requests: Arc<Mutex<Vec<String>>>,
-    /// Faults to return before any response, in reverse order.
+    /// The faults to return before any request succeeds. The last one is returned first.
     faults: Arc<Mutex<Vec<Fault>>>,
 }
 
@@ -164,7 +164,7 @@ async fn an_unknown_extension_is_not_supported() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<()> {
     let zones = Zones::default();
-    // An extension that blames the API must not make the host wait for the API.
+    // An extension that reports the API as unavailable must not make the host wait for the API.
     zones
         .faults
         .lock()

@@ -39,7 +39,7 @@ const PARALLEL_CALLS: u32 = 4;
 /// The head start of poisoned objects over healthy ones.
 const HEAD_START: Duration = Duration::from_secs(2);
 const TICK: Duration = Duration::from_millis(10);
-/// How long a healthy call takes.
+/// The duration of a healthy call.
 const CALL_DURATION: Duration = Duration::from_millis(2);
 /// The maximum factor by which poison may increase the 99th percentile wait of healthy objects.
 const MAX_RATIO: f64 = 2.0;
@@ -124,15 +124,16 @@ kinds! {
     command_floods_delay_no_others: CommandFlood,
 }
 
-/// The concurrency of the suspects' Configurator.
+/// The concurrency of the Configurator whose objects become [suspects](SUSPECTS).
 const CONCURRENCY: usize = 32;
-/// Objects that become suspects together.
+/// The number of objects that become suspects at the same time. A suspect is an object whose runs the host throttles.
 const SUSPECTS: usize = 4;
 /// The number of requests per run of a suspect.
 const REQUESTS: usize = 100;
-/// The number of requests at the start of a run that are exempt from the limit shared by a Configurator's suspects.
+/// The number of initial requests per run that are not throttled. Later requests count toward a limit that all suspects of a Configurator
+/// share.
 const UNLIMITED: usize = 16;
-/// How long a request takes.
+/// The duration of a request.
 const REQUEST_DURATION: Duration = Duration::from_millis(5);
 
 /// Counts in-flight requests, excluding the initial ones of each run.

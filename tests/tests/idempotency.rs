@@ -68,7 +68,7 @@ async fn apply_and_settle(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn reverted_content_takes_effect_again() -> Result<()> {
+async fn a_request_takes_effect_again_when_the_content_is_reverted() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world
@@ -86,7 +86,7 @@ async fn reverted_content_takes_effect_again() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn changed_parameters_take_effect_again() -> Result<()> {
+async fn a_request_takes_effect_again_when_the_parameters_change() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let world = start(&endpoint, StoreLocation::default().open().await?).await?;
     world.apply(&object("web", "A")).await?;
@@ -100,7 +100,7 @@ async fn changed_parameters_take_effect_again() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_module_takes_effect_again() -> Result<()> {
+async fn a_request_takes_effect_again_when_the_module_changes() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let options = endpoint.options()?;
     let module = guests::scripted();
@@ -122,7 +122,7 @@ async fn another_module_takes_effect_again() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_scheduled_resync_takes_effect_again_and_a_restart_does_not() -> Result<()> {
+async fn a_request_takes_effect_again_on_a_resync_but_not_after_a_restart() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "the same");
@@ -149,7 +149,7 @@ async fn a_scheduled_resync_takes_effect_again_and_a_restart_does_not() -> Resul
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_host_that_takes_over_knows_the_effects_of_the_previous_host() -> Result<()> {
+async fn reverted_content_takes_effect_again_after_another_host_takes_over() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {
@@ -200,7 +200,7 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
 struct CrashAtWrite {
     /// The number of writes left until the crash.
     remaining: AtomicUsize,
-    /// True if the last write is executed.
+    /// True if the crash happens after the last write executes, and false if it happens before.
     is_after_write: bool,
     has_crashed: watch::Sender<bool>,
 }
@@ -276,14 +276,14 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
-    // The writes store the cause with the request, and then remove it.
+    // The first write stores the cause and the request. The second removes the request.
     assert_eq!(kill_at_each_write(false).await?, 3);
     assert_eq!(kill_at_each_write(true).await?, 3);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_batch_keeps_its_effect_until_its_members_change() -> Result<()> {
+async fn a_batch_request_takes_effect_again_only_when_the_members_change() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "the same");
@@ -318,7 +318,7 @@ async fn a_batch_keeps_its_effect_until_its_members_change() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_request_of_one_member_keeps_its_effect_in_another_batch() -> Result<()> {
+async fn a_member_request_does_not_take_effect_again_in_another_batch() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
     let mut declared = sender(&endpoint, "of {object}");

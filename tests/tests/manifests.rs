@@ -41,7 +41,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// The lease duration of a host.
 const LEASE: Duration = Duration::from_secs(15);
 
-/// The Node of all Pods.
+/// The Node on which all Pods are scheduled.
 const NODE: &str = "node";
 
 /// The maximum total size of the files in one ConfigMap, in bytes.
@@ -92,7 +92,7 @@ impl Scene {
         })
     }
 
-    /// Applies the Application with a revision of these files.
+    /// Stores these files as a revision, and applies the Application with that revision.
     async fn release(&self, revision: &str, files: &[PathBuf], mut spec: Value) -> Result<()> {
         let parts = packed(files)?;
         for (number, part) in parts.iter().enumerate() {
@@ -569,21 +569,21 @@ async fn check_monitoring_stack_lifecycle(scene: Scene) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shop_comes_up_in_order_embedded() -> Result<()> {
+async fn a_shop_starts_in_dependency_order_on_the_embedded_api() -> Result<()> {
     check_shop_starts_in_order(Scene::embedded("shop", "shop").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shop_comes_up_in_order_real() -> Result<()> {
+async fn a_shop_starts_in_dependency_order_on_a_real_api() -> Result<()> {
     check_shop_starts_in_order(Scene::real("shop", "shop").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_monitoring_stack_is_created_and_deleted_embedded() -> Result<()> {
+async fn a_monitoring_stack_is_created_and_deleted_on_the_embedded_api() -> Result<()> {
     check_monitoring_stack_lifecycle(Scene::embedded("stack", "monitoring").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_monitoring_stack_is_created_and_deleted_real() -> Result<()> {
+async fn a_monitoring_stack_is_created_and_deleted_on_a_real_api() -> Result<()> {
     check_monitoring_stack_lifecycle(Scene::real("stack", "monitoring").await?).await
 }

@@ -249,7 +249,7 @@ async fn the_program_reports_how_another_module_differs() -> Result<()> {
     Ok(())
 }
 
-/// Changes the text of a recording.
+/// Edits the JSON of a recording file.
 fn change(path: &Path, change: impl FnOnce(&mut Value)) -> Result<()> {
     let mut recording: Value = serde_json::from_slice(&fs::read(path)?)?;
     change(&mut recording);
@@ -303,8 +303,8 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     Ok(())
 }
 
-/// Exceeding a limit counts as a difference if only the new module exceeds it. If the recorded module exceeded a limit, the result depends
-/// on the machine.
+/// Exceeding a limit counts as a difference if only the new module exceeds it. A recorded call that exceeded a limit is not compared,
+/// because its result depends on the machine.
 #[tokio::test]
 async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
@@ -355,7 +355,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     Ok(recordings)
 }
 
-/// Recordings of runs on reused instances come from separate instances. The reused instances count only the calls for objects.
+/// The recorder repeats calls in fresh instances, so recording adds no calls to the reused instance.
 #[tokio::test]
 async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
     let folder = TempDir::new()?;
@@ -370,7 +370,7 @@ async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
         .map(|(key, _)| key)
         .collect();
     world.stop().await?;
-    // Four calls share one instance, so the second call of each run has an odd number.
+    // The four calls of the two runs share one instance, so each call number is below 4.
     assert_eq!(keys.len(), 2);
     for key in &keys {
         let number = key.rsplit('-').next().unwrap().parse::<u32>()?;

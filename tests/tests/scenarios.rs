@@ -232,7 +232,7 @@ fn an_unplayable_scenario_reports_the_reason() {
             )
         },
         expect![
-            "FOLDER/small.yaml: spec.module: a scenario needs a module that is a file. Name it in the manifest beside the sources, `module: {file: …}`; other module sources belong in the manifest that you deploy"
+            "FOLDER/small.yaml: spec.module: a scenario can load a module only from a file. In the manifest next to the source code, set `module: {file: …}`. Use other module sources only in the manifest that you deploy"
         ],
     );
     check(
@@ -277,9 +277,9 @@ fn faults_of_one_request_count_occurrences_independently() -> Result<()> {
         .map(|end| end.to_string())
         .collect();
     expect![[r#"
-        "begins again: ResourceConflict: the first"
-        "begins again: ResourceConflict: the second"
-        "begins again: ResourceConflict: the third"
+        "restarted: ResourceConflict: the first"
+        "restarted: ResourceConflict: the second"
+        "restarted: ResourceConflict: the third"
         "succeeded""#]]
     .assert_eq(&ends.join("\n"));
     Ok(())

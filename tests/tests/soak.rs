@@ -56,7 +56,7 @@ const FIRST_DAYS: usize = 15;
 const OBJECTS: usize = 1_000;
 /// The number of objects deleted each day. The same number is created, with new names.
 const REPLACED: usize = 100;
-/// More than the resync interval.
+/// A time span that exceeds the resync interval.
 const HALF_A_DAY: Duration = Duration::from_hours(12);
 /// The number of memory samples per day, and their interval. On a slow machine, work between runs can span a few samples.
 const MEMORY_SAMPLES: usize = 12;
@@ -259,7 +259,7 @@ impl Month {
         let mut options = ApiServerOptions::new(move || {
             jiff::Timestamp::from_millisecond(server_clock.now().as_millis()).unwrap()
         });
-        // Small enough to fill up in the first days, even for the Configurator, whose status changes about ten times a day.
+        // The history is small enough to fill up in the first days, even for the Configurator, whose status changes about ten times a day.
         options.history_events = 10 * FIRST_DAYS;
         // Each swap publishes one Event.
         options.events = FIRST_DAYS / 2;
@@ -411,8 +411,8 @@ impl Month {
         self.resync().await
     }
 
-    /// Measures the sizes once all work is done. Each object then has three keys: its own, its ledger record, and the cause of its HTTP
-    /// requests. Memory is the minimum of several samples, because the host also works between runs.
+    /// Measures the sizes once all work is done. Each object then has three keys: the key that the handler writes, its ledger record, and
+    /// the cause of its HTTP requests. Memory is the minimum of several samples, because the host also works between runs.
     async fn size(&self) -> Result<Size> {
         let size = Cell::new(None);
         self.world

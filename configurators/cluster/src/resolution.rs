@@ -16,7 +16,7 @@ use crate::refusal::{invalid, missing, unavailable};
 type Candidate<'a> = (&'a Definition<ComponentDefinition>, &'a Version);
 
 impl Definitions {
-    /// Returns the definition and version for a spec: the highest version that it allows.
+    /// Returns the definition and version for a spec. The version is the highest that the spec allows.
     ///
     /// A Component keeps its `current` definition and version as long as the spec allows them. A new release therefore upgrades nothing.
     /// Availability does not affect the choice, so a short outage cannot leave a new Component on an older version.

@@ -18,7 +18,7 @@ const PHASES: [Option<Phase>; 8] = [
 ];
 
 #[test]
-fn two_components_give_the_phase_of_the_table() {
+fn the_cluster_phase_is_derived_from_each_pair_of_component_phases() {
     let cell = |phase: Option<Phase>| {
         format!(
             "{:9}",

@@ -161,7 +161,7 @@ fn a_user_provided_secret_replaces_a_generated_account() {
 }
 
 #[test]
-fn unknown_references_are_named() {
+fn errors_name_the_unknown_reference() {
     check(
         "clusterDef: other",
         &[],

@@ -158,13 +158,13 @@ impl Generator {
                 intended,
             });
         }
-        let is_written = writes.is_empty() && spec.schedule.time_of(self.position).is_none();
+        let are_writes_done = writes.is_empty() && spec.schedule.time_of(self.position).is_none();
         let settle_timeout = if self.pending.is_empty() {
             0
         } else {
             seconds(spec.settle_seconds)
         };
-        let is_last = is_written && time >= duration + settle_timeout;
+        let is_last = are_writes_done && time >= duration + settle_timeout;
         let measures = is_last || time >= self.next_measurement;
         Batch {
             writes,
@@ -207,7 +207,7 @@ impl Generator {
         );
         let (timings, measurements, ready) = (timings?, measurements?, ready?);
         if *self.session.get_or_insert_with(|| ready.session.clone()) != ready.session {
-            let message = "the watch of the host was interrupted, so times are missing";
+            let message = "the host's watch was interrupted, so some timings are missing";
             return Err(Stall::Final(Conclusion::new(
                 Verdict::Inconclusive,
                 "EventsLost",

@@ -63,7 +63,7 @@ impl Dependencies {
 
 /// The objects by name, and the workloads by namespace.
 struct Index<'a> {
-    /// By kind, namespace and name. The kinds that are looked up exist in one group only.
+    /// The objects, by kind, namespace and name. The kinds that are looked up exist in one group only.
     by_name: HashMap<(&'a str, &'a str, &'a str), usize>,
     /// The workloads, by namespace.
     workloads: HashMap<&'a str, Vec<(usize, Workload<'a>)>>,

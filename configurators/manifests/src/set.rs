@@ -58,7 +58,7 @@ fn check_names(names: &[String], objects: &[Object]) -> Result<(), HandlerError>
     for (name, object) in names.iter().zip(objects) {
         if let Some(first) = locations.insert(name, &object.location) {
             return Err(HandlerError::fatal(format!(
-                "{name} is defined twice: {first}; and {}",
+                "{name} is defined twice: in {first} and in {}",
                 object.location
             )));
         }

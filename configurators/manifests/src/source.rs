@@ -28,12 +28,12 @@ pub struct ConfigMap {
 }
 
 impl ConfigMap {
-    /// Returns its name.
+    /// Returns the name of the ConfigMap.
     pub fn name(&self) -> &str {
         &self.metadata.name
     }
 
-    /// Reads the objects in it, in the order of its keys.
+    /// Reads the objects in the ConfigMap, in the order of its keys.
     ///
     /// # Errors
     /// Fails fatally at the first file that cannot be read. The message includes its location.

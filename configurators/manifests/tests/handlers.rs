@@ -282,7 +282,7 @@ fn errors_include_their_location() {
     check(
         &format!("{manifest}\n---\n{manifest}"),
         expect![
-            "ConfigMap a is defined twice: ConfigMap apps/one, all.yaml, document 1; and ConfigMap apps/one, all.yaml, document 2"
+            "ConfigMap a is defined twice: in ConfigMap apps/one, all.yaml, document 1 and in ConfigMap apps/one, all.yaml, document 2"
         ],
     );
     let rule = json!({"rules": [{"match": {"kind": "ConfigMap", "name": "b"}}]});

@@ -544,7 +544,7 @@ runs:
     entry: 1
     node: InFlight/pause
     phase: InFlight
-    progress: "0 %: waits for an approval"
+    progress: "0 %: waiting for approval"
     requests: []
     wait:
       after: null

@@ -48,8 +48,8 @@ pub fn cidr(input: &Input) -> Result<Output, HandlerError> {
         let unmatched: Vec<String> = unmatched.collect();
         Ok((!unmatched.is_empty()).then(|| {
             let needs = match spec.keep_ips {
-                true => "of the same zone with the same addresses",
-                false => "of the same zone",
+                true => "in the same zone and with the same addresses",
+                false => "in the same zone",
             };
             format!(
                 "{} has no subnet {needs} as {}",

@@ -78,7 +78,7 @@ struct OperationStatus {
 pub enum StepOutcome {
     /// The step is still in progress, or has failed. The handler returns this output.
     Pending(Box<Output>),
-    /// The step has finished. The output reports that to users.
+    /// The step has finished. The output reports the completion to users.
     Done {
         /// The result for each object.
         results: BTreeMap<String, Value>,

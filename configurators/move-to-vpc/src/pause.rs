@@ -26,7 +26,5 @@ pub fn pause(input: &Input) -> Result<Output, HandlerError> {
         signals: vec![APPROVED.to_owned()],
         objects: Vec::new(),
     };
-    Ok(Output::new()
-        .progress(0, "waits for an approval")
-        .wait(wake))
+    Ok(Output::new().progress(0, "waiting for approval").wait(wake))
 }

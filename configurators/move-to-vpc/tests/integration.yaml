@@ -23,7 +23,7 @@ spec:
       expectations:
         holdsSeconds: 1
         allOf:
-          - {function: FieldEquals, params: {path: status.state.InFlight.state.pause.progress.message, value: waits for an approval}}
+          - {function: FieldEquals, params: {path: status.state.InFlight.state.pause.progress.message, value: waiting for approval}}
           - {function: FieldEquals, params: {path: status.instances.ins-99.state, value: Pending}}
         never:
           - &failed {function: FieldMatches, params: {path: status.phase, pattern: Failed$}}

@@ -60,7 +60,7 @@ runs:
       kubernetes: apply configmaps shop/web-config
       name: config-map
   ends:
-  - "begins again: ResourceConflict: the object has been modified"
+  - "restarted: ResourceConflict: the object has been modified"
   objects:
   - Added shop/web
 - calls:
@@ -96,7 +96,7 @@ runs:
       kubernetes: apply configmaps shop/web-config
       name: config-map
   ends:
-  - "begins again: ResourceConflict: the object has been modified"
+  - "restarted: ResourceConflict: the object has been modified"
   objects:
   - Added shop/web
 - calls:

@@ -16,7 +16,7 @@ pub fn config_map(pod: &Metadata<'_>) -> Result<String, HandlerError> {
     let name = [&pod.name, "-config"].concat();
     if name.len() > MAX_NAME {
         return Err(HandlerError::fatal(format!(
-            "the ConfigMap of this Pod would be called `{name}`, and a name has at most {MAX_NAME} characters: give the Pod a shorter name"
+            "the ConfigMap name `{name}` is too long; the limit is {MAX_NAME} characters; give the Pod a shorter name"
         )));
     }
     Ok(name)

@@ -276,7 +276,7 @@ fn a_name_that_is_too_long_for_the_suffix_is_refused() {
         error.fatal
             && error
                 .message
-                .ends_with("a name has at most 253 characters: give the Pod a shorter name")
+                .ends_with("the limit is 253 characters; give the Pod a shorter name")
     );
 }
 
@@ -346,6 +346,6 @@ fn the_error_for_an_invalid_pod_names_the_missing_field() {
 }
 
 #[test]
-fn the_checked_in_pod_has_four_kilobytes() {
+fn the_sample_pod_is_about_four_kilobytes() {
     assert!((4096..4200).contains(&POD.len()), "{}", POD.len());
 }

@@ -421,14 +421,14 @@ end:
                   done: true
                   endTime: "2026-01-31T08:00:24.000Z"
                   progress:
-                    message: 1 are new
+                    message: 1 recreated
                     percent: 100
                   startTime: "2026-01-31T08:00:20.000Z"
                 RebuildRwPod:
                   done: true
                   endTime: "2026-01-31T08:00:28.000Z"
                   progress:
-                    message: 1 are new
+                    message: 1 recreated
                     percent: 100
                   startTime: "2026-01-31T08:00:24.000Z"
             UpdateRunningStatus:
@@ -1454,7 +1454,7 @@ runs:
     entry: 1
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-ro-0
       name: old
@@ -1471,7 +1471,7 @@ runs:
     entry: 2
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: delete pods default/db-ro-0
       name: gone
@@ -1487,7 +1487,7 @@ runs:
     entry: 3
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-ro-0
       name: old
@@ -1504,7 +1504,7 @@ runs:
     entry: 4
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -1560,7 +1560,7 @@ runs:
     entry: 5
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
     wait:
       after: null
@@ -1579,7 +1579,7 @@ runs:
     entry: 6
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-ro-0
       name: old
@@ -1596,7 +1596,7 @@ runs:
     entry: 7
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -1652,7 +1652,7 @@ runs:
     entry: 8
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
     wait:
       after: null
@@ -1671,7 +1671,7 @@ runs:
     entry: 9
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-ro-0
       name: old
@@ -1688,7 +1688,7 @@ runs:
     entry: 10
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -1745,7 +1745,7 @@ runs:
     entry: 11
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
   ends:
   - succeeded
@@ -1757,7 +1757,7 @@ runs:
     entry: 12
     node: ModifyClass/RebuildPods/RebuildRoPods
     phase: ModifyClass
-    progress: "100 %: 1 are new"
+    progress: "100 %: 1 recreated"
     requests: []
   ends:
   - succeeded
@@ -1771,7 +1771,7 @@ runs:
     entry: 1
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-rw
       name: old
@@ -1788,7 +1788,7 @@ runs:
     entry: 2
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: delete pods default/db-rw
       name: gone
@@ -1804,7 +1804,7 @@ runs:
     entry: 3
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-rw
       name: old
@@ -1821,7 +1821,7 @@ runs:
     entry: 4
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -1877,7 +1877,7 @@ runs:
     entry: 5
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
     wait:
       after: null
@@ -1896,7 +1896,7 @@ runs:
     entry: 6
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-rw
       name: old
@@ -1913,7 +1913,7 @@ runs:
     entry: 7
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -1969,7 +1969,7 @@ runs:
     entry: 8
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
     wait:
       after: null
@@ -1988,7 +1988,7 @@ runs:
     entry: 9
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - kubernetes: get pods default/db-rw
       name: old
@@ -2005,7 +2005,7 @@ runs:
     entry: 10
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests:
     - body:
         apiVersion: v1
@@ -2062,7 +2062,7 @@ runs:
     entry: 11
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "0 %: 0 of 1 are new"
+    progress: "0 %: 0 of 1 recreated"
     requests: []
   ends:
   - succeeded
@@ -2074,7 +2074,7 @@ runs:
     entry: 12
     node: ModifyClass/RebuildPods/RebuildRwPod
     phase: ModifyClass
-    progress: "100 %: 1 are new"
+    progress: "100 %: 1 recreated"
     requests: []
   ends:
   - succeeded

@@ -21,7 +21,7 @@ pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     let current = parts(&current_version).ok_or_else(|| invalid_version(&current_version))?;
     if desired < current {
         let message = format!(
-            "{} is older than {current_version}, which the cluster has",
+            "{} is older than the cluster's current version {current_version}",
             spec.version
         );
         return Err(HandlerError::fatal(message).code("DOWNGRADE"));

@@ -30,11 +30,11 @@ fn rebuild(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, Han
     let cluster = &pods.cluster;
     let done: usize = input.notes()?.unwrap_or(0);
     let Some(name) = names.get(done) else {
-        return Ok(Output::new().progress(100, format!("{} are new", names.len())));
+        return Ok(Output::new().progress(100, format!("{} recreated", names.len())));
     };
     let percent = u8::try_from(done * 100 / names.len().max(1)).unwrap_or(100);
     let with_progress = |output: Output| {
-        let progress = format!("{done} of {} are new", names.len());
+        let progress = format!("{done} of {} recreated", names.len());
         output
             .progress(percent, progress)
             .data(serde_json::json!(done))

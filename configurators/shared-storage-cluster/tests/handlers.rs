@@ -95,7 +95,7 @@ fn a_downgrade_is_refused() {
     status["version"] = json!("1.10.0");
     let error = check_version::check_version(&input(status, &[]).build()).unwrap_err();
     assert_eq!(error.code.as_deref(), Some("DOWNGRADE"));
-    expect!["1.1.0 is older than 1.10.0, which the cluster has"].assert_eq(&error.message);
+    expect!["1.1.0 is older than the cluster's current version 1.10.0"].assert_eq(&error.message);
 }
 
 #[test]

@@ -47,7 +47,7 @@ struct Status {
     number_unavailable: i64,
 }
 
-/// The Pods on one Node. It has both only during a surge.
+/// The old and the new Pod on one Node. A Node has both only during a surge.
 #[derive(Default)]
 struct Slot<'a> {
     old: Option<&'a Pod>,
@@ -166,7 +166,7 @@ fn roll<'a>(reconcile: &mut Reconcile, spec: &Spec, slots: &Slots<'a>) -> Vec<&'
         }
     }
     for (node, old, is_available) in outdated {
-        // Replacing an unavailable Pod costs nothing.
+        // Replacing an unavailable Pod does not use up the budget.
         if is_available && budget <= 0 {
             continue;
         }

@@ -138,7 +138,7 @@ fn new_replica_set(
     set
 }
 
-/// Gives the new ReplicaSet the highest revision, and the annotations of the Deployment, such as the cause of the change.
+/// Gives the new ReplicaSet the highest revision. Also copies the Deployment's annotations to it, such as the change cause.
 fn annotate_new(deployment: &Deployment, rollout: &mut Rollout) {
     let Some(new) = &mut rollout.new else { return };
     let revisions = rollout

@@ -16,7 +16,7 @@ use crate::reconcile::{Reconcile, items, list, list_all, read};
 
 /// The kinds whose `replicas` determine the expected number of Pods.
 const SCALED: [Resource; 3] = [DEPLOYMENT, REPLICA_SET, STATEFUL_SET];
-/// The seconds after which an evicted Pod that still exists counts as healthy again.
+/// The time in seconds after which an evicted Pod that still exists counts as healthy again.
 const EVICTION_TIMEOUT: i64 = 120;
 
 #[derive(Clone, Default, Deserialize)]

@@ -178,7 +178,7 @@ fn without_empty(value: Value) -> Option<Value> {
     }
 }
 
-/// Returns the port of a Pod for a port of the Service. `None` if the Pod has no port of that name.
+/// Resolves a port of the Service to the Pod's target port. Returns `None` if the Pod has no port of that name.
 fn resolve(port: &ServicePort, pod: &Pod) -> Option<Port> {
     let number = match &port.target_port {
         IntOrString::Int(number) => *number,

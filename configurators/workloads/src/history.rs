@@ -54,7 +54,7 @@ impl History {
         older.sort_by_key(|revision| revision.revision);
         let hash = template.hash();
         let name = format!("{}-{hash}", reconcile.object.name);
-        // As in Kubernetes, a copy under another name also records the template.
+        // As in Kubernetes, a revision with the same template counts as current, even under another name.
         let is_current = |revision: &mut Revision| {
             revision.metadata.name == name || revision.data.spec.template == *template
         };

@@ -209,7 +209,7 @@ fn scale(reconcile: &mut Reconcile, spec: &Spec, status: &Status, pods: &[Pod]) 
     }
 }
 
-/// Returns the earliest time for a new Pod after the failures since the last success.
+/// Returns the earliest time at which a new Pod may start. The backoff grows with each failure since the last success.
 fn backoff_end(pods: &[Pod]) -> Option<Timestamp> {
     let ends = |phase: &'static str| {
         pods.iter()

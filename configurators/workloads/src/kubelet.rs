@@ -15,9 +15,9 @@ use crate::reconcile::{Reconcile, read};
 
 /// Pods have addresses in `10.128.0.0/10`.
 const NETWORK: u8 = 128;
-/// The seconds between two reads of a Node that does not exist.
+/// The interval in seconds between two reads of a Node that does not exist.
 const NODE_POLL: i64 = 5;
-/// The age in seconds at which a Pod without a Node is deleted, as by the Pod garbage collector of Kubernetes.
+/// The age in seconds at which a Pod without a Node is deleted. The Pod garbage collector of Kubernetes does the same.
 const NODE_TIMEOUT: i64 = 40;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -69,7 +69,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             taints.push(taint);
         }
     }
-    // Only the first write can depend on the resource version, and the taints need it more: users edit them too.
+    // Only the first write can have a resource version precondition. The taints are written first, because users edit them too.
     if taints != spec.taints {
         reconcile.update(NODE, &metadata, json!({"spec": {"taints": taints}}));
     }

@@ -1,4 +1,4 @@
-//! Keeps the number of Pods of a ReplicaSet or a ReplicationController.
+//! Maintains the desired number of Pods for a ReplicaSet or a ReplicationController.
 
 use std::time::Duration;
 
@@ -135,7 +135,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
                     .group_by(CREATIONS),
             );
         }
-        // A stale copy of the owner would replace the Pods that its deletion has just removed.
+        // If the owner was just deleted, a reconcile of its stale copy would recreate the removed Pods.
         if status.replicas < spec.replicas {
             reconcile.require_unchanged();
         }
@@ -183,7 +183,7 @@ mod tests {
 
     use super::*;
 
-    /// Reconciles a ReplicaSet that wants one Pod and has reported none. Each call of the handler gets the next list of Pods.
+    /// Reconciles a ReplicaSet that has one desired replica and no Pods in its status. Each call of the handler gets the next list of Pods.
     fn check(lists: &[&[Value]], expected: &[&str]) -> Result<(), HandlerError> {
         let set = json!({
             "kind": "ReplicaSet",
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_precondition_precedes_the_creation_of_pods() -> Result<(), HandlerError> {
+    fn the_owner_is_checked_for_staleness_before_pods_are_created() -> Result<(), HandlerError> {
         check(&[&[], &[]], &["status", "create-0"])
     }
 

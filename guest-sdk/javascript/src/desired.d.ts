@@ -103,12 +103,13 @@ export type TerminationPolicy = 'do-not-terminate' | 'keep-volumes' | 'delete' |
 export interface DesiredEntryOptions {
   /** The entries with these names must be ready first. */
   dependsOn?: string[];
-  /** When the entry is ready. Default: `healthy` for a Kubernetes object, `exists` for anything else. */
+  /** The condition under which the entry is ready. Default: `healthy` for a Kubernetes object, `exists` for anything else. */
   readyWhen?: Readiness;
   /** A CEL expression over `object`. The entry has failed while it is true. */
   failedWhen?: string;
   /**
-   * How many milliseconds the entry may take to become ready, counted from its write or from the last time it was ready. Default: no limit.
+   * The time in milliseconds that the entry may take to become ready, counted from its write or from the last time it was ready.
+   * Default: no limit.
    */
   timeout?: number;
   /** Policy for a member that exists and belongs to no set. Default: `refuse`. */

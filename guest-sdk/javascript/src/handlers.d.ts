@@ -9,7 +9,7 @@ export interface HandlerDeclaration {
   run: Run;
   /** One sentence for `configurator inspect`. */
   description?: string;
-  /** How the handler's progress is displayed, in a machine. Default: `none`. */
+  /** The display style of the handler's progress in a machine. Default: `none`. */
   view?: 'none' | 'check-list' | 'object-detail';
   /** Declares whether the handler accepts one object, a batch, or both. Default: `one`. */
   accepts?: 'one' | 'batch' | 'either';

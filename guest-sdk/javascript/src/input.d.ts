@@ -8,7 +8,7 @@ import type { Result } from './result.js';
 import type { Results } from './results.js';
 import type { State } from './state.js';
 
-/** Why an object is in the run. Several changes since the last run count as one `modified`. */
+/** The reason why an object is in the run. Several changes since the last run count as one `modified`. */
 export type WatchEvent = 'added' | 'modified' | 'deleted' | 'resync';
 
 /** An object of the run. */

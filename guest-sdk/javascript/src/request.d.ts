@@ -16,7 +16,7 @@ export interface Operation {
   readonly val: object;
 }
 
-/** How the host handles a failed request: it fails the phase, passes the next handler a result with `error` set, or passes no result. */
+/** The action to take on a failed request: fail the phase, pass the next handler a result with `error` set, or pass no result. */
 export type OnError = 'fail' | 'catch-error' | 'drop-error';
 
 /**
@@ -47,17 +47,17 @@ export interface RequestOptions {
   /** In a batch, the object that the request is for. A failure then affects only that object. */
   of?: ObjectRef;
   /**
-   * How the host handles a failure of the request. By default, the phase fails. With `groupBy`, the output's strategy applies by default.
+   * The action to take if the request fails. By default, the phase fails. With `groupBy`, the output's strategy applies by default.
    * An outage of a server is neither caught nor dropped. The run waits instead.
    */
   onError?: OnError;
   /** The requests with these names must be ready first. Only with `Output.graph`, and in `preTerminate` of a `desiredSet`. */
   dependsOn?: string[];
-  /** When dependent requests may proceed. Allowed only where `dependsOn` is. */
+  /** The condition under which dependent requests may proceed. Allowed only on requests that support `dependsOn`. */
   readyWhen?: Readiness;
   /** The request is never sent twice, even if the response was lost. Refused in a chain. */
   once?: boolean;
-  /** How many milliseconds one attempt may take. Default: the sink's timeout, which is 30 s. */
+  /** The timeout for one attempt, in milliseconds. Default: the sink's timeout, which is 30 s. */
   timeout?: number;
   /**
    * The namespace that selects the partition of the config store or the secret store. A Configurator may name only its own namespace. A

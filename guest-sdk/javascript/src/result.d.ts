@@ -20,7 +20,7 @@ export type ErrorKind =
   | 'outcome-unknown'
   | 'not-sent';
 
-/** Why a request failed. */
+/** The reason why a request failed. */
 export interface RequestError {
   kind: ErrorKind;
   message: string;
@@ -54,9 +54,9 @@ export class Result<T = any> {
   readonly sink: RequestSink;
   /** True if the request was declarative, so that the phase did not wait for it. */
   readonly isDeclarative: boolean;
-  /** When the request was made. */
+  /** The time at which the request was made. */
   readonly created: string;
-  /** When the request finished, or `undefined` for a pending declarative request. */
+  /** The time at which the request finished, or `undefined` for a pending declarative request. */
   readonly finished: string | undefined;
   /** The caught failure of the request, if any. */
   readonly error: RequestError | undefined;

@@ -51,12 +51,12 @@ export class Result {
     return this.#result.isDeclarative;
   }
 
-  /** When the request was made. */
+  /** The time at which the request was made. */
   get created() {
     return this.#result.createdTimestamp;
   }
 
-  /** When the request finished, or `undefined` for a pending declarative request. */
+  /** The time at which the request finished, or `undefined` for a pending declarative request. */
   get finished() {
     // The host sends `null` for an option that is absent.
     return this.#result.finishedTimestamp ?? undefined;

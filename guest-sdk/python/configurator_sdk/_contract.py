@@ -78,7 +78,7 @@ class ObjectKey:
 
 @dataclass
 class RequestError:
-    """Why a request failed. `status` is the server's HTTP status or gRPC code, if there is one."""
+    """The reason why a request failed. `status` is the server's HTTP status or gRPC code, if there is one."""
 
     kind: ErrorKind
     message: str
@@ -93,7 +93,7 @@ class ExecuteStrategy(Enum):
 
 
 class BatchErrorStrategy(Enum):
-    """How the host handles a failed request that has a `group_by`.
+    """The action to take on a failed request that has a `group_by`.
 
     - `DROP_ERROR`: its result is left out of the group.
     - `CATCH_ERROR`: its result joins the group, with its error.
@@ -104,7 +104,7 @@ class BatchErrorStrategy(Enum):
 
 
 class OnError(Enum):
-    """How the host handles a failed request.
+    """The action to take on a failed request.
 
     - `FAIL`: the phase fails.
     - `CATCH_ERROR`: the next handler gets its result, with its error.
@@ -625,7 +625,7 @@ ResultEntry: TypeAlias = ResultEntry_One | ResultEntry_Group
 
 
 class WatchEvent(Enum):
-    """Why an object is in the run. Several changes since the last run count as one `MODIFIED`. `RESYNC` is a run without a change."""
+    """The reason why an object is in the run. Several changes since the last run count as one `MODIFIED`. `RESYNC` is a run without a change."""
 
     ADDED = 0
     MODIFIED = 1
@@ -823,7 +823,7 @@ class HandlerOutput:
 
 
 class View(Enum):
-    """How a handler's progress is displayed, in a machine."""
+    """The display style of a handler's progress in a machine."""
 
     NONE = 0
     CHECK_LIST = 1

@@ -58,12 +58,12 @@ class Result:
 
     @property
     def created(self) -> str:
-        """When the request was made."""
+        """The time at which the request was made."""
         return self._result.created_timestamp
 
     @property
     def finished(self) -> str | None:
-        """When the request finished, or `None` for a pending declarative request."""
+        """The time at which the request finished, or `None` for a pending declarative request."""
         return self._result.finished_timestamp
 
     @property

@@ -18,9 +18,9 @@ class State:
     def __init__(self, state: wire.HandlerState) -> None:
         self._state = state
         self.start_time: str | None = state.start_time
-        """When the handler started."""
+        """The time at which the handler started."""
         self.end_time: str | None = state.end_time
-        """When the handler ended."""
+        """The time at which the handler ended."""
         self.done: bool = state.done
         """True if its work is complete."""
         self.failed: bool = state.failed

@@ -3,7 +3,7 @@
 //! A call is short, so freed memory is seldom worth reusing. The allocator hands out memory upward from the end of the module's data, and
 //! grows the memory in steps. Only the newest block can be resized in place or released, which covers most growing `Vec`s and `String`s.
 //!
-//! When all blocks are free, the allocator starts over. A reused instance therefore needs no more memory than its largest call, unless a
+//! The allocator starts over when all blocks are free. A reused instance therefore needs no more memory than its largest call, unless a
 //! global holds a block.
 
 /// The size of a page of linear memory, in bytes.

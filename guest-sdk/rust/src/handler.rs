@@ -55,7 +55,7 @@ impl Handler {
         self
     }
 
-    /// Sets how the handler's progress is displayed. Default: [`View::None`]. In a chain, only `configurator inspect` shows the view.
+    /// Sets the view that displays the handler's progress. Default: [`View::None`]. In a chain, only `configurator inspect` shows the view.
     #[must_use]
     pub const fn view(mut self, view: View) -> Handler {
         self.view = view;
@@ -77,7 +77,7 @@ impl Handler {
         self
     }
 
-    /// Declares the capabilities that the handler needs at most, as JSON in the format of the Configurator's `spec.capabilities`. A host
+    /// Declares all capabilities that the handler may need, as JSON in the format of the Configurator's `spec.capabilities`. A host
     /// does not run the module if a Configurator grants less. By default, the handler declares nothing.
     #[must_use]
     pub const fn capabilities(mut self, capabilities: &'static str) -> Handler {

@@ -27,7 +27,8 @@ pub struct Http {
 }
 
 impl Http {
-    /// Creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
+    /// Creates a request with any method, written in upper case. The URL must not contain credentials. Its hostname must be in canonical
+    /// form.
     ///
     /// The host adds an `Idempotency-Key` header unless the request has one. The key is the same for every attempt of the request, even
     /// after a restart of the host.

@@ -138,8 +138,8 @@ impl Input {
             .map(|(_, value)| value.as_str())
     }
 
-    /// Returns the result of a request from the previous entry, in a machine. Returns `None` in the first entry, if the request was not
-    /// sent, or if the host no longer has the result. In that case, send the request again.
+    /// In a machine, returns the result of a request from the previous entry. Returns `None` in the first entry, if the request was not
+    /// sent, or if the host no longer has the result. In these cases, send the request again.
     pub fn answer(&self, request_name: &str) -> Option<&RequestResult> {
         match find(&self.last.as_ref()?.request_results, request_name)? {
             ResultEntry::One(result) => Some(result),

@@ -97,8 +97,8 @@
 //!
 //! # Features
 //!
-//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global holds any. Without
-//!   this feature, a module uses Rust's default allocator.
+//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global variable holds an
+//!   allocation. Without this feature, a module uses Rust's default allocator.
 //! - `k8s-openapi`: adds `kubernetes::Resource::of`, which creates requests for the types of `k8s-openapi`.
 
 pub mod bindings;

@@ -106,8 +106,8 @@ impl Output {
         self
     }
 
-    /// Merges `status` into the object's status with server-side apply, at the end of the run. The update counts only once the requests of
-    /// this phase have succeeded.
+    /// Merges `status` into the object's status with server-side apply, at the end of the run. The update takes effect only after the
+    /// requests of this phase have succeeded.
     #[must_use]
     pub fn status(mut self, status: impl Into<Json>) -> Output {
         self.statuses.push(StatusUpdate {

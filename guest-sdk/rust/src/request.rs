@@ -33,7 +33,7 @@ impl Request {
     }
 
     /// Marks the request as declarative. The phase does not wait for it, and the host retries it until a later request for the same target
-    /// replaces it. Only for requests that change something.
+    /// replaces it. Allowed only for requests that change something.
     #[must_use]
     pub fn declarative(mut self) -> Request {
         self.is_declarative = true;
@@ -92,8 +92,8 @@ impl Request {
         self
     }
 
-    /// Sets when dependent requests may proceed. Default: observed. Allowed only where [`depends_on`](Self::depends_on) is, for a request
-    /// that reads or writes one Kubernetes object and does not delete it. The Configurator needs a rule for `get`, except with
+    /// Sets when dependent requests may proceed. Default: observed. Allowed in the same places as [`depends_on`](Self::depends_on). The
+    /// request must read or write one Kubernetes object, and must not delete it. The Configurator needs a rule for `get`, except with
     /// [`Readiness::Exists`].
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> Request {
@@ -117,8 +117,8 @@ impl Request {
         self
     }
 
-    /// Uses the partition of this namespace. Only for the config store and the secret store. A Configurator may name only its own namespace.
-    /// A ClusterConfigurator may name the namespaces that a rule lists. Default: the Configurator's own partition.
+    /// Uses the partition of this namespace. Applies only to the config store and the secret store. A Configurator may name only its own
+    /// namespace. A ClusterConfigurator may name the namespaces that a rule lists. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> Request {
         self.partition = Some(namespace.into());

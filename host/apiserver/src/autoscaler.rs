@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use crate::object::{set_field, set_meta};
 
 pub(crate) const GROUP: &str = "autoscaling";
-/// Carries the fields that v1 lacks, so that an update through v1 keeps them.
+/// The annotation that holds the fields that v1 lacks, so that an update through v1 keeps them.
 const ANNOTATION: &str = "configurator.dev/autoscaling-v2";
 
-/// The names of the fields that differ in the spec or the status.
+/// The names of the spec or status fields that differ between v1 and v2.
 struct Part {
     name: &'static str,
     /// The CPU utilization in v1.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::status::{Result, Status};
 
 const VERSION: &str = "meta.k8s.io/v1";
-/// The revision of a token that continues in the newest state.
+/// The revision that makes a token continue the list from the newest state.
 const NEWEST: i64 = -1;
 
 const EXPIRED: &str = "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue \

@@ -133,7 +133,7 @@ fn group_value(group: &str, versions: &[String]) -> Value {
 
 /// Returns the error for an unknown path in a group. Built-in groups use a different error than other groups.
 pub(crate) fn not_found_in_group(registry: &Registry, group: &str) -> Status {
-    // For custom kinds, no handler recognizes the group without a served version.
+    // Kubernetes has no handler for unknown paths in a custom group, so it responds with a plain-text 404.
     if registry
         .all()
         .any(|resource| resource.group == group && resource.custom.is_none())

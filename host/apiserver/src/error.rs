@@ -1,27 +1,27 @@
-//! The errors of opening and serving the API.
+//! Errors from opening and serving the API.
 
 use std::io;
 use std::net::SocketAddr;
 
 use configurator_store::StoreError;
 
-/// Why a server could not be opened.
+/// An error from opening a server.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenServerError {
     /// The API to fork keeps its objects in a file.
-    #[error("only an API in memory can be forked")]
+    #[error("only an in-memory API can be forked")]
     NotInMemory,
     /// The store could not be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The store contains data that is not an object of this API.
     #[error(
-        "the store holds something that is not an object of the API: {0}. Restore the file from a copy, or move it away to start with an empty one"
+        "the store contains data that is not an API object: {0}. Restore the file from a copy, or move it elsewhere to start with an empty store"
     )]
     Damaged(String),
 }
 
-/// Why the API could not be served.
+/// An error from serving the API.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The address can be reached from other machines.

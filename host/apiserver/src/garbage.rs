@@ -1,6 +1,6 @@
 //! Garbage collection after a deletion: deletes dependents, and the contents of namespaces and CRDs.
 //!
-//! A deletion writes a cleanup task in the same transaction, so a crash loses none. One background task processes them. A
+//! A deletion writes a cleanup task in the same transaction, so a crash loses no task. One background task processes the queue. A
 //! cleanup task is complete when nothing more can be done now. If an object still waits for a finalizer, the task is queued again when that
 //! object is deleted.
 

@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn the_object_is_a_part_of_its_line() {
+    fn the_object_is_a_slice_of_its_watch_event_line() {
         let (line, object) = line_and_object(ChangeKind::Added, br#"{"a":1}"#);
         assert_eq!(&line[..], b"{\"type\":\"ADDED\",\"object\":{\"a\":1}}\n");
         assert_eq!(&object[..], br#"{"a":1}"#);

@@ -80,7 +80,7 @@ pub(crate) fn unrecognized(kind: &str, reason: &str, body: &[u8]) -> Status {
 /// Returns the error for a body of more than `max_depth` levels.
 pub(crate) fn too_deep(max_depth: usize) -> Status {
     Status::bad_request(format!(
-        "the document is nested too deeply: at most {max_depth} levels are allowed"
+        "the document is nested too deeply: the limit is {max_depth} levels"
     ))
 }
 

@@ -51,5 +51,5 @@ pub(crate) fn claim(kind: &str, value: &str) -> String {
 /// The key prefix of the garbage collector's cleanup tasks, which survive a restart.
 pub(crate) const CLEANUP_TASKS: &str = "x/chore/";
 
-/// The certificate authority and the key of the served API.
+/// The key that stores the certificate authority and the bearer token of the served API.
 pub(crate) const CERTIFICATES: &str = "x/certificates";

@@ -40,7 +40,8 @@ pub struct ApiServerOptions {
     pub namespace_defaults: bool,
     /// The maximum number of stored Event objects. The oldest are deleted first. Default: 10,000.
     pub events: usize,
-    /// Encodes large lists, unless the store is in memory. Default: [`Background::default`], which hosts of this process share.
+    /// The background workers that encode large lists, unless the store is in memory. Default: [`Background::default`], which all hosts in
+    /// this process share.
     pub background: Background,
 }
 

@@ -89,7 +89,7 @@ fn patched(
     let unchanged = is_decoded.then(|| Unchanged::take(&mut object, &live.value));
     let decoded = create::decode(call, object, duplicates.to_vec(), warnings);
     let mut object = decoded.or_else(|status| {
-        // Only a refusal quotes the patched object, so it is computed again instead of kept.
+        // Only the error quotes the patched object, so compute the object again here instead of keeping a copy.
         let quoted = match kind {
             Kind::Strategic => configurator_schema::field_error::format_go(patch),
             _ if call.resource.custom.is_some() => merged(call, live, kind, patch)?.to_string(),
@@ -110,7 +110,7 @@ struct Unchanged {
 }
 
 impl Unchanged {
-    /// Takes the parts out of `patched` that equal those of `stored`.
+    /// Removes the parts of `patched` that are the same in `stored`, and returns them.
     fn take(patched: &mut Value, stored: &Value) -> Self {
         let take = |parent: Option<&mut Value>, name: &str, pointer: &str| {
             let fields = parent?.as_object_mut()?;

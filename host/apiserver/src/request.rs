@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_name_objects() {
+    fn resource_paths_are_split_into_their_parts() {
         check("/api/v1", expect!["/v1 ns=None  None None"]);
         check("/api/v1/pods", expect!["/v1 ns=None pods None None"]);
         check(

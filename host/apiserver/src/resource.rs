@@ -12,7 +12,7 @@ pub(crate) const EVENTS_GROUP: &str = "events.k8s.io";
 /// A resource in one version.
 #[derive(Debug)]
 pub(crate) struct Resource {
-    /// Empty for the core group.
+    /// The API group. Empty for the core group.
     pub(crate) group: String,
     pub(crate) version: String,
     pub(crate) kind: String,
@@ -85,7 +85,7 @@ pub(crate) struct SelectableField {
 /// The settings that a CRD specifies for one version.
 #[derive(Debug)]
 pub(crate) struct Custom {
-    /// Compiled at first use: see [`Custom::schema`].
+    /// The schema, which is compiled on first use. See [`Custom::schema`].
     pub(crate) compiled: OnceLock<Option<Arc<Schema>>>,
     /// The OpenAPI document that the schema is compiled from.
     pub(crate) openapi: Arc<Value>,
@@ -113,7 +113,7 @@ impl Custom {
 }
 
 impl Resource {
-    /// `apps/v1`, or `v1` in the core group.
+    /// Returns the `apiVersion`, such as `apps/v1`, or `v1` in the core group.
     pub(crate) fn api_version(&self) -> String {
         if self.group.is_empty() {
             self.version.clone()
@@ -122,7 +122,7 @@ impl Resource {
         }
     }
 
-    /// `deployments.apps`, or `pods` in the core group.
+    /// Returns the plural with its group, such as `deployments.apps`, or `pods` in the core group.
     pub(crate) fn qualified(&self) -> String {
         if self.group.is_empty() {
             self.plural.clone()
@@ -131,12 +131,12 @@ impl Resource {
         }
     }
 
-    /// `apps/v1`, or `/v1` in the core group.
+    /// Returns the group and version, such as `apps/v1`, or `/v1` in the core group.
     pub(crate) fn group_version(&self) -> String {
         format!("{}/{}", self.group, self.version)
     }
 
-    /// `Deployment.apps`, or `Pod` in the core group.
+    /// Returns the kind with its group, such as `Deployment.apps`, or `Pod` in the core group.
     pub(crate) fn kind_with_group(&self) -> String {
         if self.group.is_empty() {
             self.kind.clone()

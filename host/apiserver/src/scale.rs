@@ -93,7 +93,7 @@ fn scaled(resource: &Resource, paths: &ScalePaths, live: &Live, scale: &Value) -
     for segment in parent.split('/').filter(|segment| !segment.is_empty()) {
         object::child_mut(target, segment);
         target = target.get_mut(segment).ok_or_else(|| {
-            Status::internal(format!("{} has no place for replicas", resource.kind))
+            Status::internal(format!("{} has no field for replicas", resource.kind))
         })?;
     }
     object::set_field(target, field, Some(replicas));

@@ -144,7 +144,7 @@ where
     type Body = B;
 }
 
-/// Returns a listener and its address, which has the chosen port.
+/// Returns a listener and its address, including the port that was bound.
 async fn bind(addr: SocketAddr) -> Result<(TcpListener, SocketAddr), ServeError> {
     if !addr.ip().is_loopback() {
         return Err(ServeError::NotLoopback(addr));

@@ -54,7 +54,8 @@ impl ApiServer {
         Self::start(store, registry, options).await
     }
 
-    /// Opens an independent copy of an API in memory. It shares the compiled schemas, so it is much faster than applying the same objects again.
+    /// Opens an independent copy of an in-memory API. The copy shares the compiled schemas, so forking is much faster than applying the
+    /// same objects again.
     ///
     /// No request to this API may be in flight.
     ///
@@ -321,7 +322,7 @@ async fn list(server: &Arc<Inner>, call: &Call) -> Result<Pieces> {
         read::list(&server, &resource, &path, &query, &output, usize::MAX)
     });
     let list = list.await.map_err(Status::internal)??;
-    list.ok_or_else(|| Status::internal("the list was cut short without a limit"))
+    list.ok_or_else(|| Status::internal("the list was truncated although it has no size limit"))
 }
 
 fn get(server: &Inner, call: &Call, name: &str) -> Result<VerbResponse> {

@@ -12,7 +12,7 @@ use crate::state::Inner;
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
     pub(crate) resource: Arc<Resource>,
-    /// Empty if the resource is cluster-scoped.
+    /// The namespace. Empty if the resource is cluster-scoped.
     pub(crate) namespace: String,
     pub(crate) name: String,
 }

@@ -283,7 +283,7 @@ fn keep_other_parts(resource: &Resource, old: &Value, desired: Value, part: Part
     }
 }
 
-/// Gives an object the fields of `old`, except for the `kept` ones. It copies only those that differ.
+/// Resets the fields of an object to those of `old`, except for the `kept` ones. Copies only the fields that differ.
 fn restore_except(object: &mut Value, old: &Value, kept: &[&str]) {
     let (Value::Object(fields), Value::Object(old)) = (object, old) else {
         return;

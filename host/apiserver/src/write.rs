@@ -275,7 +275,7 @@ impl Publisher {
     }
 }
 
-/// Why a transaction was not written.
+/// The reason why a transaction was not written.
 #[derive(Debug)]
 enum Refusal {
     /// The object has changed since it was read.

@@ -1,4 +1,4 @@
-//! Finalizers, owners, namespaces.
+//! Deletion of objects with finalizers, of owners and their dependents, and of namespaces.
 
 use configurator_store::Store;
 use serde_json::{Value, json};

@@ -96,7 +96,7 @@ fn application() -> Option<PathBuf> {
     data("online-boutique.yaml")
 }
 
-/// Third-party manifests, if they are available.
+/// Returns the path of third-party manifests, if they are available.
 fn data(name: &str) -> Option<PathBuf> {
     // The path is relative to the package directory, where cargo runs tests.
     let path = PathBuf::from("../../../shared/data").join(name);
@@ -113,7 +113,7 @@ fn data(name: &str) -> Option<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_real_application_is_applied_twice_and_changes_once() {
+async fn a_second_apply_of_a_real_application_changes_nothing() {
     let Some(path) = application() else { return };
     for flags in ["", "--server-side"] {
         let cluster = Cluster::start().await;
@@ -281,7 +281,8 @@ async fn the_usual_commands_work() {
     assert_eq!(
         c.kubectl("get deploy web -n team -o jsonpath={.metadata.generation}")
             .await,
-        // The generation counts the creation, two image changes, and annotations, which propagate to the ReplicaSets of a Deployment.
+        // The generation counts the creation, the scaling, two image changes, and the annotation. Annotations count because they propagate
+        // to the ReplicaSets of a Deployment.
         "5"
     );
     c.kubectl("create configmap settings --from-literal=plain=b -n team")

@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_the_budget_is_refused_with_both_numbers() {
+    fn an_oversized_reservation_is_refused_with_its_size_and_the_budget() {
         let error = MemoryBudget::new(100).reserve(101).unwrap_err();
         assert_eq!(
             error.to_string(),

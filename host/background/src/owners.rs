@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_have_time_in_proportion_to_their_weights() {
+    fn groups_get_cpu_time_in_proportion_to_their_weights() {
         let one = (owner(1, 10, 1), 1);
         let three = (owner(2, 20, 3), 1);
         assert_eq!(simulate(&[one, three], 400), [100, 300]);

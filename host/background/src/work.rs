@@ -50,7 +50,7 @@ impl Threads {
     }
 }
 
-/// Why a job has no result.
+/// The reason why a job has no result.
 #[derive(Debug, thiserror::Error)]
 pub enum BackgroundError {
     /// The system could not start the threads.
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn work_is_done_on_another_thread_when_there_is_a_turn() {
+    async fn a_job_waits_for_a_free_turn_and_runs_on_another_thread() {
         let background = Background::new(1);
         let caller = std::thread::current().id();
         let worker = background.run(0, || std::thread::current().id()).await;

@@ -1,4 +1,4 @@
-//! Modules in Go: a Go module whose package at its root declares handlers.
+//! Modules in Go: a Go module whose root package declares handlers.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -53,7 +53,7 @@ const FILES: [(&str, &str); 11] = [
     ),
 ];
 
-/// The SDK's path.
+/// The SDK's module path.
 const SDK: &str = "configurator.dev/sdk";
 
 /// The oldest Go version that the generated support code compiles with.

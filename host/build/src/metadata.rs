@@ -1,6 +1,6 @@
 //! Reads the metadata that is embedded in a module.
 
-use wasm_metadata::{Metadata as Known, Payload};
+use wasm_metadata::Payload;
 
 /// The metadata that `configurator build` embeds in a module. A module from another tool may lack all of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub fn of(component: &[u8]) -> Metadata {
     let Ok(payload) = Payload::from_binary(component) else {
         return Metadata::default();
     };
-    let Known {
+    let wasm_metadata::Metadata {
         name,
         version,
         revision,

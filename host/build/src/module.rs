@@ -66,7 +66,7 @@ pub struct Built {
     pub path: PathBuf,
     /// The size of the component, in bytes.
     pub size: u64,
-    /// Its language.
+    /// The language of the module.
     pub language: Language,
     /// The embedded metadata.
     pub metadata: Metadata,
@@ -94,7 +94,7 @@ pub(crate) struct BuildContext<'w> {
 }
 
 impl Build {
-    /// Builds the module. Unchanged sources may be skipped by the compiler. The output file is written atomically, and only if its content
+    /// Builds the module. The compiler may skip unchanged sources. The output file is written atomically, and only if its content
     /// changed.
     ///
     /// # Errors

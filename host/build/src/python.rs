@@ -47,7 +47,7 @@ struct Tools {
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 struct Settings {
-    /// The Python module that declares the handlers. By default named after the project.
+    /// The Python module that declares the handlers. By default, it is named after the project.
     module: Option<String>,
     /// The search paths for Python modules, relative to the folder. Default: the folder and its `sdk`.
     paths: Option<Vec<String>>,

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_package_has_its_version_in_its_id() {
+    fn the_version_is_read_from_the_package_id() {
         for (id, expected) in [
             ("path+file:///modules/greeter#0.1.0", Some("0.1.0")),
             (

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_sdk_declares_its_version() {
+    fn the_sdk_version_is_read_from_sources_manifests_and_lock_files() {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             let path = folder.path().join(name);

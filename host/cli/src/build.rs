@@ -17,7 +17,7 @@ pub struct BuildArgs {
     /// Folder with the sources of the module.
     #[arg(default_value = ".", value_name = "DIR")]
     folder: PathBuf,
-    /// Where to write the component: a file, or an existing folder. Default: the module's folder.
+    /// Output path of the component: a file, or an existing folder. Default: the module's folder.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
     /// Language of the module, if the folder has manifests of several languages.
@@ -134,7 +134,9 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
             scaffold.folder.join(subfolder).display()
         );
     }
-    anstream::println!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Now:\n");
+    anstream::println!(
+        "\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Next steps:\n"
+    );
     let mut steps = vec![format!("cd {}", scaffold.folder.display())];
     steps.extend(language.setup_command().map(str::to_owned));
     steps.push("configurator build        # compiles the module".to_owned());

@@ -16,7 +16,7 @@ use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD};
 
 /// The note shown for cache entries that this build of the host does not use.
-const OTHER_BUILD: &str = "not for this host";
+const OTHER_BUILD: &str = "not usable by this host";
 
 /// Manage the cache of compiled modules.
 #[derive(Args)]
@@ -149,7 +149,7 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
                 );
             }
             anstream::println!(
-                "{FAINT}left: {}, {size} bytes{FAINT:#}",
+                "{FAINT}remaining: {}, {size} bytes{FAINT:#}",
                 counted(kept.len(), "file")
             );
             Ok(ExitCode::SUCCESS)

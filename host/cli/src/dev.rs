@@ -128,7 +128,7 @@ fn check_source(declaration: &Path) -> anyhow::Result<()> {
 /// The state needed to rebuild and retest the module after each change.
 struct DevSession {
     build: Build,
-    player: ScenarioRunner,
+    runner: ScenarioRunner,
     /// Folders in which the host keeps its files.
     host_folders: Vec<PathBuf>,
     has_built: bool,
@@ -144,7 +144,7 @@ impl DevSession {
         functions: CompiledFunctions,
     ) -> anyhow::Result<Self> {
         let mut session = Self {
-            player: ScenarioRunner::new(Some(functions))?,
+            runner: ScenarioRunner::new(Some(functions))?,
             host_folders,
             has_built: false,
             declaration: Vec::new(),
@@ -196,7 +196,7 @@ impl DevSession {
     }
 
     fn run_scenarios(&self, built: &Built) {
-        match self.player.run_all(&self.build.folder) {
+        match self.runner.run_all(&self.build.folder) {
             Ok((0, 0)) => anstream::println!(
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
                 self.build.folder.join("scenarios").display()
@@ -205,7 +205,7 @@ impl DevSession {
                 anstream::println!("{GOOD}✓{GOOD:#} {}", counted(passed, "scenario"))
             }
             Ok((passed, failed)) => anstream::println!(
-                "{BAD}✗{BAD:#} {failed} of {} scenarios; to accept the new results, run: configurator simulate {} --update",
+                "{BAD}✗{BAD:#} {failed} of {} scenarios failed; to accept the new results, run: configurator simulate {} --update",
                 passed + failed,
                 self.build.folder.display()
             ),

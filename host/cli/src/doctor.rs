@@ -25,14 +25,14 @@ const GROUP: &str = "configurator.dev";
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The largest accepted difference between the local clock and the API server's clock.
 const MAX_SKEW: SignedDuration = SignedDuration::from_secs(10);
-/// Each build tool's command for its version, and the languages that need the tool.
+/// Each build tool, the argument that prints its version, and the languages that need the tool.
 const TOOLS: [(&str, &str, &str); 4] = [
     ("cargo", "--version", "Rust"),
     ("go", "version", "Go"),
     ("node", "--version", "JavaScript or TypeScript"),
     ("python3", "--version", "Python or C"),
 ];
-/// The verbs, groups and resources that the commands for a cluster use.
+/// The verbs, groups and resources that the CLI's cluster commands use.
 const PERMISSIONS: [(&str, &str, &str); 6] = [
     ("get", GROUP, "configurators"),
     ("list", GROUP, "configurators"),
@@ -159,7 +159,7 @@ fn check_skew(server: Timestamp, sent: Timestamp, received: Timestamp) -> Result
         .max(server.duration_since(received));
     ensure!(
         skew <= MAX_SKEW,
-        "this machine and the API server differ by {} s; synchronize both with NTP",
+        "the clocks of this machine and the API server differ by {} s; synchronize both with NTP",
         skew.as_secs()
     );
     Ok(format!("within {} s of the API server", MAX_SKEW.as_secs()))
@@ -244,8 +244,8 @@ mod tests {
         expect![[r#"
             within 10 s of the API server
             within 10 s of the API server
-            this machine and the API server differ by 60 s; synchronize both with NTP
-            this machine and the API server differ by 60 s; synchronize both with NTP
+            the clocks of this machine and the API server differ by 60 s; synchronize both with NTP
+            the clocks of this machine and the API server differ by 60 s; synchronize both with NTP
         "#]]
         .assert_eq(&lines.concat());
     }

@@ -1,4 +1,4 @@
-//! The guest runtime of commands that load modules without a host.
+//! The guest runtime for commands that load modules without a host.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -21,7 +21,7 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
         name,
         version,
         revision,
-        built_with: made_with,
+        built_with,
     } = metadata::of(&bytes);
     let fields = [
         ("name   ", name),
@@ -33,8 +33,8 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
             anstream::println!("{FAINT}{title}{FAINT:#} {field}");
         }
     }
-    if !made_with.is_empty() {
-        anstream::println!("{FAINT}made by{FAINT:#} {}", made_with.join(", "));
+    if !built_with.is_empty() {
+        anstream::println!("{FAINT}made by{FAINT:#} {}", built_with.join(", "));
     }
     anstream::println!("{FAINT}digest {FAINT:#} {}", module.digest());
     anstream::println!("{FAINT}size   {FAINT:#} {} bytes", bytes.len());

@@ -123,7 +123,7 @@ enum Command {
         #[command(flatten)]
         cluster: NamespaceArgs,
     },
-    /// Show the workflow of an object. Same as `flow show`.
+    /// Show the steps of an object. Same as `flow show`.
     Show {
         #[command(flatten)]
         object: flow::Object,
@@ -140,7 +140,7 @@ enum Command {
     #[command(hide = true)]
     CompileModule {
         /// The compiler limits and the host options.
-        numbers: Vec<u64>,
+        arguments: Vec<u64>,
     },
     /// Print the CustomResourceDefinitions of the host.
     Crds,
@@ -235,8 +235,8 @@ pub fn main() -> ExitCode {
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
-        Command::CompileModule { numbers } => {
-            compile(&numbers).map(ExitCode::from).map_err(Into::into)
+        Command::CompileModule { arguments } => {
+            compile(&arguments).map(ExitCode::from).map_err(Into::into)
         }
         Command::Crds => manifests::print_crds(),
         Command::Schema(args) => schema::schema(&args),

@@ -48,7 +48,7 @@ pub struct Row<const N: usize> {
 }
 
 impl OutputArgs {
-    /// Returns whether people read the output, so that a summary may follow it.
+    /// Returns whether the format is a table. A summary may follow only a table.
     pub fn is_table(self) -> bool {
         matches!(self.output, Format::Table | Format::Wide)
     }

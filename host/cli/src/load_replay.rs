@@ -74,10 +74,10 @@ struct Call {
     stages: Vec<Vec<String>>,
 }
 
-/// The total time and the number of the recorded requests of each class.
+/// The total time, in milliseconds, and the number of recorded requests, by class.
 type Durations = HashMap<String, (f64, u32)>;
 
-/// Prints the comparison. Fails if a call fails only with the new module.
+/// Prints the comparison. Returns a failure exit code if a call fails only with the new module.
 ///
 /// # Errors
 /// Fails if a recording or a module cannot be read, or the recordings do not belong to exactly one Configurator.
@@ -282,7 +282,7 @@ const fn has_failed(result: &Result<HandlerOutput, CallFault>) -> bool {
     )
 }
 
-/// Returns the server, the verb and the resource of a request.
+/// Returns the class of a request, which consists of its sink, verb and resource.
 fn class_of(request: &Request) -> String {
     let operation = &request.operation;
     let details = match operation {

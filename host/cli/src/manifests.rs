@@ -55,7 +55,7 @@ impl Manifest {
     }
 }
 
-/// Reads all objects from these files. For a folder, reads each YAML or JSON file in it.
+/// Reads all objects from these paths. For a folder, reads each YAML or JSON file in it.
 ///
 /// # Errors
 /// Fails if a file cannot be read or contains a document that is not a Kubernetes object.

@@ -127,7 +127,7 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
     let configurator = match (&args.configurator, &declaration) {
         (Some(name), _) => key_of(name)?,
         (None, Some(manifest)) => manifest.configurator()?.key(),
-        (None, None) => bail!("name a Configurator, or give its manifest with -f"),
+        (None, None) => bail!("name a Configurator, or pass its manifest with -f"),
     };
     let owners: Vec<ObjectRef> = args.owners.iter().map(|text| owner_of(text)).collect();
     let subject = match (owners.is_empty(), objects.is_empty()) {
@@ -140,7 +140,7 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
         ),
         (false, true) if args.delete => Subject::Deleted(owners),
         (false, true) => Subject::Stored(owners),
-        (false, false) => bail!("give watched objects either by name or in files"),
+        (false, false) => bail!("specify watched objects either by name or in files, but not both"),
     };
     let module = args.module.map(|file| {
         std::fs::read(&file).with_context(|| format!("cannot read the module {}", file.display()))
@@ -174,7 +174,7 @@ pub fn undo(args: UndoArgs) -> Result<ExitCode> {
             (true, _) => "Nothing was changed.",
             (false, false) => "Nothing was changed. Add --yes to execute this plan.",
             (false, true) =>
-                "The host executes this plan. Follow it with `kubectl get objectsets --watch`.",
+                "The host is executing this plan. Follow it with `kubectl get objectsets --watch`.",
         }
     );
     Ok(code)

@@ -10,8 +10,8 @@ use clap::Args;
 use configurator_build::metadata;
 use configurator_guest::digest::Digest;
 use configurator_host::modules::oci::{
-    Artifact, ArtifactMetadata, Authority, Login, LoginError, Reference, Registry, RegistryError,
-    RegistryOptions, Signer, SigningKey, is_signed,
+    Artifact, ArtifactMetadata, CaCertificates, Login, LoginError, Reference, Registry,
+    RegistryError, RegistryOptions, Signer, SigningKey, is_signed,
 };
 use configurator_host::network::Reach;
 use jiff::Timestamp;
@@ -191,7 +191,7 @@ fn module_metadata(bytes: &[u8], file: &Path) -> anyhow::Result<ArtifactMetadata
 
 fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> {
     let ca = access.ca.iter().map(|file| {
-        let authority = Authority::from_pem(read(file)?.as_bytes());
+        let authority = CaCertificates::from_pem(read(file)?.as_bytes());
         authority.with_context(|| file.display().to_string())
     });
     let options = RegistryOptions {
@@ -283,7 +283,7 @@ fn block_on<T>(
 fn with_hint(error: &RegistryError, registry: &Registry, hint: &str) -> anyhow::Error {
     let reference = registry.reference();
     let log_in = format!(
-        "log in with `docker login {}`, or give --username",
+        "log in with `docker login {}`, or pass --username",
         reference.registry()
     );
     let hint = match (error, registry.has_login()) {

@@ -184,7 +184,7 @@ pub(super) fn load_recorded(
     }
 }
 
-/// Returns the root folder of a recording. Each Configurator's recordings are in a subfolder named after it, next to the modules folder.
+/// Returns the root folder that holds a recording. Each Configurator's recordings are in their own subfolder, next to the modules folder.
 pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
     let parent = path.parent().unwrap_or(Path::new("."));
     let segment = segment_of(&recording.configurator);

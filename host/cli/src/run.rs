@@ -116,7 +116,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     }
     let client = cluster.client.clone();
     let modules = ModuleDirectory::of(module_folders);
-    let modules = match args.look {
+    let modules = match args.poll_interval {
         Some(interval) => modules.poll_interval(interval),
         None => modules,
     };
@@ -229,7 +229,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
     };
     let reapplying = async {
-        match args.renewed.clone() {
+        match args.watched_manifest.clone() {
             Some(watched) => watched.reapply_on_change(&client).await,
             None => std::future::pending().await,
         }
@@ -295,7 +295,7 @@ fn announce(served: &Endpoint, settings: &Settings, is_interactive: bool) -> any
         }
     } else if is_interactive {
         anstream::println!(
-            "{GOOD}▶{GOOD:#} the API is served at {}; give --data-dir for a kubeconfig",
+            "{GOOD}▶{GOOD:#} the API is served at {}; pass --data-dir to get a kubeconfig",
             served.url
         );
     }

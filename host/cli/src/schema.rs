@@ -33,7 +33,7 @@ pub struct SchemaArgs {
     dir: Option<PathBuf>,
 }
 
-/// A kind of file that has a schema. The variant of a resource has the name of the resource's kind.
+/// A kind of file that has a schema. A variant for a Kubernetes resource is named after the resource's kind.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 #[value(rename_all = "verbatim")]
 enum FileKind {
@@ -133,7 +133,7 @@ pub fn add_to_module(module: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Prepends the comment from which editors read the schema of a YAML file. `module` is the path from the file's folder to the module.
+/// Prepends the comment that tells editors the schema of a YAML file. `module` is the path from the file's folder to the module.
 fn prepend_comment(file: &Path, module: &str, kind: FileKind) -> Result<()> {
     let schema = format!("{module}/{FOLDER}/{}", kind.file_name());
     let comment = format!("# yaml-language-server: $schema={schema}\n");

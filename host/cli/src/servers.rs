@@ -89,7 +89,7 @@ pub struct ShardingSettings {
 pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         settings.listen.is_none() || !settings.is_cluster(),
-        "--listen serves the embedded API, and --kubeconfig uses a cluster instead: give one of them"
+        "--listen serves the embedded API, and --kubeconfig uses a cluster instead: pass only one of them"
     );
     anyhow::ensure!(
         !settings.namespace_defaults || !settings.is_cluster(),

@@ -57,12 +57,12 @@ pub struct Settings {
     pub etcd: EtcdSettings,
     /// The settings for sharing objects with other hosts.
     pub sharding: ShardingSettings,
-    /// Namespaces whose Configurators this host runs. Default: all.
+    /// The namespaces whose Configurators this host runs. Default: all.
     #[serde(deserialize_with = "list")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub namespaces: Vec<String>,
-    /// The label selector for the namespaces whose Configurators this host runs, and for the ClusterConfigurators that it runs, for example
-    /// `tier=gold,stage in (test,live)`. Default: all.
+    /// A label selector. The host runs only the ClusterConfigurators that match it, and the Configurators in namespaces that match it.
+    /// Example: `tier=gold,stage in (test,live)`. Default: all.
     pub selector: Option<String>,
     /// The settings for using Vault as the secret store.
     #[serde(default, skip_serializing)]
@@ -72,7 +72,7 @@ pub struct Settings {
     pub secret_key_file: Option<PathBuf>,
     /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
     pub secret_key: Option<String>,
-    /// Registries that modules are pulled from.
+    /// The settings for the registries that modules are pulled from.
     pub registries: RegistrySettings,
     /// The folder for module copies, which the host uses when a source is unavailable. Defaults to a folder in the user's cache folder.
     pub module_copies: Option<PathBuf>,
@@ -94,9 +94,9 @@ pub struct Settings {
     #[serde(deserialize_with = "inner_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub http_inner_hosts: Vec<InnerHost>,
-    /// Number of HTTP servers that a Configurator keeps connections to.
+    /// The maximum number of HTTP servers that a Configurator keeps connections to.
     pub http_servers: usize,
-    /// Idle connections that a Configurator keeps to one HTTP server.
+    /// The maximum number of idle connections that a Configurator keeps to one HTTP server.
     pub http_idle_connections: usize,
     /// The timeout for idle HTTP connections, in seconds.
     pub http_idle_seconds: u64,
@@ -104,13 +104,13 @@ pub struct Settings {
     pub max_retry_after_seconds: u64,
     /// The maximum size of a status that handlers may set on an object.
     pub max_status_size: ByteSize,
-    /// The maximum number of Commands per Configurator that may wait for objects that the Configurator does not select.
+    /// The maximum number of waiting Commands per Configurator. A Command waits while the Configurator does not select its object.
     pub max_pending_commands: usize,
     /// The number of seconds after which finished Commands are deleted and waiting Commands are rejected. 0 means never.
     pub command_ttl_seconds: u64,
     /// The number of seconds to retain machine states after their Configurator is deleted. 0 disables retention.
     pub state_retention_seconds: u64,
-    /// The number of seconds to keep a partition of the stores that the host finds without its Namespace. 0 deletes it immediately.
+    /// The number of seconds to keep a store partition after the host finds that its Namespace is missing. 0 deletes it immediately.
     pub partition_grace_seconds: u64,
     /// The log format.
     pub log_format: LogFormat,
@@ -356,7 +356,7 @@ impl Settings {
         Duration::from_secs(self.state_retention_seconds)
     }
 
-    /// Returns how long the host keeps a partition that it finds without its Namespace.
+    /// Returns how long the host keeps a store partition whose Namespace is missing.
     #[must_use]
     pub fn partition_grace(&self) -> Duration {
         Duration::from_secs(self.partition_grace_seconds)

@@ -98,7 +98,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     };
     if let Some(exploration) = &exploration {
         anstream::println!(
-            "exploring with --seed {} and at most {} calls of each scenario",
+            "exploring with --seed {} and at most {} calls per scenario",
             exploration.seed,
             exploration.max_calls
         );
@@ -230,11 +230,11 @@ fn print(result: &ScenarioResult, is_changed: bool) {
     let ScenarioResult {
         name,
         description,
-        elapsed: took,
-        failures: mistakes,
+        elapsed,
+        failures,
         explored,
     } = result;
-    let (style, mark) = if mistakes.is_empty() {
+    let (style, mark) = if failures.is_empty() {
         (GOOD, "✓")
     } else {
         (BAD, "✗")
@@ -248,14 +248,16 @@ fn print(result: &ScenarioResult, is_changed: bool) {
         "" => String::new(),
         suffix => format!(" {suffix}"),
     };
-    anstream::println!("{style}{mark}{style:#} {name}{changed} {FAINT}{took:.1?}{suffix}{FAINT:#}");
+    anstream::println!(
+        "{style}{mark}{style:#} {name}{changed} {FAINT}{elapsed:.1?}{suffix}{FAINT:#}"
+    );
     if let Some(explored) = explored {
         let ExplorationReport {
             singles,
             pairs,
             calls,
-            entropy,
-            unplayable,
+            varying_handlers,
+            setup_errors,
             ..
         } = explored;
         anstream::println!(
@@ -265,14 +267,14 @@ fn print(result: &ScenarioResult, is_changed: bool) {
             pairs.worlds,
             pairs.total,
         );
-        for finding in entropy {
-            anstream::println!("  {WAITING}{finding}{WAITING:#}");
+        for handler in varying_handlers {
+            anstream::println!("  {WAITING}{handler}{WAITING:#}");
         }
-        for reason in unplayable {
+        for reason in setup_errors {
             anstream::println!("  {WAITING}a world could not be simulated: {reason}{WAITING:#}");
         }
     }
-    for failure in mistakes {
+    for failure in failures {
         for line in failure.lines() {
             let style = match line.as_bytes().first() {
                 Some(b'+') => GOOD,

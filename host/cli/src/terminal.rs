@@ -126,7 +126,7 @@ impl RunObserver for Terminal {
             RunEnd::Finished(Finish::Restart { after, failure, .. }) => (
                 WAITING,
                 "↻",
-                format!(" {}; again in {after:.1?}", Escaped(&failure.fault)),
+                format!(" {}; retrying in {after:.1?}", Escaped(&failure.fault)),
             ),
             RunEnd::Finished(Finish::Failed { failure, .. }) => {
                 (BAD, "✗", format!(" {}", Escaped(&failure.fault)))
@@ -134,12 +134,12 @@ impl RunObserver for Terminal {
             RunEnd::Finished(Finish::Split { failure }) => (
                 WAITING,
                 "÷",
-                format!(" {}; halved", Escaped(&failure.fault)),
+                format!(" {}; batch split in half", Escaped(&failure.fault)),
             ),
             RunEnd::Paused(Pause::Resend { after, failure, .. }) => (
                 WAITING,
                 "↻",
-                format!(" {}; again in {after:.1?}", Escaped(&failure.fault)),
+                format!(" {}; retrying in {after:.1?}", Escaped(&failure.fault)),
             ),
             RunEnd::Paused(Pause::Members { .. }) => {
                 (WAITING, "…", " waits for members of its set".to_owned())

@@ -40,7 +40,7 @@ pub struct ValidateArgs {
     config: Option<PathBuf>,
 }
 
-/// Checks settings and Configurators as `run`, the API and the host would, and prints the errors.
+/// Checks settings, Configurators and tests, and prints the errors. The checks are the same as those of `run`, the API and the host.
 ///
 /// # Errors
 /// Fails if a file cannot be read.

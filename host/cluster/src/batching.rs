@@ -135,8 +135,8 @@ impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
         let capacity = buffer.remaining();
         ready!(Pin::new(&mut self.socket).poll_read(context, buffer))?;
         self.batch = self.batch.saturating_add(capacity - buffer.remaining());
-        let is_empty = buffer.remaining() > 0;
-        if is_empty && take(&mut self.batch) < LARGE_BATCH {
+        let is_drained = buffer.remaining() > 0;
+        if is_drained && take(&mut self.batch) < LARGE_BATCH {
             self.start_pause()?;
         }
         Poll::Ready(Ok(()))

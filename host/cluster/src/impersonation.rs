@@ -53,7 +53,7 @@ pub async fn check(client: &Client, account: &ServiceAccount) -> Result<(), Impe
         .create(&PostParams::default(), &SelfSubjectReview::default())
         .await
         .map_err(|error| ImpersonationError {
-            has_response: matches!(&error, kube::Error::Api(status) if status.code == 403),
+            is_denial: matches!(&error, kube::Error::Api(status) if status.code == 403),
             reason: objects::describe_error(&error),
         })?;
     let UserInfo {
@@ -69,7 +69,7 @@ pub async fn check(client: &Client, account: &ServiceAccount) -> Result<(), Impe
         return Ok(());
     }
     Err(ImpersonationError {
-        has_response: true,
+        is_denial: true,
         reason: format!(
             "the API server authenticates its requests as {username:?} in the groups {groups:?}"
         ),
@@ -79,7 +79,7 @@ pub async fn check(client: &Client, account: &ServiceAccount) -> Result<(), Impe
 /// The reason why the impersonation of a ServiceAccount failed.
 pub struct ImpersonationError {
     /// True if the API server denied the request or reported another identity. If false, the impersonation may still work.
-    pub has_response: bool,
+    pub is_denial: bool,
     /// The server's response, or the connection error.
     pub reason: String,
 }

@@ -12,7 +12,7 @@ pub(super) struct InFlight {
     drained: Notify,
 }
 
-/// Counts one request until it is dropped.
+/// A guard that counts one request as in flight until the guard is dropped.
 pub(super) struct RequestGuard(Arc<InFlight>);
 
 impl InFlight {

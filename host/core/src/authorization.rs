@@ -45,7 +45,7 @@ pub struct AuthorizedOperation {
 enum Readable {
     /// The whole response, including the result of a verb that is itself a read.
     All,
-    /// Only the identity and the version.
+    /// The object's identity and version only.
     Identity,
     /// One flag per operation of a transaction. True if the handler may see that operation's value.
     PerOperation(Vec<bool>),

@@ -17,7 +17,7 @@ pub struct Fraction {
 }
 
 impl Fraction {
-    /// Creates a fraction of this percentage; at most 100.
+    /// Creates a fraction with this percentage, capped at 100.
     #[must_use]
     pub fn new(percent: u8) -> Self {
         Self {
@@ -62,14 +62,14 @@ pub struct CanaryPolicy {
     pub duration: Duration,
     /// The minimum number of finished runs before a promotion. If the fraction has fewer objects, one run per object is enough.
     pub min_runs: u32,
-    /// The highest percentage of faulty runs.
+    /// The maximum allowed percentage of faulty runs.
     pub max_faults: u8,
 }
 
 /// The finished runs of a canary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct RunCounts {
-    /// Finished runs. In a machine, finished entries of handlers.
+    /// The number of finished runs. For a machine, each finished handler entry counts as a run.
     pub runs: u32,
     /// The number of faulty runs.
     pub faults: u32,
@@ -78,9 +78,9 @@ pub struct RunCounts {
 /// The progress of a canary on one host, or on all hosts that share the objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct CanaryProgress {
-    /// Its finished runs.
+    /// The counts of the canary's finished runs.
     pub counts: RunCounts,
-    /// The objects that it handles; `None` until all of them are known.
+    /// The objects that the canary handles, or `None` until all of them are known.
     pub objects: Option<CanaryObjects>,
 }
 
@@ -96,8 +96,8 @@ pub enum CanaryDecision {
 }
 
 impl RunCounts {
-    /// Counts a finished run: its outcome for the objects that stayed in it and for those that left it. A run that failed for a reason outside the
-    /// module does not count: a conflict, a missing object, an unavailable server, or a failure of the host.
+    /// Counts a finished run, including the failures of objects that left it early. A run does not count if it failed for a reason outside
+    /// the module, such as a conflict, a missing object, an unavailable server, or a failure of the host.
     pub fn record(&mut self, finish: &Finish, departed: &[Departed]) {
         let failure = match finish {
             Finish::Succeeded | Finish::Idle { .. } => None,
@@ -131,9 +131,9 @@ impl CanaryProgress {
                 runs: self.counts.runs.saturating_add(other.counts.runs),
                 faults: self.counts.faults.saturating_add(other.counts.faults),
             },
-            objects: objects.map(|(left, other)| CanaryObjects {
-                total: left.total.saturating_add(other.total),
-                awaited: left.awaited.saturating_add(other.awaited),
+            objects: objects.map(|(own, other)| CanaryObjects {
+                total: own.total.saturating_add(other.total),
+                awaited: own.awaited.saturating_add(other.awaited),
             }),
         }
     }
@@ -142,8 +142,8 @@ impl CanaryProgress {
 impl CanaryPolicy {
     /// Decides whether to promote or roll back a canary that started at `started_at`.
     ///
-    /// If the fraction has fewer objects than `min_runs`, one run of each is enough. An empty fraction needs none.
-    /// A canary is rolled back early if it exceeds `max_faults` even if all remaining runs up to `min_runs` succeed.
+    /// If the fraction has fewer objects than `min_runs`, one run per object is enough. An empty fraction needs no runs.
+    /// A canary is rolled back early once it is certain to exceed `max_faults`, even with no more faults in its first `min_runs` runs.
     #[must_use]
     pub fn decide(
         &self,
@@ -192,7 +192,7 @@ mod tests {
         max_faults: 5,
     };
 
-    /// Decides about a canary whose fraction has many objects that have not run yet.
+    /// Returns the decision for a canary whose fraction has many objects that have not run yet.
     fn decision(runs: u32, faults: u32, seconds: u64) -> CanaryDecision {
         decision_with(runs, faults, seconds, Some((1000, 1000)))
     }

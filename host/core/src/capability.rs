@@ -18,7 +18,7 @@ pub const RESERVED_SECRETS: [&str; 2] = ["configurator.dev/", partition::NAMESPA
 
 /// The rules of one Configurator, or the ceiling that the operator of the host has set.
 ///
-/// Empty means that nothing is allowed.
+/// An empty set of rules allows nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Capabilities {
     /// The rules for the Kubernetes API.
@@ -40,7 +40,7 @@ pub struct Capabilities {
 pub struct KubernetesRule {
     /// API groups; `""` is the core group.
     pub api_groups: Vec<String>,
-    /// Plural names.
+    /// The plural names of the resources.
     pub resources: Vec<String>,
     /// Subresources. If the list is not empty, the rule does not match the resource itself.
     pub subresources: Vec<String>,
@@ -115,7 +115,7 @@ pub struct SecretstoreRule {
 pub struct HttpRule {
     /// Host names, with `:port` unless it is the scheme's default port. `*` matches any number of characters.
     pub hosts: Vec<String>,
-    /// Methods, upper case.
+    /// The methods, in uppercase.
     pub methods: Vec<String>,
 }
 
@@ -124,9 +124,9 @@ pub struct HttpRule {
 pub struct ExtensionRule {
     /// Names of extensions.
     pub extensions: Vec<String>,
-    /// Targets.
+    /// The targets.
     pub targets: Vec<String>,
-    /// Verbs.
+    /// The verbs.
     pub verbs: Vec<String>,
 }
 
@@ -293,7 +293,7 @@ impl Capabilities {
         if request.is_discovery() {
             return self.check_group(&request.group);
         }
-        // A generated name is unknown when the rule is written, so it matches like an empty one.
+        // A generated name is unknown when the rule is written, so it is matched like an empty name.
         let name = match call.is_name_generated() {
             true => "",
             false => request.name.as_str(),

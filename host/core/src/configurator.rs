@@ -23,23 +23,23 @@ use crate::time::Timestamp;
 /// A validated declaration. Its phases are not empty and have unique names.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Configurator {
-    /// Its namespace and name. A ClusterConfigurator has no namespace.
+    /// The namespace and name. A ClusterConfigurator has no namespace.
     pub key: ObjectRef,
-    /// The partition of the stores that it can access.
+    /// The store partition that the Configurator can access.
     pub partition: Partition,
-    /// The service account that it reads and writes objects as. `None`: the host's own identity.
+    /// The service account for reading and writing objects. If `None`, the host uses its own identity.
     pub service_account: Option<ServiceAccount>,
-    /// `metadata.uid`.
+    /// The value of `metadata.uid`.
     pub uid: String,
-    /// `metadata.generation`.
+    /// The value of `metadata.generation`.
     pub generation: i64,
     /// True if no new runs may start.
     pub suspend: bool,
-    /// True if its runs are recorded. `None`: the host's setting applies.
+    /// True if runs are recorded. If `None`, the host's setting applies.
     pub record: Option<bool>,
     /// The objects to watch.
     pub watch: Watch,
-    /// The batch options, if handlers receive a list of objects. `None`: handlers receive one object.
+    /// The batch options. If set, handlers receive a list of objects. Otherwise they receive one object.
     pub batch: Option<BatchOptions>,
     /// The parameters that every call receives.
     pub parameters: Document,
@@ -49,15 +49,15 @@ pub struct Configurator {
     pub phases: Vec<Phase>,
     /// The modules of `spec.modules`. Empty until the host has loaded them.
     pub modules: BTreeMap<String, RunModule>,
-    /// The machine. `None` if it has a chain.
+    /// The machine, or `None` if the Configurator has a chain.
     pub machine: Option<MachineMode>,
     /// The handling of deleted objects.
     pub deletion: Deletion,
-    /// The limits of desired sets. `None`: its handlers may not return one.
+    /// The limits of desired sets. If `None`, handlers may not return a set.
     pub sets: Option<Box<SetOptions>>,
-    /// The rules that allow its requests.
+    /// The rules that allow the Configurator's requests.
     pub capabilities: Capabilities,
-    /// Limits of one call.
+    /// The limits of one call.
     pub limits: CallLimits,
     /// The maximum number of requests in one output.
     pub max_requests: usize,
@@ -126,23 +126,23 @@ pub struct BatchOptions {
 pub struct SetOptions {
     /// The largest share of the members, in percent, that one change of a set may prune.
     pub max_prune_percent: u8,
-    /// The number of pruned members from which the percentage limit applies. Pruning fewer is always allowed.
+    /// The percentage limit applies only if at least this many members would be pruned. Pruning fewer is always allowed.
     pub prune_limit_threshold: usize,
     /// The maximum number of entries in a set.
     pub max_entries: usize,
-    /// The time between two reads of members that no watch reports.
+    /// The poll interval for members that no watch covers.
     pub poll_interval: Duration,
     /// The maximum number of watches on members.
     pub max_watches: usize,
-    /// The time without events after which the host keeps only a summary of a complete set in memory.
+    /// The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory.
     pub idle_after: Duration,
     /// The field managers whose fields are taken over when an object is adopted, with `*` for any number of characters.
     pub adopted_managers: Arc<[String]>,
     /// Starts a new run on every change of a member. The new run replaces a run that waits for members.
     pub rerun_on_member_change: bool,
-    /// The limits of the history of each set. `None`: the host keeps no history.
+    /// The limits of the history of each set. If `None`, the host keeps no history.
     pub undo: Option<UndoOptions>,
-    /// Set while the Configurator is being deleted. Its sets then end, although their owners remain.
+    /// The teardown of the sets, while the Configurator is being deleted. The sets terminate, although their owners remain.
     pub teardown: Option<SetTeardown>,
 }
 
@@ -173,25 +173,25 @@ pub struct MachineMode {
     pub location: StateLocation,
     /// True if the entries of a phase keep using the module that the phase started with, even after a module swap.
     pub pins_modules: bool,
-    /// The maximum time between stores of the state while entries run back to back. Zero: the state is stored after each entry.
+    /// The maximum time between two writes of the state while entries run back to back. If zero, the host stores the state after each entry.
     pub checkpoint_interval: Duration,
 }
 
 /// The storage location of an object's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StateLocation {
-    /// In the object's status.
+    /// The object's status.
     Status {
-        /// The field path from the object's root to the phase, such as `status`, `phase`.
+        /// The field path from the object's root to the phase, such as `["status", "phase"]`.
         phase: Vec<String>,
         /// The field path to the state of the nodes.
         state: Vec<String>,
         /// The field path to the memento, which only the engine reads.
         memento: Vec<String>,
     },
-    /// In a ConfigMap next to the object. The ConfigMap is deleted with the object.
+    /// A ConfigMap next to the object. The ConfigMap is deleted with the object.
     ConfigMap,
-    /// In the config store.
+    /// The config store.
     ConfigStore,
 }
 
@@ -226,7 +226,7 @@ impl Configurator {
         self.sets.as_ref()?.undo
     }
 
-    /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
+    /// Returns [`SetOptions::teardown`], or `None` without sets.
     #[must_use]
     pub fn teardown(&self) -> Option<SetTeardown> {
         self.sets.as_ref()?.teardown

@@ -25,11 +25,11 @@ pub struct DesiredSet {
     pub entries: Vec<DesiredEntry>,
     /// True if the set may be empty, which deletes all members.
     pub allow_empty: bool,
-    /// The policy for the members when the owner is deleted. `None`: [`TerminationPolicy::Delete`].
+    /// The policy for the members when the owner is deleted. Defaults to [`TerminationPolicy::Delete`].
     pub termination_policy: Option<Termination>,
     /// Orderings that differ from the dependencies between entries.
     pub orders: Option<Orders>,
-    /// Requests that are executed before the first member of a deleted owner is deleted.
+    /// The requests that the host executes when the owner is deleted, before it deletes any member.
     pub pre_terminate: Vec<Request>,
 }
 
@@ -55,11 +55,11 @@ pub struct DesiredEntry {
     pub content: Content,
     /// Names of entries that must be ready first.
     pub depends_on: Vec<String>,
-    /// The readiness condition. `None`: [`Readiness::Healthy`] for a Kubernetes object, [`Readiness::Exists`] for anything else.
+    /// The readiness condition. Defaults to [`Readiness::Healthy`] for a Kubernetes object, and to [`Readiness::Exists`] for anything else.
     pub ready_when: Option<Readiness>,
     /// A CEL expression over `object` that is true while the entry has failed.
     pub failed_when: Option<String>,
-    /// The maximum time for the entry to become ready. `None`: no limit.
+    /// The maximum time for the entry to become ready. If `None`, there is no limit.
     pub timeout: Option<Duration>,
     /// The policy for a member that already exists and belongs to no set.
     pub on_existing: OnExisting,
@@ -109,9 +109,9 @@ pub enum Content {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigContent {
-    /// The write of the value: an operation with the verb `Update`.
+    /// The operation that writes the value. Its verb is `Update`.
     pub write: ConfigOperation,
-    /// The namespace of the target partition. `None`: the Configurator's own partition.
+    /// The namespace of the target partition. Defaults to the Configurator's own partition.
     pub partition: Option<String>,
 }
 
@@ -121,9 +121,9 @@ pub struct ConfigContent {
 pub struct SecretContent {
     /// The secret's name.
     pub name: String,
-    /// The secret's value. `None`: the host generates a value once.
+    /// The secret's value. If `None`, the host generates a value once.
     pub value: Option<Document>,
-    /// The namespace of the target partition. `None`: the Configurator's own partition.
+    /// The namespace of the target partition. Defaults to the Configurator's own partition.
     pub partition: Option<String>,
 }
 

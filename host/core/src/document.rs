@@ -127,7 +127,7 @@ impl<'de> Deserialize<'de> for Document {
 }
 
 fn check_depth(text: &str) -> Result<(), DocumentError> {
-    // Counting is quick, and most documents have too few brackets to be too deep. An empty object can only be the last level.
+    // Fast path: most documents have too few brackets to be too deep. The count omits empty objects, which add at most one level.
     if opening_brackets(text.as_bytes()) < MAX_DEPTH {
         return Ok(());
     }
@@ -159,7 +159,7 @@ fn check_depth(text: &str) -> Result<(), DocumentError> {
     Ok(())
 }
 
-/// Counts `[` and `{`, also within strings, except those of empty objects.
+/// Counts the characters `[` and `{`, including those in strings. Skips the `{` of an empty object.
 fn opening_brackets(text: &[u8]) -> usize {
     // The sum of a chunk fits in a byte, which lets the compiler use vector instructions.
     const CHUNK: usize = 128;

@@ -20,7 +20,7 @@ pub enum FaultKind {
     ResourceConflict,
     /// The server refused or failed to make the change.
     ResourceMutation,
-    /// The server or the configurator's capabilities forbid it.
+    /// The server or the Configurator's capabilities forbid the request.
     ResourcePermission,
     /// The sink has no such operation on this resource.
     UnsupportedResourceOperation,
@@ -36,7 +36,7 @@ pub enum FaultKind {
     ExtensionUnavailable,
     /// A `once` request was sent and its response was lost.
     OutcomeUnknown,
-    /// Not sent, because an earlier request or a dependency failed.
+    /// The request was not sent, because an earlier request or a dependency failed.
     NotSent,
 }
 
@@ -47,7 +47,7 @@ pub enum Reaction {
     Resend,
     /// Restart at the root phase with the newest object, after backoff.
     Restart,
-    /// Wait for the sink; no attempt is consumed.
+    /// Wait for the sink to become available. This does not count as an attempt.
     Park,
     /// End the run.
     Fail,

@@ -10,7 +10,7 @@ use serde_json::Value;
 /// This works like [`Value::pointer`] without escapes, so a name cannot contain `/`. It does not allocate.
 #[must_use]
 pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
-    // For short names, the search for a set of characters is faster than the search for one.
+    // For short names, splitting on an array of characters is faster than splitting on a single `char`.
     let mut names = path.split(['/']).skip(1);
     names.try_fold(value, |value, name| match value {
         Value::Array(items) => items.get(name.parse::<usize>().ok()?),

@@ -84,7 +84,7 @@ pub fn is_configurator_manager(manager: &str) -> bool {
     manager.starts_with(NAMESPACED) || manager.starts_with(CLUSTER)
 }
 
-/// Returns whether `manager` has the form of [`of_sets`]. The request manager of a Configurator named `set` has it too.
+/// Returns whether `manager` has the form of [`of_sets`]. The request manager of a Configurator named `set` also has this form.
 #[must_use]
 pub fn is_set_manager(manager: &str) -> bool {
     manager

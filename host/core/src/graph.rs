@@ -55,7 +55,7 @@ pub struct Graph {
 /// The reason why entries do not form a valid graph.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GraphError {
-    /// Names or dependencies are wrong.
+    /// A name or a dependency is invalid.
     Order(OrderError),
     /// Two entries describe the same member.
     SameMember {
@@ -68,21 +68,21 @@ pub enum GraphError {
     },
     /// An order names an entry that does not exist.
     UnknownInOrder {
-        /// `provision`, `update` or `terminate`.
+        /// The name of the order: `provision`, `update` or `terminate`.
         order: &'static str,
         /// The name.
         name: String,
     },
     /// An order names an entry twice.
     DuplicateInOrder {
-        /// `provision`, `update` or `terminate`.
+        /// The name of the order: `provision`, `update` or `terminate`.
         order: &'static str,
         /// The name.
         name: String,
     },
     /// An order and the dependencies outside it form a cycle.
     CycleInOrder {
-        /// `provision`, `update` or `terminate`.
+        /// The name of the order: `provision`, `update` or `terminate`.
         order: &'static str,
         /// The entries of the cycle. Each comes after the next, and the last comes after the first.
         path: Vec<String>,
@@ -140,7 +140,7 @@ impl Graph {
         if declared > MAX_DEPENDENCIES {
             return Err(GraphError::TooManyDependencies);
         }
-        // Finds wrong names, and cycles of declared dependencies. The host adds its own dependencies afterwards.
+        // Detect invalid names and cycles of declared dependencies. The host adds its own dependencies afterwards.
         let nodes = entries.iter().map(|entry| Node {
             name: &entry.name,
             depends_on: &entry.depends_on,
@@ -231,7 +231,7 @@ impl Graph {
         self.provision.is_some() || self.update.is_some()
     }
 
-    /// Returns the facts that the inventory records for an entry.
+    /// Returns the entry name, deletion wave and deletion policy that the inventory records for an entry.
     #[must_use]
     pub fn facts(&self, index: usize) -> Option<MemberFacts> {
         let entry = self.entries.get(index)?;
@@ -301,7 +301,7 @@ impl<'e> Providers<'e> {
         self.definitions.is_empty() && self.namespaces.is_empty()
     }
 
-    /// Returns the entries with the definition and the Namespace that a member needs.
+    /// Returns the indexes of the entries that provide a member's CustomResourceDefinition and Namespace.
     fn needed_by(&self, key: &MemberKey) -> [Option<usize>; 2] {
         let MemberKey::Kubernetes {
             group,

@@ -43,7 +43,7 @@ impl WatchEvent {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct WatchedObject {
-    /// The object, projected.
+    /// The object, reduced to the watched fields.
     pub object: Document,
     /// The event that put the object into the run.
     pub event: WatchEvent,
@@ -55,7 +55,7 @@ pub struct WatchedObject {
 pub enum ResourceObject {
     /// One object.
     One(WatchedObject),
-    /// A batch; never empty.
+    /// A batch of at least one object.
     Batch(Vec<WatchedObject>),
 }
 
@@ -90,7 +90,7 @@ pub enum Cause {
     Recovered,
 }
 
-/// Facts about one call.
+/// The context of one call.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Context {
@@ -110,7 +110,7 @@ pub struct Context {
     pub now: Timestamp,
     /// The seed for the handler's random numbers.
     pub seed: u64,
-    /// `spec.parameters`, overlaid with the node's parameters.
+    /// The value of `spec.parameters`, overlaid with the node's parameters.
     pub parameters: Document,
     /// An ID that is stable for one run of one object.
     pub run_id: String,
@@ -152,9 +152,9 @@ pub struct HandlerInput {
     pub last: Option<HandlerState>,
     /// The outputs of earlier steps of a flow.
     pub outputs: Vec<(String, Document)>,
-    /// In a pipeline, the plan from the preceding handlers.
+    /// The plan from the preceding handlers of a pipeline.
     pub plan: Option<PipelinePlan>,
-    /// Facts about the call.
+    /// The context of the call.
     pub context: Context,
 }
 
@@ -211,7 +211,7 @@ pub enum Outcome {
     Wait(Wake),
     /// The handler failed. This acts like an error, except that statuses and events are kept.
     Failed(HandlerError),
-    /// In a pipeline: the handlers after this one are not called.
+    /// Skip the remaining handlers of the pipeline.
     Stop,
 }
 
@@ -237,7 +237,7 @@ pub struct Progress {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum EventType {
-    /// For information.
+    /// The Event is informational.
     Normal,
     /// Something is wrong.
     Warning,
@@ -247,7 +247,7 @@ pub enum EventType {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusUpdate {
-    /// In a batch, the object that the status belongs to.
+    /// The object of the batch that the status belongs to.
     pub of: Option<ObjectRef>,
     /// The fields.
     pub status: Document,
@@ -257,11 +257,11 @@ pub struct StatusUpdate {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Event {
-    /// In a batch, the object that the Event is about.
+    /// The object of the batch that the Event is about.
     pub of: Option<ObjectRef>,
     /// The severity.
     pub event_type: EventType,
-    /// One CamelCase word.
+    /// The reason, as one CamelCase word.
     pub reason: String,
     /// A human-readable message.
     pub message: String,
@@ -293,9 +293,9 @@ pub struct HandlerOutput {
     pub details: Option<Document>,
     /// All members that the owner should have.
     pub desired: Option<DesiredSet>,
-    /// In a pipeline, the names of the requests and entries to remove from the plan.
+    /// The names of the requests and entries to remove from a pipeline's plan.
     pub remove_from_plan: Vec<String>,
-    /// In a pipeline, with [`Outcome::Again`]: requests that only read.
+    /// The read-only requests that a pipeline handler returns with [`Outcome::Again`].
     pub reads: Vec<Request>,
 }
 
@@ -308,7 +308,7 @@ pub struct HandlerError {
     pub message: String,
     /// True if the error fails the phase immediately. Other errors are retried.
     pub fatal: bool,
-    /// The retry delay for a non-fatal error. `None`: the Configurator's backoff applies.
+    /// The retry delay for a non-fatal error. If `None`, the Configurator's backoff applies.
     pub retry_after: Option<Duration>,
     /// The error code, which the host looks up in `errorCodes`.
     pub code: Option<String>,
@@ -317,7 +317,7 @@ pub struct HandlerError {
 /// The view that users see for a handler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum View {
-    /// Nothing.
+    /// No view.
     #[default]
     None,
     /// A list of checks.
@@ -348,16 +348,16 @@ pub struct HandlerDescription {
     pub view: View,
     /// The accepted input: one object, a batch, or either.
     pub accepts: Accepts,
-    /// JSON Schema of `spec.parameters`.
+    /// The JSON Schema of `spec.parameters`.
     pub parameters_schema: Option<Document>,
-    /// The most that the handler may request, in the format of `spec.capabilities`. `None` if the handler declares nothing.
+    /// The upper bound on the handler's requests, in the format of `spec.capabilities`. `None` if the handler declares nothing.
     pub capabilities: Option<Document>,
 }
 
 /// A module's description of itself.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ModuleDescription {
-    /// Its handlers.
+    /// The module's handlers.
     pub handlers: Vec<HandlerDescription>,
 }
 
@@ -385,19 +385,19 @@ const fn is_default_status_size(size: &u64) -> bool {
     *size == DEFAULT_MAX_STATUS_SIZE
 }
 
-/// Limits of one call.
+/// The limits of one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CallLimits {
-    /// CPU time of the guest's thread. Wall time is capped at ten times this.
+    /// The CPU time limit of the guest's thread. Wall time is capped at ten times this limit.
     pub deadline: Duration,
-    /// Linear memory, in bytes.
+    /// The maximum size of the linear memory, in bytes.
     pub memory: u64,
-    /// Size of the whole input, in bytes.
+    /// The maximum size of the whole input, in bytes.
     pub input_size: u64,
-    /// Size of the whole output, in bytes.
+    /// The maximum size of the whole output, in bytes.
     pub output_size: u64,
-    /// Size of the status of one object, in bytes. Default: [`DEFAULT_MAX_STATUS_SIZE`].
+    /// The maximum size of one object's status, in bytes. Default: [`DEFAULT_MAX_STATUS_SIZE`].
     #[serde(
         default = "default_status_size",
         skip_serializing_if = "is_default_status_size"
@@ -408,16 +408,16 @@ pub struct CallLimits {
     /// The owner of the calls. An instance never serves two owners, because one owner may read data that the other may not.
     #[serde(skip)]
     pub owner: u128,
-    /// Identifies the group whose owners share CPU time: the Configurators of a namespace.
+    /// The ID of the group of owners that share CPU time. The Configurators of a namespace form one group.
     #[serde(skip)]
     pub group: u128,
-    /// The share of the group relative to other groups. At least 1.
+    /// The group's share of CPU time, relative to other groups. At least 1.
     #[serde(skip)]
     pub weight: u32,
-    /// Identifies the owner's objects that a call is for. The host expects the next call for the same objects to take as long.
+    /// The ID of the objects that the call handles. The host expects the next call for the same objects to take as long as this call.
     #[serde(skip)]
     pub objects: u64,
-    /// True if this call yields to the owner's other calls that do not yield.
+    /// True if this call has a lower priority than the owner's calls without this flag.
     #[serde(skip)]
     pub yields: bool,
 }
@@ -447,7 +447,7 @@ impl CallLimits {
         }
     }
 
-    /// Returns these limits for a call that is for the objects with these uids.
+    /// Returns these limits for a call that handles the objects with these uids.
     #[must_use]
     pub fn called_for<'a>(self, uids: impl IntoIterator<Item = &'a str>) -> Self {
         let mut hash = DefaultHasher::new();
@@ -500,7 +500,7 @@ pub enum CallFault {
     /// The guest used up its CPU time, or ten times that in wall time.
     #[error("the handler exceeded its deadline of {deadline:?}: {message}")]
     Deadline {
-        /// `limits.deadline`.
+        /// The value of `limits.deadline`.
         deadline: Duration,
         /// The clock that expired, and the tail of the guest's log.
         message: String,
@@ -508,7 +508,7 @@ pub enum CallFault {
     /// The guest asked for more memory than `limits.memory`.
     #[error("the handler exceeded its memory limit of {limit} bytes: {message}")]
     Memory {
-        /// `limits.memory`, in bytes.
+        /// The value of `limits.memory`, in bytes.
         limit: u64,
         /// The tail of the guest's log.
         message: String,
@@ -522,9 +522,9 @@ pub enum CallFault {
     /// The input exceeds `limits.inputSize`. The handler was not called.
     #[error("the input has {size} bytes; limits.inputSize allows {limit}")]
     InputTooLarge {
-        /// Bytes of the input.
+        /// The size of the input, in bytes.
         size: u64,
-        /// `limits.inputSize`.
+        /// The value of `limits.inputSize`.
         limit: u64,
     },
     /// The output exceeds `limits.outputSize`.
@@ -532,15 +532,15 @@ pub enum CallFault {
     OutputTooLarge {
         /// The number of output bytes counted so far.
         size: u64,
-        /// `limits.outputSize`.
+        /// The value of `limits.outputSize`.
         limit: u64,
     },
     /// A status exceeds the host's `max_status_size`.
     #[error("a status has {size} bytes; the host's setting max_status_size allows {limit}")]
     StatusTooLarge {
-        /// Bytes of the status.
+        /// The size of the status, in bytes.
         size: u64,
-        /// `max_status_size`.
+        /// The value of `max_status_size`.
         limit: u64,
     },
     /// The output violates the protocol.

@@ -1,4 +1,5 @@
 //! A Kubernetes request as it is sent: its URL, its method and its body.
+//!
 //! A handler names an object twice: in the request fields, from which the host builds the URL, and in the body. The verb determines which
 //! of the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and the sink sends
 //! nothing else.

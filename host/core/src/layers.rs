@@ -1,4 +1,4 @@
-//! The layout of the config store: its keys, and the layers, cascades and uid rules above the leaves that requests name.
+//! The key layout of the config store. Requests name leaf keys. This module maintains their parent keys, cascades deletions and checks uids.
 //!
 //! A store reads the keys from [`reads`] and passes the values to [`plan`]. It then writes the planned changes in one transaction, which
 //! commits only if those keys are unchanged.
@@ -8,7 +8,7 @@
 //! | `basic/{key}` | the value |
 //! | `resources/{type}/[{namespace}/][{workloadKind}/]{name}` | `{"uid"?, "value"?}`; without a value the entry only carries app-conf |
 //! | `appconf/{namespace}/{pod}/{key}` | the value; deleted with the pod's entry |
-//! | `two/{second}` | `{}`, while there is a leaf |
+//! | `two/{second}` | `{}`; exists while it has at least one leaf |
 //! | `two/{second}/{third}` | the value |
 
 use std::collections::BTreeMap;
@@ -56,7 +56,7 @@ pub enum KeyError {
         field: &'static str,
     },
     /// The key exceeds [`MAX_KEY`].
-    #[error("the key {key:.80}… has {size} bytes; {MAX_KEY} are allowed")]
+    #[error("the key {key:.80}… has {size} bytes; the limit is {MAX_KEY}")]
     TooLong {
         /// The key.
         key: String,
@@ -101,7 +101,7 @@ pub fn key_of(operation: &ConfigOperation, default_namespace: &str) -> Result<St
     Ok(key)
 }
 
-/// Returns the operation with this verb and value on the leaf that a key of the layout names. This is the inverse of [`key_of`]. Returns
+/// Builds an operation with this verb and value for the leaf at `key`. This is the inverse of [`key_of`]. Returns
 /// `None` if no request can name that key.
 #[must_use]
 pub fn operation_at(key: &str, verb: ConfigVerb, value: Option<String>) -> Option<ConfigOperation> {
@@ -241,7 +241,7 @@ impl Write {
 /// The responses and writes that result from a list of operations.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConfigPlan {
-    /// One document for each operation, in order: `{"key", "uid"?, "value"?}`; a `delete` has the key alone.
+    /// One document for each operation, in order: `{"key", "uid"?, "value"?}`. A `delete` returns only the key.
     pub responses: Vec<Document>,
     /// The writes to execute. Empty if nothing needs to change.
     pub writes: Vec<Write>,
@@ -287,7 +287,7 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
     }
     if reads.len() > MAX_READS {
         return Err(generic(format!(
-            "a config transaction reads {} keys; {MAX_READS} are allowed",
+            "a config transaction reads {} keys; the limit is {MAX_READS}",
             reads.len()
         )));
     }
@@ -308,7 +308,7 @@ pub fn plan(
 ) -> Result<ConfigPlan, Fault> {
     if operations.len() > MAX_OPERATIONS {
         return Err(generic(format!(
-            "a config transaction has {} operations; {MAX_OPERATIONS} are allowed",
+            "a config transaction has {} operations; the limit is {MAX_OPERATIONS}",
             operations.len()
         )));
     }
@@ -320,7 +320,7 @@ pub fn plan(
             && value.len() > MAX_VALUE
         {
             return Err(generic(format!(
-                "the value of {key} has {} bytes; {MAX_VALUE} are allowed",
+                "the value of {key} has {} bytes; the limit is {MAX_VALUE}",
                 value.len()
             )));
         }
@@ -335,7 +335,7 @@ pub fn plan(
     let size: usize = writes.iter().map(Write::size).sum();
     if size > MAX_TRANSACTION {
         return Err(generic(format!(
-            "a config transaction writes {size} bytes; {MAX_TRANSACTION} are allowed"
+            "a config transaction writes {size} bytes; the limit is {MAX_TRANSACTION}"
         )));
     }
     Ok(ConfigPlan { responses, writes })

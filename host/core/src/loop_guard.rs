@@ -39,8 +39,8 @@ impl LoopGuard {
         self.is_delayed = false;
     }
 
-    /// Records that the object is due to run because of `event`. Returns how long it must wait, and whether throttling has just started
-    /// (`true`) or ended (`false`).
+    /// Records that the object is due to run because of `event`. Returns how long it must wait. Also returns `Some(true)` if
+    /// throttling has just started, and `Some(false)` if it has just ended.
     pub fn on_due(
         &mut self,
         event: Option<WatchEvent>,

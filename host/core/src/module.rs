@@ -36,7 +36,7 @@ impl RunModule {
     }
 }
 
-/// A placeholder for code that decides without a module.
+/// Creates a placeholder for code that calls no handler and therefore needs no module.
 impl Default for RunModule {
     fn default() -> Self {
         Self::new("", Arc::new(()))

@@ -21,8 +21,8 @@ pub const MAX_NAME: usize = 256;
 /// The maximum length of the name, verb and target of an extension request, in bytes.
 pub const MAX_EXTENSION_TEXT: usize = 1024;
 
-/// The objects that a run has applied to so far, each with the phase that applied. A subresource has its own field owners on the server, so
-/// it counts separately from its object.
+/// The objects that a run has applied to so far, each with the phase that sent the apply. A subresource has its own field owners on the
+/// server, so it counts separately from its object.
 pub type AppliedObjects = BTreeMap<(ObjectKey, Option<String>), String>;
 
 /// The context for validating an output.
@@ -42,12 +42,12 @@ pub struct OutputRules<'a> {
     pub is_once: bool,
     /// The rule that allows or forbids a desired set.
     pub sets: SetRule<'a>,
-    /// The namespace whose store partition is the default. Empty for the partition of cluster-scoped Configurators.
+    /// The namespace of the default store partition. Empty for the partition that ClusterConfigurators share.
     pub partition: &'a str,
 }
 
 impl OutputRules<'_> {
-    /// Returns the namespace of requests that name none.
+    /// Returns the default namespace for requests that do not specify a namespace.
     fn namespace(&self) -> &str {
         self.members.first().map_or("", |member| &member.namespace)
     }
@@ -205,7 +205,7 @@ fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
                 .to_owned(),
         )),
         SetRule::Check => Err(unsupported(
-            "`desired` is not valid in the handler of an event of a stable phase; return it in its `upkeep`"
+            "`desired` is not valid in the handler that checks an event of a stable phase; return the set from the phase's `upkeep`"
                 .to_owned(),
         )),
         SetRule::Deletion => Err(unsupported(
@@ -281,7 +281,7 @@ fn check_graph(requests: &[Request]) -> Result<(), Fault> {
         }
         if request.ready_when.is_some() && (is_declarative || !request.operation.returns_object()) {
             return reject(
-                "`ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative",
+                "`ready-when` needs an object to check: the request must read or write one Kubernetes object, must not delete it, and must not be declarative",
             );
         }
     }
@@ -366,7 +366,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
             }
             if config.operations.len() > layers::MAX_OPERATIONS {
                 return Err(invalid(format!(
-                    "{} operations in one transaction; {} are allowed",
+                    "the transaction has {} operations; the limit is {}",
                     config.operations.len(),
                     layers::MAX_OPERATIONS
                 )));
@@ -387,7 +387,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
             match crate::capability::host_of(&http.url) {
                 Some(_) => Ok(()),
                 None if http.url.contains('@') => Err(invalid(
-                    "the URL has credentials in it, or no host; send credentials in a header"
+                    "the URL contains credentials or has no host; send credentials in a header"
                         .to_owned(),
                 )),
                 // The URL may hold credentials, so it is not shown.

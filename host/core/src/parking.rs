@@ -30,7 +30,7 @@ pub struct Server {
     /// The sink that connects to the server.
     pub sink: SinkName,
     /// The name of the server within its sink. Empty for the sink's main server. For HTTP, this is the host of the URL, with the port if
-    /// present. For Kubernetes, it is the API group if another server may serve that group. For extensions, it is the name of the
+    /// present. For Kubernetes, it is the API group if an aggregated API server may serve that group. For extensions, it is the name of the
     /// extension.
     pub host: String,
 }
@@ -180,8 +180,8 @@ impl Parking {
 
     /// Records a request that was refused temporarily or got no response. Returns whether the server became unavailable as a result.
     ///
-    /// Schedules an immediate probe of the sink's main server, at most once per probe period, unless the server responded and requested a
-    /// delay.
+    /// Schedules an immediate probe of the sink's main server, at most once per probe period. Skips the probe if the server responded and
+    /// requested a delay.
     pub fn observe_failure(&mut self, server: &Server, refusal: Refusal, now: Timestamp) -> bool {
         if server.has_probe() && refusal.status.is_none() {
             // Without a response, only the probe can show whether the server is unavailable.

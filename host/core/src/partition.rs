@@ -1,7 +1,7 @@
 //! Partitions of the config store and the secret store.
 //!
 //! The Configurators of a namespace share a partition, and so do all ClusterConfigurators. The keys and names in a request are relative to
-//! the partition. A request of a ClusterConfigurator can name the namespace of another partition, if a rule grants that.
+//! the partition. A ClusterConfigurator can send a request to the partition of a namespace if a capability rule allows it.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -66,7 +66,7 @@ impl Partition {
         }
     }
 
-    /// Returns the entries of the partition, by their keys within it.
+    /// Returns the entries of the partition. Their keys are relative to the partition.
     #[must_use]
     pub fn stored<'s>(
         &self,

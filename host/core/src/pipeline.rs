@@ -25,7 +25,7 @@ pub const MIN_REQUEUE: Duration = Duration::from_secs(1);
 pub enum HandlerRef {
     /// The name of one handler of the module.
     Named(String),
-    /// From 1 to [`MAX_STEPS`] steps with distinct names, in the order of their calls.
+    /// A list of 1 to [`MAX_STEPS`] steps with distinct names, in call order.
     Pipeline(Vec<PipelineStep>),
 }
 
@@ -33,14 +33,14 @@ pub enum HandlerRef {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PipelineStep {
-    /// The last segment of `context.node`.
+    /// The name of the step. It is the last segment of `context.node`.
     pub name: String,
     /// The name of the handler in the module.
     pub handler: String,
-    /// The key of its module in `spec.modules`. `None`: the main module.
+    /// The key of the handler's module in `spec.modules`, or `None` for the main module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    /// Overrides the parameters of the phase or the leaf.
+    /// The parameters of the step, which override those of the phase or the leaf.
     #[serde(deserialize_with = "buffered_document")]
     pub parameters: Option<Document>,
 }
@@ -48,7 +48,7 @@ pub struct PipelineStep {
 /// Names a handler in one of the modules of a Configurator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HandlerName<'a> {
-    /// The key of its module in `spec.modules`. `None`: the main module.
+    /// The key of the handler's module in `spec.modules`, or `None` for the main module.
     pub module: Option<&'a str>,
     /// The name that the module exports.
     pub name: &'a str,

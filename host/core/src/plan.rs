@@ -250,6 +250,7 @@ impl Plan {
     }
 
     /// Returns the results of all steps, without any I/O, if a refused request fails the phase. In that case the host sends nothing.
+    /// Otherwise returns `None`.
     #[must_use]
     pub fn refused(&self, now: Timestamp) -> Option<Vec<RequestResult>> {
         let fails = |step: &PlannedStep| {
@@ -280,7 +281,7 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     });
     Order::of(nodes).map_err(|error| match error {
         OrderError::Duplicate { name } => InvalidRequest {
-            reason: "another request has its name".to_owned(),
+            reason: "another request has the same name".to_owned(),
             name,
         },
         OrderError::Unknown { name, dependency } => InvalidRequest {
@@ -302,7 +303,7 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     })
 }
 
-/// Returns the default namespace of a request: the namespace of the object in its `of`, or else of the run's first object.
+/// Returns the default namespace of a request: the namespace of the object in its `of`, or else the namespace of the run's first object.
 #[must_use]
 pub fn namespace_of<'a>(request: &'a Request, default_namespace: &'a str) -> &'a str {
     request
@@ -335,7 +336,7 @@ pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult 
     }
 }
 
-/// The meaning of a plan's results for the run.
+/// The conclusion that the run draws from a plan's results.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conclusion {
     /// The results for the next handler, in request order. Results of [`charged`](Self::charged) objects are omitted.
@@ -344,7 +345,7 @@ pub struct Conclusion {
     pub failure: Option<Failure>,
     /// In a batch, the objects that failures are attributed to, each with its most severe failure.
     pub charged: BTreeMap<ObjectRef, Failure>,
-    /// True if some requests that do not belong to [`charged`](Self::charged) objects were not sent. Their objects must be retried.
+    /// True if an object that is not [`charged`](Self::charged) has unsent requests. Such an object must be retried.
     pub is_incomplete: bool,
 }
 
@@ -359,7 +360,7 @@ pub struct Failure {
     pub reaction: Reaction,
     /// The server that the run waits for if it parks.
     pub server: Option<Box<Server>>,
-    /// True if the module is to blame once retries have stopped, because its handler failed or requested something that cannot be done.
+    /// True if the handler failed or requested something that cannot be done. The failure counts against the module once retries stop.
     pub is_caused_by_module: bool,
 }
 
@@ -376,7 +377,7 @@ impl Failure {
         }
     }
 
-    /// Returns the retry delay that the handler or the server requested. A handler's delay for its own object applies unchanged. A server's
+    /// Returns the retry delay that the handler or the server requested. A delay from the handler applies unchanged. A server's
     /// delay is capped.
     #[must_use]
     pub fn retry_after(&self, policy: &RetryPolicy) -> Option<Duration> {

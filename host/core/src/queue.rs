@@ -44,14 +44,14 @@ mod wait_queues;
 
 /// The maximum time that an object waits for the watch to show the host's last write to it.
 pub const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The minimum time between the starts of two runs, if only changes to members of the object's set trigger the second run.
+/// The minimum time between the starts of two runs of an object. It applies only if a change to a set member triggers the second run.
 pub const MIN_MEMBER_RUN_INTERVAL: Duration = Duration::from_secs(1);
 /// The period over which waiting runs are spread when their sink recovers.
 pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
 /// run that held its slot for this long.
 pub const SUSPECT_THRESHOLD: Duration = Duration::from_secs(3);
-/// The time for which half of the slots stay reserved for non-suspects after a run of a non-suspect starts.
+/// The reservation period. After a run without suspects starts, half of the slots stay reserved for such runs for this long.
 pub const RESERVATION_PERIOD: Duration = Duration::from_secs(10);
 
 /// The identifier of a run in progress.
@@ -178,7 +178,7 @@ pub struct Queue<R> {
     configurator: Arc<Configurator>,
     seed: u64,
     shards: u16,
-    /// The objects that the canary handles, if there is one.
+    /// The fraction of objects that the canary handles, or `None` if there is no canary.
     canary: Option<Fraction>,
     objects: BTreeMap<ObjectRef, ObjectState>,
     open_batches: BTreeMap<Lane, OpenBatch>,
@@ -189,11 +189,12 @@ pub struct Queue<R> {
     paused: BTreeMap<Ticket, PausedRun<R>>,
     /// The servers that are known to be unavailable.
     unavailable: BTreeMap<Server, Unavailable>,
-    /// The sinks whose server has temporarily refused a run, or failed to respond to one, since it was last unavailable.
+    /// The sinks that this queue is known to need. A sink is added when it temporarily refuses a run or does not respond. It is removed
+    /// when its server recovers.
     relied_on: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,
-    /// The objects that each listing in progress has returned, by namespace. An empty key stands for all namespaces.
+    /// The objects that each listing in progress has returned so far, by namespace. An empty key stands for all namespaces.
     listing: BTreeMap<String, BTreeSet<ObjectRef>>,
     is_listed: bool,
     unsettled: BTreeSet<ObjectRef>,
@@ -259,7 +260,7 @@ impl<R> Queue<R> {
             })
     }
 
-    /// Returns whether any run has polled its objects without progress so often that it has reached the longest polling interval.
+    /// Returns whether any run has reached the longest polling interval because its objects made no progress.
     #[must_use]
     pub fn has_stalled_poll(&self) -> bool {
         self.paused.values().any(PausedRun::has_stalled_poll)
@@ -292,7 +293,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Returns a slot to a run immediately, even if all slots are taken. The queue then starts fewer runs until the total is back within
+    /// Gives a slot back to a run immediately, even if all slots are taken. The queue then starts fewer runs until the total is back within
     /// `concurrency`.
     pub fn take_back(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         self.waiting.remove_ready(ticket);
@@ -339,7 +340,7 @@ impl<R> Queue<R> {
         };
         match state.work {
             Work::Idle | Work::Running(_) => {}
-            // The object stays in its unit, which skips it when the unit starts.
+            // The object stays in its `RunUnit`, and is skipped when that unit starts.
             Work::Queued(_) => state.work = Work::Idle,
             Work::Delayed(timer) => {
                 state.work = Work::Idle;
@@ -375,7 +376,7 @@ impl<R> Queue<R> {
             Work::Running(_) => return,
             Work::Idle => {}
             Work::Queued(_) => {
-                // The unit takes the newest version when it starts. Only a deletion changes the chain.
+                // The run uses the newest version when it starts. Only a deletion changes the chain.
                 let Some(needed) = self.next_chain(key) else {
                     return self.abandon(key, now);
                 };

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::request::ObjectRef;
 
-/// A kind of related objects.
+/// A kind whose objects are related to the watched objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RelatedKind {
     /// The API group. Empty for the core group.
@@ -15,20 +15,21 @@ pub struct RelatedKind {
     pub kind: String,
     /// Selects the watched objects that a change affects.
     pub relation: Relation,
-    /// The time for which the host collects further changes after it has reported one.
+    /// The time for which the host collects further changes after reporting a change.
     pub interval: Duration,
 }
 
 /// Selects the watched objects that a change of a related object affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Relation {
-    /// The objects in its owner references.
+    /// The objects in the related object's owner references.
     Owned,
     /// Acts like [`Owned`](Self::Owned) if the related object has a controller, and otherwise like [`Any`](Self::Any).
     Adoptable,
-    /// The object with the same name. With the watched kind itself, every write starts a run, including the handler's own.
+    /// The object with the same name. If the related kind is the watched kind, every write starts a run, including the handler's own
+    /// writes.
     SameName,
-    /// All objects in its namespace. All objects if either kind is cluster-scoped.
+    /// All objects in the related object's namespace, or all objects if either kind is cluster-scoped.
     Any,
 }
 

@@ -1,4 +1,4 @@
-//! The requests that a handler sends to the host. The types mirror `wit/requests.wit`, with this crate's own names.
+//! The requests that a handler sends to the host. The types mirror `wit/requests.wit`, but some names differ.
 
 use std::fmt;
 use std::time::Duration;
@@ -67,7 +67,7 @@ impl fmt::Display for SinkName {
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectRef {
-    /// Empty for a cluster-scoped object.
+    /// The namespace. Empty for a cluster-scoped object.
     pub namespace: String,
     /// The object's name.
     pub name: String,
@@ -98,13 +98,13 @@ impl fmt::Display for ObjectRef {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ObjectKey {
-    /// Empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: String,
     /// The version.
     pub version: String,
     /// The resource's plural name.
     pub plural: String,
-    /// Empty for a cluster-scoped object.
+    /// The namespace. Empty for a cluster-scoped object.
     pub namespace: String,
     /// The object's name.
     pub name: String,
@@ -130,12 +130,12 @@ pub fn group_of(api_version: &str) -> &str {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ExecuteStrategy {
-    /// One after another. The first uncaught failure stops the rest.
+    /// The requests run one after another. The first uncaught failure stops the rest.
     Serial,
-    /// Concurrently.
+    /// The requests run concurrently.
     #[default]
     Parallel,
-    /// Each request as soon as its dependencies are ready.
+    /// Each request runs as soon as its dependencies are ready.
     Graph,
 }
 
@@ -156,7 +156,7 @@ pub enum BatchErrorStrategy {
 pub enum OnError {
     /// The phase fails.
     Fail,
-    /// The next handler gets its result with the error set.
+    /// The next handler gets the request's result with the error set.
     CatchError,
     /// The next handler gets no result.
     DropError,
@@ -200,7 +200,7 @@ pub struct Request {
     pub group_by: Option<String>,
     /// True if the host is not ready until this request has settled.
     pub bootstrap_dep: bool,
-    /// In a batch, the object that a failure is attributed to.
+    /// The object of a batch that a failure is attributed to.
     pub of: Option<ObjectRef>,
     /// The error handling. The default is [`OnError::Fail`], or the output's strategy if `group_by` is set.
     pub on_error: Option<OnError>,
@@ -398,7 +398,7 @@ pub struct SecretRequest {
     pub verb: SecretVerb,
     /// The value for `create` and `update`. If it is omitted, the host generates one.
     pub value: Option<Document>,
-    /// Required for `update`: the version that is stored, or 0 if the secret does not exist.
+    /// The version that is stored, or 0 if the secret does not exist. Required for `update`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<u64>,
     /// The namespace whose partition the request targets. The default is the Configurator's own partition.
@@ -410,11 +410,11 @@ pub struct SecretRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpRequest {
-    /// The method, upper case.
+    /// The method, in upper case.
     pub method: String,
     /// The URL.
     pub url: String,
-    /// Names and values.
+    /// The headers, as names and values.
     pub headers: Vec<(String, String)>,
     /// The body.
     #[serde(with = "crate::text_or_bytes::optional", default)]

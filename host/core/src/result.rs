@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub struct HttpResponse {
     /// The status.
     pub status: u16,
-    /// Lower-case names and values.
+    /// The headers, as names and values. The names are in lower case.
     pub headers: Vec<(String, String)>,
     /// The body.
     #[serde(with = "crate::text_or_bytes")]
@@ -37,7 +37,7 @@ pub struct RequestResult {
     pub finished: Option<Timestamp>,
     /// The fault, if the request failed.
     pub error: Option<Fault>,
-    /// For `http`.
+    /// The response to an `http` request.
     pub http_response: Option<HttpResponse>,
 }
 
@@ -56,7 +56,7 @@ pub enum ResultEntry {
 pub struct SinkResponse {
     /// The documents that the server returned.
     pub query_objects: Vec<Document>,
-    /// For `http`.
+    /// The response to an `http` request.
     pub http_response: Option<HttpResponse>,
     /// True if the request changed something on the server, as far as the sink can determine.
     pub changed: bool,

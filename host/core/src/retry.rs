@@ -53,7 +53,8 @@ pub struct RetryVerdict {
 /// retry together.
 ///
 /// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
-/// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.
+/// requested replaces the backoff. After a refusal, the requested delay applies only if it is longer than the backoff, because refusals are
+/// retried without limit.
 #[must_use]
 pub fn decide(
     failure: Failure,

@@ -5,8 +5,8 @@
 //! takes the leases and the time, and returns the writes to perform.
 //!
 //! Hosts never compare their clocks. A host knows when it sent its own renewal. Another host's lease has expired once this host has seen no
-//! change to it for its duration, as in Kubernetes leader election. The time must be monotonic, in milliseconds since a fixed point in this
-//! process.
+//! change to it for the lease duration, as in Kubernetes leader election. The time must be monotonic, in milliseconds since a fixed point
+//! in this process.
 
 mod assignment;
 mod lease;
@@ -34,7 +34,7 @@ pub enum RingAction {
     Claim {
         /// The lease to claim.
         lease: LeaseId,
-        /// The last known state. `None` creates the lease.
+        /// The last known state of the lease, or `None` if the claim must create the lease.
         seen: Option<Lease>,
         /// The number of holder changes after this claim.
         transitions: u32,
@@ -145,8 +145,8 @@ impl Ring {
         }
     }
 
-    /// Returns a marker for a Lease query that is sent now. The response is newer than everything that the ring knows at this point,
-    /// regardless of its versions.
+    /// Returns a marker for a Lease query that is sent now. The response to that query is newer than everything that the ring knows at this
+    /// point, even if it has older versions.
     #[must_use]
     pub const fn query_marker(&self) -> QueryMarker {
         QueryMarker(self.learned)

@@ -1,4 +1,4 @@
-//! One pass of one object, or of a batch, through the phases of a chain. In a machine, one entry of a leaf of an object's tree.
+//! One pass of one object, or of a batch, through the phases of a chain. In a machine, a run is one entry into a leaf of the object's tree.
 //!
 //! A [`Run`] is a state machine. The caller executes each [`Step`] and passes the result back, until the run finishes. A run persists
 //! nothing.
@@ -53,7 +53,7 @@ pub struct Member {
     pub key: ObjectRef,
     /// The uid of the object.
     pub uid: String,
-    /// The object, projected.
+    /// The projected object.
     pub object: Document,
     /// The event that put the object into the run.
     pub event: WatchEvent,
@@ -328,15 +328,15 @@ impl Run {
         }
     }
 
-    /// Returns the handler of the current phase, or of the last phase if the run has finished. `None`: the chain is empty.
+    /// Returns the handler of the current phase, or of the last phase if the run has finished. Returns `None` if the chain is empty.
     #[must_use]
     pub fn handler(&self) -> Option<&HandlerRef> {
         let phase = self.phases().get(self.position).or(self.phases().last())?;
         Some(&phase.handler)
     }
 
-    /// Returns the size in bytes of the responses that a paused run keeps: the handler's input results, the results that are reused, and
-    /// secrets.
+    /// Returns the size in bytes of the responses that a paused run keeps: the results in the handler's input, the results that are reused,
+    /// and secrets.
     #[must_use]
     pub fn size_of_responses(&self) -> u64 {
         let results = self.results.iter().map(|(_, entry)| entry.size());
@@ -441,7 +441,7 @@ impl Run {
                 is_partial,
             }));
         } else if let SetProgress::Returned(_) = self.set {
-            // An earlier attempt returned this set, and this one did not.
+            // An earlier attempt returned a set, but the current attempt did not.
             self.set = SetProgress::None;
         }
         self.next_args = output.pass_through_args;

@@ -8,10 +8,10 @@ use crate::time::Timestamp;
 /// the same trigger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trigger {
-    /// A key segment that distinguishes concurrent runs of one object, by chain or by the node of a leaf.
+    /// A key segment that distinguishes concurrent runs of one object. It identifies the chain or the leaf.
     pub scope: String,
-    /// For a chain, a digest of the object's content, the parameters and the module. The deletion chain leaves the content out, since
-    /// an object is deleted once. For a leaf, a digest of the visit to its phase and the entry.
+    /// A digest of the run's inputs. For a chain, it covers the object's content, the parameters and the module. The deletion chain omits
+    /// the content, because an object is deleted only once. For a leaf, it covers the phase visit and the entry number.
     pub digest: String,
     /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither,
     /// in which case comparisons ignore it.

@@ -57,8 +57,8 @@ fn the_core_depends_only_on_crates_without_io() {
     for name in found {
         assert!(
             ALLOWED.contains(&name),
-            "configurator-core depends on {name}, which is not among {ALLOWED:?}: the core only decides. Do the \
-             work in the host, or add it here when it does no I/O and reads no clock"
+            "configurator-core depends on {name}, which is not among {ALLOWED:?}: the core must stay free of I/O. Do the \
+             work in the host, or add the crate to ALLOWED if it does no I/O and reads no clock"
         );
     }
 }

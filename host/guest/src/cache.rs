@@ -26,9 +26,10 @@ use crate::digest::Digest;
 use crate::engine::engine;
 use crate::options::GuestOptions;
 
-/// The marker that starts the trailer of every file. It follows the code, and precedes the SHA-256 of the module's source and the checksum
-/// of the code. The checksum need not resist attackers, because other users cannot write here. It must be fast, because a runtime such as
-/// Python's has 40 MB of code. It covers the checksums of all parts, which are computed in parallel.
+/// The marker that starts the trailer of every file. The trailer follows the code. It holds this marker, the SHA-256 of the module's
+/// source, and the checksum of the code. The checksum need not resist attackers, because other users cannot write here. It must be fast,
+/// because a runtime such as Python's has 40 MB of code. The host therefore hashes the parts of the code in parallel, and then hashes the
+/// results.
 const MAGIC: &[u8; 8] = b"cfgr\0cw3";
 
 /// The combined size of [`MAGIC`], the digest and the checksum, in bytes.
@@ -69,7 +70,7 @@ pub enum CacheError {
 /// The trust rule that a folder or file violates.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TrustViolation {
-    /// It belongs to another user.
+    /// The folder or file belongs to another user.
     #[error("it belongs to user {owner}, and this process runs as user {user}")]
     Owner {
         /// Its owner.
@@ -77,13 +78,13 @@ pub enum TrustViolation {
         /// The user of this process.
         user: u32,
     },
-    /// Others can write to it.
+    /// Other users can write to the folder or file.
     #[error("its mode is {mode:o}: others can write to it")]
     Writable {
         /// Its permission bits.
         mode: u32,
     },
-    /// It is a symbolic link, a pipe or the like.
+    /// The file is not a regular file. It may be a symbolic link or a pipe.
     #[error("it is not a regular file")]
     Irregular,
 }
@@ -101,7 +102,7 @@ pub(crate) enum EntryError {
     Refused(String),
 }
 
-/// The folder, open and trusted.
+/// An open cache folder that has passed the trust checks.
 pub(crate) struct ModuleCache {
     folder: OwnedFd,
     path: PathBuf,
@@ -150,7 +151,7 @@ impl ModuleCache {
             Ok(component) => component,
             Err(error) => {
                 let path = self.path.join(&name);
-                tracing::warn!(path = %path.display(), "cannot use a precompiled module: {error}; the module is compiled again");
+                tracing::warn!(path = %path.display(), "cannot use a precompiled module: {error}; compiling the module again");
                 None
             }
         }

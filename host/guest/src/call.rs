@@ -1,8 +1,8 @@
-//! One call of a guest, under limits: in a fresh instance, or in one that has served calls before.
+//! Runs one call of a guest under its limits. The call uses a fresh instance, or an instance that has served calls before.
 //!
 //! A call starts with as much memory as earlier calls of its module have used, and takes more from the process's budget as it grows. If the
-//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much as its limit allows, and runs again. A call that
-//! waits for memory therefore holds none, and a call is repeated for lack of memory at most once.
+//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much as its limit allows, and runs again. A call
+//! therefore holds no memory while it waits, and a call is repeated for lack of memory at most once.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -338,7 +338,7 @@ pub(crate) fn check_call(
         return Err(CallFault::Memory {
             limit: memory,
             message: format!(
-                "limits.memory is {} bytes, and the guests of this host have {memory} bytes in total; lower limits.memory, or raise guest_memory of the host",
+                "limits.memory is {} bytes, but the host has only {memory} bytes for all guests; lower limits.memory, or raise the host's guest_memory",
                 limits.memory
             ),
         });

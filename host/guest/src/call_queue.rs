@@ -1,4 +1,5 @@
 //! The order in which calls run.
+//!
 //! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a
 //! *long* turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe
 //! because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call
@@ -14,10 +15,10 @@ use configurator_core::handler::CallLimits;
 use crate::long_calls::{CallKind, LongCalls};
 use crate::owner::owner_of;
 
-/// The input size, in bytes, from which a call starts with a long turn.
+/// The input size, in bytes, at or above which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
-/// The divisor of a tick for yielding calls. Such a call counts as long once it exceeds that fraction of a tick. A short call keeps a
-/// thread of the runtime until it ends, so many calls that use most of a tick would delay others.
+/// The tick divisor for calls that yield to others. Such a call counts as long once its CPU time exceeds a tick divided by this number. A
+/// short call keeps a thread of the runtime until it ends, so many calls that use most of a tick would delay others.
 const YIELDING_TICK_DIVISOR: u32 = 10;
 
 /// Hands out the short and long turns of calls.

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_that_is_being_compiled_waits_and_others_pass() {
+    fn a_duplicate_compilation_waits_without_blocking_other_modules() {
         let queue = CompileQueue::new(2);
         let module = Digest::of(b"module");
         let compiling = queue.take(1, module, || None::<()>).ok();

@@ -23,7 +23,8 @@ const THREADS: &str = "2";
 const NICENESS: i32 = 10;
 /// The maximum size of the error output that is read from a compiler process, in bytes.
 const MAX_MESSAGE: u64 = 4 << 10;
-/// The maximum number of machine code bytes that are read per byte of the module. CPython needs 7 per byte of its functions.
+/// The maximum ratio of machine code size to module size. The host reads no more code than that. For the functions of CPython, the ratio is
+/// 7.
 const MAX_GROWTH: u64 = 64;
 /// The signals that end a process that exceeds its CPU time or runs out of memory. Their numbers are the same on all systems.
 const SIGABRT: i32 = 6;
@@ -47,7 +48,7 @@ pub struct CompilerProcess {
     pub program: PathBuf,
     /// The arguments that precede the [`CompilerLimits`] on the command line.
     pub arguments: Vec<OsString>,
-    /// Its limits.
+    /// The limits of the process.
     pub limits: CompilerLimits,
 }
 
@@ -196,7 +197,7 @@ pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     };
     limit(Resource::Core, 0, 0)?;
     limit(Resource::Data, *memory, *memory)?;
-    // The first limit sends SIGXCPU, the second SIGKILL.
+    // The soft limit sends SIGXCPU, and the hard limit sends SIGKILL.
     limit(Resource::Cpu, *seconds, seconds.saturating_add(1))?;
     let _ = nice(NICENESS);
     let options = GuestOptions {

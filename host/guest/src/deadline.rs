@@ -8,7 +8,7 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::drive::yield_once;
 
-/// Wall time is capped at this many times the deadline.
+/// The wall time limit of a call, as a multiple of its deadline.
 const WALL_FACTOR: u32 = 10;
 
 /// The clocks of one call. Read them only on the thread that runs the call.

@@ -13,11 +13,11 @@ pub(crate) const TABLES: u32 = 8;
 /// The maximum number of elements in one table. The largest table of a JavaScript module has 7,688.
 pub(crate) const TABLE_ELEMENTS: usize = 20_000;
 /// The maximum bytes of a memory that a slot keeps resident between instances, because page faults dominate the cost of an instance. All
-/// slots together keep at most an eighth of the guest memory budget, in addition to that budget.
+/// slots together keep at most an eighth of the guest memory budget resident. That memory does not count against the budget.
 const MAX_RESIDENT_MEMORY: u64 = 16 << 20;
 /// The largest linear memory, in bytes.
 const MAX_MEMORY: u64 = 1 << 32;
-/// Memories are reserved in pages of this size, in bytes.
+/// The size of a memory page, in bytes. Memories are reserved in whole pages.
 const PAGE: u64 = 64 << 10;
 /// The bytes of a table that a slot keeps resident between instances.
 const MAX_RESIDENT_TABLE: usize = 1 << 20;

@@ -57,8 +57,8 @@ impl IdleInstances {
         idle.remove(index).map(|entry| entry.instance)
     }
 
-    /// Keeps an instance for the next call of its owner, with no more memory than it uses. The oldest instances beyond the limit are
-    /// dropped.
+    /// Keeps an instance for the next call of its owner, and returns its unused memory to the budget. Drops the oldest instances if the
+    /// pool exceeds its capacity.
     pub(crate) fn put(&self, module: &Arc<Module>, owner: u128, mut instance: Instance) {
         instance.store.data_mut().limiter.return_unused();
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);

@@ -3,6 +3,7 @@
 //! A [`GuestRuntime`](runtime::GuestRuntime) loads WebAssembly components of the package `configurator:handler` and calls their handlers.
 //! Each call runs on its own stack and under its own limits, in a fresh instance unless its limits allow reuse. Inputs and outputs use the
 //! types of `configurator-core`, and the API exposes no wasmtime types.
+//!
 //! A guest can only compute. It has no files, network or environment. Its clock is the call's `now` and its randomness comes from the
 //! call's `seed`, so the same input gives the same output.
 //!

@@ -22,7 +22,7 @@ pub(crate) struct MemoryLimiter {
     /// The peak value of `used`.
     peak: u64,
     last_growth: u64,
-    /// The size of the tables, in bytes. Their number and element count bound them, but the memory limit does not.
+    /// The size of the tables, in bytes. The memory limit does not apply to tables. The engine limits their number and length instead.
     tables: u64,
     budget_exhausted: bool,
 }
@@ -58,7 +58,7 @@ impl MemoryLimiter {
         self.budget_exhausted
     }
 
-    /// Returns reserved bytes that are not in use to the budget.
+    /// Gives the unused part of the reservation back to the budget.
     pub(crate) fn return_unused(&mut self) {
         self.reservation
             .shrink_to(self.used.saturating_add(self.tables));

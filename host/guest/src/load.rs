@@ -64,7 +64,7 @@ pub enum LoadError {
     },
     /// The component is for another version of the package.
     #[error(
-        "{name} is built for configurator:handler@{found}; this host runs {}.x. Build it against one of these, or use a newer host",
+        "{name} is built for configurator:handler@{found}; this host runs {}.x. Build it against a supported version, or use a newer host",
         v0_1::VERSION
     )]
     OtherVersion {
@@ -85,7 +85,7 @@ pub enum LoadError {
     },
     /// The component has imports that the host does not offer.
     #[error(
-        "{name} imports {imports}, which the host does not offer: a module gets logging and, for its language's runtime, WASI 0.2 without files and network"
+        "{name} imports {imports}, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
     )]
     NotOffered {
         /// The name of the file.
@@ -104,7 +104,7 @@ pub enum LoadError {
         limit: u64,
     },
     /// The code of the component exceeds a limit.
-    #[error("{name} is not compiled: {reason}")]
+    #[error("{name} cannot be compiled: {reason}")]
     CodeTooLarge {
         /// The name of the file.
         name: String,
@@ -112,7 +112,7 @@ pub enum LoadError {
         reason: CodeTooLarge,
     },
     /// Compiling the component exceeds a limit.
-    #[error("{name} is not compiled: {message}")]
+    #[error("{name} cannot be compiled: {message}")]
     TooExpensive {
         /// The name of the file.
         name: String,
@@ -347,7 +347,7 @@ fn check_kind(bytes: &[u8], name: &str, max_size: u64) -> Result<(), LoadError> 
             "it seems to be WebAssembly text; convert it with `wasm-tools parse`",
         )),
         [0x7f, b'E', b'L', b'F', ..] => Err(not_wasm(
-            "it is a native binary or a precompiled module, which is never loaded from outside",
+            "it is a native binary or a precompiled module, and the host runs only machine code that it compiled itself",
         )),
         _ => Err(not_wasm("it does not begin with \\0asm")),
     }

@@ -54,7 +54,7 @@ pub struct LogLine {
     pub level: LogLevel,
     /// The guest's message.
     pub message: String,
-    /// Names and values.
+    /// The structured fields, as names and values.
     pub fields: Vec<(String, String)>,
 }
 

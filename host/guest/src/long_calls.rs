@@ -1,4 +1,4 @@
-//! Long calls: remembers which calls are expected to be long, and runs them on threads of low priority.
+//! Remembers which calls are expected to be long, and runs them on threads of low priority.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,13 +17,13 @@ use crate::ticker::ShortTicks;
 
 /// The stack size of a long call's thread, in bytes. The call itself has a separate stack.
 const STACK: usize = 256 << 10;
-/// The time after which an idle-priority thread counts as starved if it gets less than a quarter of a processor.
+/// The window for detecting starvation. An idle-priority thread is starved if it gets less than a quarter of a processor in this time.
 const STARVATION_WINDOW: Duration = Duration::from_millis(100);
 /// The initial and the maximum time for which processors count as busy after a thread has starved. The time doubles if threads starve
 /// repeatedly. It is short at first, because processors are often busy only briefly. It grows because a thread takes up to 1.5 s to notice
 /// starvation.
 const BUSY_PERIODS: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
-/// The time after one starvation within which another counts as a repetition.
+/// The window for repeated starvation. A starvation counts as repeated if it follows the previous one within this time.
 const REPEAT_WINDOW: Duration = Duration::from_secs(20);
 /// The maximum number of call kinds that are remembered as long.
 const MAX_KINDS: usize = 4096;
@@ -82,7 +82,7 @@ impl LongCalls {
         Some(self.history().kinds.get(&kind)?.0)
     }
 
-    /// Records the CPU time of a long call. After a short call, forgets its kind.
+    /// Records the CPU time of a long call. If `long_time` is `None`, the call was short, so its kind is forgotten.
     pub fn record(&self, kind: CallKind, long_time: Option<Duration>) {
         let mut known = self.history();
         let Some(time) = long_time else {
@@ -228,7 +228,7 @@ mod tests {
     const EXPECTED: Duration = Duration::from_millis(50);
 
     #[test]
-    fn a_kind_is_expected_to_be_long_until_a_call_of_it_is_short() {
+    fn a_kind_counts_as_long_until_one_of_its_calls_is_short() {
         let calls = LongCalls::new(FairQueue::new(1));
         let kind = |objects| CallKind { owner: 1, objects };
         calls.record(kind(0), Some(EXPECTED));

@@ -17,7 +17,7 @@ pub struct GuestOptions {
     /// The maximum number of concurrent calls. Further calls wait for their turn. Default: one per core.
     pub parallel_calls: u32,
     /// The maximum number of concurrent long calls, in addition to `parallel_calls`. A long call uses more CPU time than one
-    /// [`tick`](Self::tick). Default: the number of processors minus one, and at least one.
+    /// [`tick`](Self::tick). Default: the number of processors minus one, but at least one.
     pub parallel_long_calls: u32,
     /// The maximum number of instances that are kept for reuse, across all modules. Applies only if `limits.instance_calls` is more than 1.
     /// Each idle instance keeps its memory. Default: two per core.

@@ -29,7 +29,7 @@ use crate::v0_1;
 /// The maximum number of concurrent instances for blocking callers: loading, and [`GuestRuntime::call_blocking`].
 const BLOCKING_SLOTS: u32 = 4;
 
-/// Stack of the thread that compiles a module, in bytes.
+/// The stack size of the thread that compiles a module, in bytes.
 const COMPILER_STACK: usize = 4 << 20;
 
 /// Loads modules and calls their handlers. Cloning is cheap.
@@ -68,7 +68,7 @@ pub enum GuestError {
     #[error(transparent)]
     Cache(#[from] CacheError),
     /// The thread that enforces deadlines could not be started.
-    #[error("cannot start the thread for deadlines")]
+    #[error("cannot start the thread that enforces deadlines")]
     Thread(#[source] std::io::Error),
 }
 
@@ -199,7 +199,7 @@ impl GuestRuntime {
         self.inner.loader.waiting()
     }
 
-    /// Returns how many calls that last longer than a tick wait for a long turn.
+    /// Returns the number of calls that wait for a long turn. A call needs a long turn if it uses more than a tick of CPU time.
     #[must_use]
     pub fn waiting_long_calls(&self) -> usize {
         self.inner.queue.waiting_long()

@@ -72,7 +72,7 @@ pub(crate) struct LiveInstance {
 
 /// The reason why [`LiveInstance::handle`] produced no output.
 pub(crate) enum HandleError {
-    /// The guest trapped, or what it returned could not be read.
+    /// The guest trapped, or its return value could not be read.
     Wasm(wasmtime::Error),
     /// Any other failure.
     Fault(CallFault),

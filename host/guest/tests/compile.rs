@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use crate::fixture::Guest;
 
-/// Bytes after the machine code in a file of the cache.
+/// The number of bytes that follow the machine code in a cache file.
 const TRAILER: usize = 56;
 
 fn module(name: &str) -> Vec<u8> {
@@ -30,20 +30,22 @@ fn check(code: CodeLimits, bytes: &[u8], expected: Expect) {
 }
 
 #[test]
-fn code_that_exceeds_a_limit_is_refused_with_both_numbers() {
+fn code_that_exceeds_a_limit_is_refused_with_its_size_and_the_limit() {
     let large = Guest::new()
         .items(&format!("(func {})", "nop ".repeat(3 << 20)))
         .build();
     check(
         CodeLimits::default(),
         &large,
-        expect!["a.wasm is not compiled: its function 0 has 3145730 bytes; the limit is 2097152"],
+        expect![
+            "a.wasm cannot be compiled: its function 0 has 3145730 bytes; the limit is 2097152"
+        ],
     );
     let many = Guest::new().items(&"(func)".repeat(120_000)).build();
     check(
         CodeLimits::default(),
         &many,
-        expect!["a.wasm is not compiled: it has 120003 functions; the limit is 100000"],
+        expect!["a.wasm cannot be compiled: it has 120003 functions; the limit is 100000"],
     );
 }
 
@@ -157,13 +159,13 @@ fn a_compiler_failure_is_reported_with_the_exceeded_limit() {
     check(
         "kill -XCPU $$",
         expect![
-            "a.wasm is not compiled: compiling it takes more than 7s of CPU time; if you trust the module, raise the host's compile_seconds"
+            "a.wasm cannot be compiled: compiling it takes more than 7s of CPU time; if you trust the module, raise the host's compile_seconds"
         ],
     );
     check(
         "kill -ABRT $$",
         expect![
-            "a.wasm is not compiled: compiling it takes more than 104857600 bytes of memory; if you trust the module, raise the host's compile_memory"
+            "a.wasm cannot be compiled: compiling it takes more than 104857600 bytes of memory; if you trust the module, raise the host's compile_memory"
         ],
     );
     check(

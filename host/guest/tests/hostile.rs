@@ -127,7 +127,7 @@ fn initial_memory_above_the_limit_is_a_memory_fault() {
 }
 
 #[test]
-fn a_hundred_megabytes_are_refused_before_they_are_copied() {
+fn a_huge_output_is_refused_before_it_is_copied() {
     // The guest claims that the error message starts at address 0 and has 100 MB.
     let guest = Guest::new()
         .returns(json!({"err": {"message": "x"}}))
@@ -272,7 +272,7 @@ fn a_handler_error_is_returned() {
 }
 
 #[tokio::test]
-async fn a_loop_does_not_keep_others_waiting() {
+async fn an_endless_loop_does_not_delay_other_calls() {
     let runtime = runtime();
     let hostile = Guest::new().body("(loop $again (br $again))");
     let hostile = runtime.load_blocking(hostile.build(), "hostile").unwrap();
@@ -354,7 +354,7 @@ async fn a_call_that_is_preempted_for_several_ticks_stays_short() {
     let guest = runtime.load_blocking(guest.build(), "short").unwrap();
     let threads = Arc::new(Mutex::new(Vec::new()));
     let sink_threads = Arc::clone(&threads);
-    // While this thread sleeps, it uses no CPU time, as when the system runs another one.
+    // While this thread sleeps, it uses no CPU time, as if the system had preempted it.
     let log: LogSink = Arc::new(move |_| {
         let interruption = 5 * GuestOptions::default().tick;
         std::thread::sleep(interruption);

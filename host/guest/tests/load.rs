@@ -49,7 +49,7 @@ fn a_file_that_is_not_wasm_is_refused() {
     check(
         b"\x7fELF\x02\x01",
         expect![
-            "a.wasm is not a WebAssembly file: it is a native binary or a precompiled module, which is never loaded from outside. A module is a component of the world configurator:handler/configurator@0.1.0"
+            "a.wasm is not a WebAssembly file: it is a native binary or a precompiled module, and the host runs only machine code that it compiled itself. A module is a component of the world configurator:handler/configurator@0.1.0"
         ],
     );
     check(
@@ -103,13 +103,13 @@ fn a_component_of_another_version_is_refused() {
     check_text(
         r#"(component (instance $i) (export "configurator:handler/handler@0.2.0" (instance $i)))"#,
         expect![
-            "a.wasm is built for configurator:handler@0.2.0; this host runs 0.1.x. Build it against one of these, or use a newer host"
+            "a.wasm is built for configurator:handler@0.2.0; this host runs 0.1.x. Build it against a supported version, or use a newer host"
         ],
     );
     check_text(
         r#"(component (instance $i) (export "configurator:handler/handler@0.1.0-rc1" (instance $i)))"#,
         expect![
-            "a.wasm is built for configurator:handler@0.1.0-rc1; this host runs 0.1.x. Build it against one of these, or use a newer host"
+            "a.wasm is built for configurator:handler@0.1.0-rc1; this host runs 0.1.x. Build it against a supported version, or use a newer host"
         ],
     );
 }
@@ -147,7 +147,7 @@ fn an_import_that_is_not_offered_is_refused() {
     check(
         &guest.build(),
         expect![
-            "a.wasm imports wasi:http/outgoing@0.2.0, which the host does not offer: a module gets logging and, for its language's runtime, WASI 0.2 without files and network"
+            "a.wasm imports wasi:http/outgoing@0.2.0, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
         ],
     );
     check_text(
@@ -156,7 +156,7 @@ fn an_import_that_is_not_offered_is_refused() {
             (instance $i)
             (export "configurator:handler/handler@0.1.0" (instance $i)))"#,
         expect![
-            "a.wasm imports env, which the host does not offer: a module gets logging and, for its language's runtime, WASI 0.2 without files and network"
+            "a.wasm imports env, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
         ],
     );
 }

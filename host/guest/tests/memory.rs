@@ -46,7 +46,7 @@ fn limits(memory: u64) -> CallLimits {
     }
 }
 
-/// Waits until the condition holds. Only the test harness limits the wait.
+/// Waits until the condition holds. The wait has no timeout of its own.
 async fn wait_until(condition: impl Fn() -> bool) {
     while !condition() {
         tokio::task::yield_now().await;
@@ -56,7 +56,7 @@ async fn wait_until(condition: impl Fn() -> bool) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn calls_that_allocate_never_hold_more_than_the_budget() {
     const CALLS: usize = 24;
-    // A call that lasts longer than a tick may be repeated, and would be counted while it waits.
+    // Use a long tick. A call that outlasts a tick may be aborted and repeated, and `held` would still count it while it waits.
     let runtime = GuestRuntime::new(GuestOptions {
         memory: 10 * MIB,
         parallel_calls: u32::try_from(CALLS).unwrap(),
@@ -164,11 +164,11 @@ async fn idle_instances_are_evicted_before_a_call_waits() {
 }
 
 #[test]
-fn a_call_that_can_never_fit_is_refused_with_both_numbers() {
+fn a_call_that_can_never_fit_is_refused_with_its_limit_and_the_budget() {
     let runtime = runtime(8 * MIB, 1);
     let module = growing_module(&runtime, 1, "");
     let report = runtime.call_blocking(&module, "root", &input("{}"), &limits(9 * MIB), no_log());
-    expect!["the handler exceeded its memory limit of 8388608 bytes: limits.memory is 9437184 bytes, and the guests of this host have 8388608 bytes in total; lower limits.memory, or raise guest_memory of the host"]
+    expect!["the handler exceeded its memory limit of 8388608 bytes: limits.memory is 9437184 bytes, but the host has only 8388608 bytes for all guests; lower limits.memory, or raise the host's guest_memory"]
         .assert_eq(&report.result.unwrap_err().to_string());
 }
 

@@ -16,7 +16,7 @@ use super::file_threads::FileThreads;
 
 /// The default size limit for cached modules: 1 GiB.
 pub const DEFAULT_COPIES_SIZE: u64 = 1 << 30;
-/// The maximum number of records. Each record belongs to one name that modules were fetched by.
+/// The maximum number of records. The cache keeps one record for each name that a module was fetched by.
 const MAX_RECORDS: usize = 1_000;
 /// The suffix of module files.
 const MODULE_SUFFIX: &str = ".wasm";
@@ -46,7 +46,10 @@ impl ModuleCopies {
     pub fn open(folder: impl Into<PathBuf>, max_size: u64) -> io::Result<Self> {
         let folder = folder.into();
         let with_folder = |error: io::Error| {
-            let message = format!("the folder of copies {}: {error}", folder.display());
+            let message = format!(
+                "cannot use the folder {} for module copies: {error}",
+                folder.display()
+            );
             io::Error::new(error.kind(), message)
         };
         let mut builder = fs::DirBuilder::new();
@@ -90,7 +93,7 @@ impl ModuleCopies {
         let path = self.path(digest, MODULE_SUFFIX)?;
         let bytes = ModuleBytes::from(fs::read(&path).ok()?);
         if bytes.digest().to_string() != digest {
-            tracing::warn!(path = %path.display(), "a copy of a module is damaged; it is removed");
+            tracing::warn!(path = %path.display(), "removing a damaged module copy");
             let _ = fs::remove_file(&path);
             return None;
         }
@@ -109,7 +112,7 @@ impl ModuleCopies {
         }
         let stored = self.write(&path, bytes).and_then(|()| self.evict(&path));
         if let Err(error) = stored {
-            tracing::warn!(path = %path.display(), "cannot store a copy of a module: {error}");
+            tracing::warn!(path = %path.display(), "cannot store a module copy: {error}");
         }
     }
 
@@ -135,7 +138,7 @@ impl ModuleCopies {
         }
         let stored = self.write(&path, &text).and_then(|()| self.evict_records());
         if let Err(error) = stored {
-            tracing::warn!(path = %path.display(), "cannot record the source of a copy of a module: {error}");
+            tracing::warn!(path = %path.display(), "cannot record the source of a module copy: {error}");
         }
     }
 
@@ -331,14 +334,14 @@ mod tests {
     #[test]
     fn only_abandoned_temporary_files_are_removed() {
         let folder = tempfile::tempdir().unwrap();
-        let [abandoned, now] =
+        let [abandoned, recent] =
             ["left", "now"].map(|name| folder.path().join(format!("{TEMPORARY_PREFIX}{name}")));
-        for path in [&abandoned, &now] {
+        for path in [&abandoned, &recent] {
             fs::write(path, b"half").unwrap();
         }
         age(&abandoned, MAX_TEMPORARY_AGE * 2);
         ModuleCopies::open(folder.path(), 0).unwrap();
-        assert_eq!((abandoned.exists(), now.exists()), (false, true));
+        assert_eq!((abandoned.exists(), recent.exists()), (false, true));
     }
 
     #[test]

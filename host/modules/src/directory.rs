@@ -88,7 +88,7 @@ impl ModuleSource for ModuleDirectory {
         Err(missing)
     }
 
-    /// Returns the file's path, size and modification time. A rename also changes this version.
+    /// Returns the file's path, size and modification time as its version. Replacing the file through a rename also changes the version.
     async fn version(
         &self,
         module: &ModuleSpec,
@@ -188,7 +188,7 @@ mod tests {
         check(
             folder.path(),
             "large.wasm",
-            "134217729 bytes; 134217728 are allowed",
+            "134217729 bytes; the limit is 134217728",
         )
         .await;
     }

@@ -20,7 +20,7 @@ async fn catch_panic<T>(
     result.unwrap_or_else(|_| {
         // A panic message may contain anything, so it is left out. It appears on the host's standard error.
         Err(SourceError::Unavailable(
-            "the source of the module has panicked, which is a bug: see the host's standard error for the location"
+            "the module source panicked, which is a bug; see the host's standard error for the location"
                 .to_owned(),
         ))
     })

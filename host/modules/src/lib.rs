@@ -92,7 +92,7 @@ pub trait ModuleSource: Send + Sync + 'static {
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// The resource names no source that this host supports.
-    #[error("the module has no source that this host knows: name one of {known}")]
+    #[error("the module has no supported source: set one of {known}")]
     NoSource {
         /// The field names of the supported sources.
         known: String,
@@ -112,7 +112,7 @@ pub enum SourceError {
         source: std::io::Error,
     },
     /// The module is too large.
-    #[error("the module {name} has {size} bytes; {MAX_MODULE_SIZE} are allowed")]
+    #[error("the module {name} has {size} bytes; the limit is {MAX_MODULE_SIZE}")]
     TooLarge {
         /// The path or other location of the module.
         name: String,

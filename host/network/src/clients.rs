@@ -59,9 +59,7 @@ pub struct ClientOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
     /// The server has an internal address that the operator has not permitted.
-    #[error(
-        "not permitted by the operator (setting {setting}); the log of the runtime has the reason"
-    )]
+    #[error("not permitted by the operator (setting {setting}); the host's log has the reason")]
     NotPermitted {
         /// The setting that permits internal addresses.
         setting: &'static str,

@@ -43,7 +43,7 @@ pub struct KubernetesRuleSpec {
     /// Names of objects. Defaults to all.
     #[serde(default = "every_name", skip_serializing_if = "is_every_name")]
     pub names: Vec<String>,
-    /// The allowed verbs. The verb `watch` lets the handlers of a machine wait for changes to objects.
+    /// The allowed verbs. The verb `watch` is required for related kinds, members of sets, and objects that a machine waits for.
     pub verbs: Vec<KubernetesVerbSpec>,
 }
 
@@ -66,8 +66,8 @@ pub enum KubernetesVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigstoreRuleSpec {
-    /// The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-    /// Configurator's own partition. In a policy, `*` matches any number of characters.
+    /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+    /// exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Key prefixes, such as `resources/pod/`.
@@ -91,8 +91,8 @@ pub enum ConfigVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretstoreRuleSpec {
-    /// The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-    /// Configurator's own partition. In a policy, `*` matches any number of characters.
+    /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+    /// exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of secrets. `*` matches any number of characters.

@@ -44,13 +44,13 @@ pub struct CommandSpec {
     /// and that the user may use the verb. Without that policy, the user is shown as unverified.
     #[schemars(length(min = 1, max = 253))]
     pub requested_by: String,
-    /// For Resume: the step at which a flow continues. Defaults to the flow's `recoverFrom`.
+    /// The step at which a flow continues, for the verb Resume. Defaults to the flow's `recoverFrom`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<RecoverFromSpec>,
-    /// For Signal: the signal to send.
+    /// The signal to send, for the verb Signal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signal: Option<CommandSignal>,
-    /// For Skip: the node to skip.
+    /// The node to skip, for the verb Skip.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skip: Option<CommandSkip>,
     /// The number of seconds after which the finished Command is deleted. Defaults to the host setting `command_ttl_seconds`, which is also
@@ -148,10 +148,10 @@ pub struct CommandSkip {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CommandStatus {
-    /// Pending, Done or Refused. Absent until a host has seen the Command.
+    /// The phase of the Command: Pending, Done or Refused. Absent until a host has seen the Command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<CommandPhase>,
-    /// Why the Command was refused, or what it waits for.
+    /// The reason why the Command was refused or is still pending.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
     /// The time at which the Command reached its phase.

@@ -6,26 +6,27 @@ use serde::{Deserialize, Serialize};
 
 use super::chain::ChainPhaseSpec;
 
-/// How the deletion of objects is handled.
+/// The settings for handling deleted objects.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DeletionSpec {
-    /// How the host detects deletions.
+    /// The method that the host uses to detect deletions.
     #[serde(default)]
     pub by: DeletionBySpec,
     /// The chain of phases to run for a deleted object. If empty, deletions are not handled.
     #[serde(default)]
     #[schemars(length(max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
-    /// The maximum time that a finalizer delays the deletion of an object.
+    /// The maximum time that a finalizer delays the deletion of an object. Does not apply while the object's set has members.
     #[serde(default = "default_deletion_timeout")]
     pub timeout: Duration,
-    /// How the sets are handled when the Configurator itself is deleted.
+    /// The action to take on the sets when the Configurator itself is deleted.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
 }
 
-/// How the sets of a deleted Configurator are handled. The Configurator remains until it has no sets. No handlers are called for this.
+/// The action to take on the sets of a deleted Configurator. The Configurator remains until it has no sets. No handlers are called for
+/// this.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum SetsDeletionSpec {
     /// The host reconciles the sets until their owners are deleted.
@@ -37,7 +38,7 @@ pub enum SetsDeletionSpec {
     Orphan,
 }
 
-/// How the host detects deletions.
+/// The method that the host uses to detect deletions.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum DeletionBySpec {
     /// The host records each handled object in the config store. When the host lists the objects, for example at startup, it detects the

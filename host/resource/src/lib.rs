@@ -99,7 +99,7 @@ pub struct ConfiguratorSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub modules: BTreeMap<String, ModuleSpec>,
-    /// How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`).
+    /// The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
     /// If true, runs are recorded for replay. Defaults to the host's setting.
@@ -119,7 +119,7 @@ pub struct ConfiguratorSpec {
     /// A state machine. Each object is in one of its phases, and the object's progress is persisted. Set either this or `chain`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Box<MachineSpec>>,
-    /// How the deletion of objects is handled.
+    /// Settings for handling the deletion of objects.
     #[serde(default)]
     pub deletion: DeletionSpec,
     /// Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
@@ -130,8 +130,8 @@ pub struct ConfiguratorSpec {
     /// refused.
     #[serde(default)]
     pub capabilities: CapabilitiesSpec,
-    /// The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
-    /// ClusterConfigurator, which acts as the host.
+    /// The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
+    /// ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
@@ -142,7 +142,7 @@ pub struct ConfiguratorSpec {
     #[serde(default = "default_concurrency")]
     #[schemars(range(min = 1, max = 1024))]
     pub concurrency: u32,
-    /// How failed runs are retried.
+    /// Settings for retrying failed runs.
     #[serde(default)]
     pub retry: RetrySpec,
 }

@@ -23,7 +23,7 @@ pub struct LimitsSpec {
     #[serde(default = "default_output_size")]
     #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
     pub output_size: String,
-    /// With `instancePolicy: Reuse`, the number of calls that an instance serves before it is replaced.
+    /// The number of calls that an instance serves before it is replaced. Applies only with `instancePolicy: Reuse`.
     #[serde(default = "default_instance_calls")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub instance_calls: u32,
@@ -33,7 +33,7 @@ pub struct LimitsSpec {
     pub requests: u32,
 }
 
-/// How failed runs are retried.
+/// Settings for retrying failed runs.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RetrySpec {

@@ -28,20 +28,20 @@ pub struct MachineSpec {
     /// Flows that phases use by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub flows: BTreeMap<String, FlowSpec>,
-    /// How handler errors are handled, by error code.
+    /// The policies for handler errors, by error code.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub error_codes: BTreeMap<String, ErrorCodeSpec>,
     /// The delay before a non-fatal failure is retried. Defaults to 1m.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requeue_after: Option<Duration>,
-    /// Where the state of an object is stored. Defaults to its status.
+    /// The storage settings for an object's state. By default, the state is stored in the object's status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<StateSpec>,
     /// The module that continues a phase in progress when a new module is rolled out. Defaults to the new module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_upgrade: Option<ModuleUpgradeSpec>,
-    /// The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
-    /// Defaults to 0s.
+    /// The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
+    /// invocations whose results were not saved. Defaults to 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checkpoint_interval: Option<Duration>,
 }
@@ -49,14 +49,14 @@ pub struct MachineSpec {
 /// The module that continues a phase in progress when a new module is rolled out.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ModuleUpgradeSpec {
-    /// The next entry uses the new module.
+    /// The next handler invocation uses the new module.
     #[default]
     NextEntry,
-    /// All entries of a phase use the module that the phase started with.
+    /// All handler invocations in a phase use the module that the phase started with.
     Pinned,
 }
 
-/// Where the state of an object is stored.
+/// The storage settings for an object's state.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct StateSpec {
@@ -145,14 +145,14 @@ pub struct PhaseSpec {
     /// A human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
-    /// How the phase is displayed. Defaults to None.
+    /// The display style of the phase. Defaults to None.
     #[serde(default, skip_serializing_if = "is_default")]
     pub view: ViewSpec,
     /// Parameters for the handlers of this phase. They override `spec.parameters`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, Value>,
-    /// How handler failures are retried.
+    /// The retry policy for handler failures.
     #[serde(default, skip_serializing_if = "is_default")]
     pub retry: NodeRetrySpec,
     /// The maximum duration of the phase, including waits and retries.
@@ -193,14 +193,14 @@ pub struct NodeSpec {
     /// A human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
-    /// How the node is displayed. Defaults to None.
+    /// The display style of the node. Defaults to None.
     #[serde(default, skip_serializing_if = "is_default")]
     pub view: ViewSpec,
     /// Parameters for the handlers. They override the parameters of the parent node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, Value>,
-    /// How handler failures are retried.
+    /// The retry policy for handler failures.
     #[serde(default, skip_serializing_if = "is_default")]
     pub retry: NodeRetrySpec,
     /// The maximum duration of the node, including waits and retries.
@@ -223,7 +223,7 @@ pub struct CheckSpec {
     pub to: String,
 }
 
-/// How a node is displayed.
+/// The display style of a node.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ViewSpec {
     /// The node is not displayed separately.
@@ -235,7 +235,7 @@ pub enum ViewSpec {
     ObjectDetail,
 }
 
-/// How non-fatal failures are retried.
+/// The retry policy for non-fatal failures.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(transform = allow_unknown_fields)]
@@ -298,26 +298,27 @@ pub enum WhenUnfinishedSpec {
     Refuse,
 }
 
-/// How errors with a code are handled.
+/// The policy for errors that have a given code.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ErrorCodeSpec {
     /// Guidance for the operator, in Markdown. It is shown in the status, in Events and by the `configurator` CLI.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub guidance: String,
-    /// How the error is resolved. Defaults to Manual.
+    /// The action that resolves the error. Defaults to Manual.
     #[serde(default, skip_serializing_if = "is_default")]
     pub action: ErrorActionSpec,
     /// For Remediate: the handler that runs before the failed handler is retried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene.
+    /// For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
+    /// person must intervene.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub attempts: Option<u32>,
 }
 
-/// How an error is resolved.
+/// The action that resolves an error.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ErrorActionSpec {
     /// A person must intervene. The failure is permanent.

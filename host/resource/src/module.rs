@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
         .message("a module in a ConfigMap needs a digest")
 )]
 pub struct ModuleSpec {
-    /// A file in the module directory of the host.
+    /// A file in one of the host's module folders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// A key of a ConfigMap.
@@ -29,7 +29,7 @@ pub struct ModuleSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^sha256:[0-9a-f]{64}$"))]
     pub digest: Option<String>,
-    /// How a new module is rolled out.
+    /// The rollout strategy for a new module. Valid only in `spec.module`.
     #[serde(default, skip_serializing_if = "RolloutSpec::is_at_once")]
     pub rollout: RolloutSpec,
 }
@@ -140,7 +140,7 @@ pub struct SecretReference {
     pub name: String,
 }
 
-/// How a new module is rolled out: to all objects at once, or to some objects first.
+/// The rollout strategy for a new module: all objects at once, or some objects first.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutSpec {
@@ -168,8 +168,8 @@ pub struct CanarySpec {
     /// The minimum time before the canary is promoted.
     #[serde(default = "default_canary_duration")]
     pub duration: Duration,
-    /// The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
-    /// handles fewer objects than this, one run per object is enough.
+    /// The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
+    /// canary handles fewer objects than this, one run per object is enough.
     #[serde(default = "default_canary_runs")]
     pub min_runs: u32,
     /// The maximum percentage of faulty runs. The canary is rolled back if it exceeds this value.
@@ -178,7 +178,7 @@ pub struct CanarySpec {
     pub max_faults: u8,
 }
 
-/// How long a module instance is used.
+/// The lifetime of a module instance.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum InstancePolicySpec {
     /// Each call has its own instance, so no call sees data from another call.

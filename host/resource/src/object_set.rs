@@ -42,8 +42,8 @@ pub struct ObjectSetSpec {
     pub termination_policy: String,
     /// The version of the set. It increases when the entries change.
     pub version: u64,
-    /// The number of ObjectSets that hold the inventory: this one, plus additional pages that have its name and a number. 0 means that this
-    /// ObjectSet is an additional page.
+    /// The number of pages in the inventory. A large inventory is split across several ObjectSets, called pages, which are named `<name>`,
+    /// `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
     #[serde(default)]
     pub pages: u32,
     /// The members, including those whose creation or deletion is pending.
@@ -146,7 +146,8 @@ pub struct MemberSpec {
     /// The version of the set in which the member's entry was removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed_in: Option<u64>,
-    /// The value that the object's `configurator.dev/nonce` annotation must have, or the mark of a member in a store.
+    /// A token that proves that the member belongs to this set. A Kubernetes object carries it in the annotation `configurator.dev/nonce`.
+    /// For a member of a store, the host keeps it in a separate config store key under `members/`.
     pub nonce: String,
     /// The uid of the member. Absent until the host has seen the member. For a member of a store, this is the nonce.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -222,7 +223,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectSetStatus {
-    /// Progressing, Ready, Failed, Unconfirmed, Suspended, Deleting or Kept.
+    /// The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept.
     #[serde(default)]
     pub state: String,
     /// The owner, as `Kind namespace/name`.
@@ -260,7 +261,8 @@ pub struct MemberStatus {
     pub object: String,
     /// The name of the member's entry.
     pub entry: String,
-    /// Unknown, Blocked, Writing, Waiting or Failed. For a member without an entry, Held or Deleting.
+    /// The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
+    /// Failed.
     pub state: String,
     /// The entry that must be ready first, or the member that must be deleted first. Empty otherwise.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -55,7 +55,7 @@ pub struct ConfiguratorPolicySpec {
     pub quotas: QuotasSpec,
 }
 
-/// The highest values that a Configurator may have, whether explicit or by default.
+/// Upper bounds for a Configurator's limits. They also apply to limits that the Configurator leaves at their defaults.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct PolicyLimitsSpec {

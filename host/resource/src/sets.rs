@@ -12,8 +12,8 @@ pub struct SetsSpec {
     #[serde(default = "default_max_prune")]
     #[schemars(range(min = 0, max = 100))]
     pub max_prune_percent: u32,
-    /// The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
-    /// percentage.
+    /// The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
+    /// allowed regardless of the percentage.
     #[serde(default = "default_prune_from")]
     pub prune_from: u32,
     /// The maximum number of entries in a set. A larger set is refused entirely.

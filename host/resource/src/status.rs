@@ -11,7 +11,7 @@ pub struct ConfiguratorStatus {
     /// The generation that the conditions describe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// How objects pass through the phases.
+    /// The mode of the Configurator: a chain or a machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<ModeStatus>,
     /// The first 12 digits of `moduleDigest`, for `kubectl get`.
@@ -48,7 +48,7 @@ pub struct ConfiguratorStatus {
     pub hosts: Vec<HostStatus>,
 }
 
-/// How objects pass through the phases.
+/// The mode of the Configurator: a chain or a machine.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ModeStatus {
     /// Each run passes through the phases of a chain.

@@ -36,15 +36,15 @@ pub struct ApplyRequest<'a> {
 /// The reason why an apply was refused.
 #[derive(Debug, Error)]
 pub enum ApplyError {
-    /// Other managers own fields with other values: 409 Conflict.
+    /// The configuration changes fields that other managers own. The response is 409 Conflict.
     #[error("{0}")]
     Conflicts(Conflicts),
-    /// The configuration does not match the schema: 400 Bad Request.
+    /// The configuration does not match the schema. The response is 400 Bad Request.
     #[error("failed to create typed patch object: {0}")]
     Malformed(String),
 }
 
-/// The fields that other managers own with other values; never empty.
+/// The fields that the apply would change but other managers own. The list is never empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflicts(pub Vec<Conflict>);
 
@@ -90,6 +90,7 @@ impl fmt::Display for Conflicts {
 }
 
 /// Applies a configuration, and returns the resulting object with its `metadata.managedFields`.
+///
 /// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept.
 /// If the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
 /// result, so that no manager owns them.
@@ -143,7 +144,8 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
     }
 
     if !managed.entries.is_empty() {
-        // `live` has managed fields and `after` does not, so they appear as removed. No manager owns them.
+        // `live` has `metadata.managedFields` and `after` does not, so that field appears as removed. This is harmless, because no manager
+        // owns it.
         let empty = Value::Object(Map::new());
         let comparison = root.compare(live.unwrap_or(&empty), &after);
         take_fields(&mut managed, &comparison, force)?;
@@ -160,7 +162,7 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
         return Ok(live.clone());
     }
     if !fields.is_empty() {
-        // The time records the last change of the object, so an apply that changes nothing keeps it.
+        // The time records the last change of the object, so an apply that changes nothing keeps the old time.
         let time = match (unchanged, last_applied) {
             (Some(_), last_applied) => last_applied.and_then(|last_applied| last_applied.time),
             (None, _) => Some(format_time(writer.now)),

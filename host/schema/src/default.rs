@@ -1,4 +1,4 @@
-//! Defaults of custom kinds, and the stored form of built-in ones.
+//! Defaults of custom kinds, and the stored form of built-in kinds.
 
 use serde_json::Value;
 

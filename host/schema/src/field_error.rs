@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// The path of an invalid field, and the reason why it is invalid.
+/// The path of an invalid field, and the reason why the field is invalid.
 ///
 /// `Display` prints it as a Kubernetes API server does: `spec.replicas: Invalid value: -1: must be greater than or equal to 0`.
 #[derive(Clone, Debug, PartialEq, Eq)]

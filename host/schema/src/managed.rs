@@ -256,7 +256,7 @@ impl ManagedFields {
         (!list.is_empty()).then_some(Value::Array(list))
     }
 
-    /// Attributes the difference between two versions of an object to `id`.
+    /// Attributes the changes between two versions of an object to `id`.
     pub(crate) fn update(
         &mut self,
         schema: &Schema,

@@ -67,7 +67,7 @@ pub fn v3(resources: &[Resource<'_>]) -> Value {
     }
     schemas.insert(
         "io.k8s.apimachinery.pkg.api.resource.Quantity".to_owned(),
-        json!({"description": "A fixed-point number, as 500m or 1Gi.", "oneOf": [{"type": "string"}, {"type": "number"}]}),
+        json!({"description": "A fixed-point number, such as 500m or 1Gi.", "oneOf": [{"type": "string"}, {"type": "number"}]}),
     );
     schemas.insert(
         "io.k8s.apimachinery.pkg.util.intstr.IntOrString".to_owned(),
@@ -98,7 +98,7 @@ pub fn v2(resources: &[Resource<'_>]) -> Value {
     }
     schemas.insert(
         "io.k8s.apimachinery.pkg.api.resource.Quantity".to_owned(),
-        json!({"description": "A fixed-point number, as 500m or 1Gi.", "type": "string"}),
+        json!({"description": "A fixed-point number, such as 500m or 1Gi.", "type": "string"}),
     );
     schemas.insert(
         "io.k8s.apimachinery.pkg.util.intstr.IntOrString".to_owned(),

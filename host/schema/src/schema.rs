@@ -46,7 +46,7 @@ impl Schema {
     }
 
     /// Removes the fields that the schema does not declare, and returns their paths, such as `spec.containers[0].bar`. The first path is
-    /// always returned. Further paths are limited to 16 KiB.
+    /// always returned. Further paths are returned up to a total of 16 KiB.
     pub fn prune(&self, object: &mut Value) -> Vec<String> {
         let mut unknown = UnknownFields::default();
         self.root.prune(object, &mut String::new(), &mut unknown);

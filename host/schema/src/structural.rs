@@ -68,7 +68,7 @@ fn string_node() -> Arc<Node> {
     Arc::new(Node::new(Kind::String))
 }
 
-/// Returns the `metadata` node with the schema's constraints on the names.
+/// Returns the `metadata` node with the schema's constraints on `name` and `generateName`.
 fn with_checks(meta: &Node, declared: &Arc<Node>) -> Node {
     let mut node = Node::new(Kind::Object);
     node.properties = meta.properties.clone();

@@ -1,7 +1,7 @@
 //! Schema-aware operations on objects: listing, comparing, merging and removing fields.
 //!
-//! The rules follow structured merge and diff. A leaf is a scalar, an atomic list or map, or an empty container. Everything else is handled
-//! field by field and item by item.
+//! The rules follow the `structured-merge-diff` library of Kubernetes. A leaf is a scalar, an atomic list or map, or an empty container.
+//! Everything else is handled field by field and item by item.
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::fmt::Display;
@@ -396,7 +396,7 @@ impl Node {
                 && item.is_object()
                 && self.item_step(item).is_err();
             let key = if self.list == ListType::Atomic || unkeyed {
-                // Validation rejects an item without any key later, because each key is required or has a default.
+                // An item without any key is accepted here. Validation rejects it later, because each key is required or has a default.
                 format!("[{index}]")
             } else {
                 let step = self
@@ -444,7 +444,7 @@ impl Node {
         }
     }
 
-    /// Returns the steps of all items, or `None` if any item lacks a step.
+    /// Returns the path step that identifies each item, or `None` if any item cannot be identified.
     fn item_steps(&self, items: &[Value]) -> Option<Vec<Box<str>>> {
         items.iter().map(|item| self.item_step(item).ok()).collect()
     }

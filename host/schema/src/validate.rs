@@ -1,4 +1,4 @@
-//! Validation of objects of custom kinds against their schema, with the messages of Kubernetes.
+//! Validates custom resources against their schema, with the messages of Kubernetes.
 
 use std::{cmp::Ordering, collections::HashSet, fmt::Write as _, sync::Arc};
 

@@ -147,7 +147,7 @@ proptest! {
     }
 
     #[test]
-    fn a_manager_that_releases_its_fields_leaves_those_of_others(first in spec(), second in spec()) {
+    fn releasing_fields_does_not_affect_other_managers(first in spec(), second in spec()) {
         let schema = widgets();
         let alone = run(&schema, None, &first, "one", 0);
         let both = run(&schema, Some(&alone), &second, "two", 1);
@@ -276,7 +276,7 @@ fn a_real_application_is_valid_and_a_second_apply_changes_nothing() {
     // The path is relative to the package directory, where cargo runs tests.
     let path = Path::new("../../../shared/data/online-boutique.yaml");
     let Ok(text) = std::fs::read_to_string(path) else {
-        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        // The test harness captures `eprintln!`, but shows a direct write even if the test passes.
         let _ = writeln!(
             std::io::stderr(),
             "SKIPPED: a test needs {}, which is missing",

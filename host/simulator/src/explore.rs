@@ -22,7 +22,7 @@ use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::result_as_json;
 
 use self::comparison::{difference, state};
-pub use self::report::{Coverage, Entropy, ExplorationReport, Finding, FindingKind};
+pub use self::report::{Coverage, ExplorationReport, Finding, FindingKind, VaryingHandler};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
 use crate::play::{FinalState, ScenarioResult, Unsettled, play_with_faults};
@@ -72,18 +72,18 @@ pub(super) fn explore(
         modules: BTreeMap::new(),
         checked: BTreeSet::new(),
         findings: BTreeMap::new(),
-        entropy: BTreeMap::new(),
+        varying_handlers: BTreeMap::new(),
         report: ExplorationReport::default(),
     };
     explorer.explore()?;
     let Explorer {
         mut report,
         findings,
-        entropy,
+        varying_handlers,
         ..
     } = explorer;
     report.findings = findings.into_values().collect();
-    report.entropy = entropy.into_values().collect();
+    report.varying_handlers = varying_handlers.into_values().collect();
     Ok(report)
 }
 
@@ -98,7 +98,7 @@ struct Explorer<'a> {
     checked: BTreeSet<Digest>,
     /// The findings, by kind and description.
     findings: BTreeMap<(FindingKind, String), Finding>,
-    entropy: BTreeMap<String, Entropy>,
+    varying_handlers: BTreeMap<String, VaryingHandler>,
     report: ExplorationReport,
 }
 
@@ -107,7 +107,7 @@ enum WorldOutcome {
     /// The world ran to completion and made these requests.
     Played(Vec<SeenRequest>),
     /// The world could not be set up.
-    Unplayable,
+    SetupFailed,
     /// The call budget was exhausted before the world finished.
     OutOfBudget,
 }
@@ -144,7 +144,7 @@ impl Explorer<'_> {
 
         let mut known = BTreeSet::new();
         let mut waiting: VecDeque<InjectedFault> = self.faults_of(&requests, &mut known).into();
-        let (mut singles, mut unplayable) = (Vec::new(), 0);
+        let (mut singles, mut failed_setups) = (Vec::new(), 0);
         while let Some(fault) = waiting.pop_front() {
             match self.run_world(&baseline, std::slice::from_ref(&fault)) {
                 WorldOutcome::Played(requests) => {
@@ -152,7 +152,7 @@ impl Explorer<'_> {
                     waiting.extend(self.faults_of(&requests, &mut known));
                     singles.push(fault);
                 }
-                WorldOutcome::Unplayable => unplayable += 1,
+                WorldOutcome::SetupFailed => failed_setups += 1,
                 WorldOutcome::OutOfBudget => {
                     waiting.push_front(fault);
                     break;
@@ -161,7 +161,7 @@ impl Explorer<'_> {
         }
         self.report.singles = Coverage {
             worlds: singles.len(),
-            total: singles.len() + unplayable + waiting.len(),
+            total: singles.len() + failed_setups + waiting.len(),
         };
         self.explore_pairs(&baseline, &singles);
         Ok(())
@@ -184,7 +184,7 @@ impl Explorer<'_> {
             };
             match self.run_world(baseline, &[first.clone(), second.clone()]) {
                 WorldOutcome::Played(_) => worlds += 1,
-                WorldOutcome::Unplayable => {}
+                WorldOutcome::SetupFailed => {}
                 WorldOutcome::OutOfBudget => break,
             }
         }
@@ -234,8 +234,8 @@ impl Explorer<'_> {
             Ok(Some((played, _))) => played,
             Ok(None) => return WorldOutcome::OutOfBudget,
             Err(error) => {
-                self.report.unplayable.insert(error.to_string());
-                return WorldOutcome::Unplayable;
+                self.report.setup_errors.insert(error.to_string());
+                return WorldOutcome::SetupFailed;
             }
         };
         match &played.end {
@@ -396,8 +396,8 @@ impl Explorer<'_> {
             later(input);
             reseeded(input);
         });
-        let entropy = match (&repeated_difference, varied_difference) {
-            (None, Some(path)) => Some(Entropy {
+        let varying = match (&repeated_difference, varied_difference) {
+            (None, Some(path)) => Some(VaryingHandler {
                 handler: handler.clone(),
                 depends_on_clock: differs(&later).is_some(),
                 depends_on_seed: differs(&reseeded).is_some(),
@@ -411,13 +411,13 @@ impl Explorer<'_> {
                 format!("handler {handler} returns a different output for the same input: {path}");
             self.add_finding(FindingKind::Differs, description, faults);
         }
-        if let Some(entropy) = entropy {
+        if let Some(varying) = varying {
             let known = self
-                .entropy
+                .varying_handlers
                 .entry(handler.clone())
-                .or_insert_with(|| entropy.clone());
-            known.depends_on_clock |= entropy.depends_on_clock;
-            known.depends_on_seed |= entropy.depends_on_seed;
+                .or_insert_with(|| varying.clone());
+            known.depends_on_clock |= varying.depends_on_clock;
+            known.depends_on_seed |= varying.depends_on_seed;
         }
     }
 

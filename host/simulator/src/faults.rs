@@ -43,7 +43,7 @@ pub(super) struct SeenRequest {
     pub(super) object: String,
     pub(super) sink: SinkName,
     /// True if the request can get an empty response.
-    pub(super) is_list: bool,
+    pub(super) can_be_empty: bool,
     /// True if a concurrent writer can interfere with the request.
     pub(super) is_contended: bool,
     /// The number of times that the request occurred before the repeat pass.
@@ -83,7 +83,7 @@ impl FaultScript {
     }
 
     fn record_request(&self, operation: &AuthorizedOperation, scope: &Scope, has_changed: bool) {
-        let (is_list, is_contended) = match operation.operation() {
+        let (can_be_empty, is_contended) = match operation.operation() {
             Operation::Kubernetes(kubernetes) => {
                 let is_list = kubernetes.verb == KubernetesVerb::List;
                 (is_list, !is_list)
@@ -100,7 +100,7 @@ impl FaultScript {
                 request: scope.request_name.clone(),
                 object: scope.object.clone(),
                 sink: operation.sink(),
-                is_list,
+                can_be_empty,
                 is_contended,
                 times: 0,
                 has_changed: false,

@@ -24,7 +24,7 @@ struct CallCounts {
 }
 
 impl LoopDetector {
-    /// Creates a detector that reports a loop above this many calls for one object.
+    /// Creates a detector that reports a loop when one object has more than this many calls at one instant.
     #[must_use]
     pub fn new(max_calls_per_instant: usize) -> Self {
         Self {

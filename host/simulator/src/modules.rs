@@ -35,7 +35,7 @@ impl PreparedModules {
         for declared in configurator.all_modules() {
             if declared.spec.oci.is_some() || declared.spec.config_map.is_some() {
                 return Err(format!(
-                    "{}: a scenario needs a module that is a file. Name it in the manifest beside the sources, `module: {{file: …}}`; other module sources belong in the manifest that you deploy",
+                    "{}: a scenario can load a module only from a file. In the manifest next to the source code, set `module: {{file: …}}`. Use other module sources only in the manifest that you deploy",
                     declared.path()
                 ));
             }

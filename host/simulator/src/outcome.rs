@@ -15,7 +15,7 @@ use crate::scenario::Scenario;
 pub struct Outcome {
     /// The runs in start order, each with its objects, its calls and their requests, and its results.
     pub runs: Vec<Value>,
-    /// The objects that exist at the end and that handlers wrote or that are members of sets. Internal fields of the server and the host are
+    /// The final state of the objects that handlers wrote, and of the members of sets. Internal fields of the server and the host are
     /// omitted.
     pub objects: Vec<Value>,
     /// The status of each `ObjectSet` that exists at the end, without its conditions.
@@ -24,7 +24,7 @@ pub struct Outcome {
     pub config: BTreeMap<String, String>,
     /// Names of secrets.
     pub secrets: Vec<String>,
-    /// Events that were published: reason and note, sorted.
+    /// The published Events, each as `reason: note`, sorted.
     pub events: Vec<String>,
     /// Objects that failed permanently, with the reason.
     pub failures: BTreeMap<String, String>,

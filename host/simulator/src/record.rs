@@ -246,17 +246,17 @@ impl RunObserver for Recorder {
                 ("succeeded".to_owned(), true)
             }
             RunEnd::Finished(Finish::Restart { failure, .. }) => {
-                (format!("begins again: {}", failure.fault), true)
+                (format!("restarted: {}", failure.fault), true)
             }
             RunEnd::Finished(Finish::Failed { failure, failures }) => (
                 format!("failed permanently after {failures}: {}", failure.fault),
                 true,
             ),
             RunEnd::Finished(Finish::Split { failure }) => {
-                (format!("halved: {}", failure.fault), true)
+                (format!("split: {}", failure.fault), true)
             }
             RunEnd::Paused(Pause::Resend { failure, .. }) => {
-                (format!("sent again: {}", failure.fault), false)
+                (format!("resent: {}", failure.fault), false)
             }
             RunEnd::Paused(Pause::Members { .. }) => {
                 ("waits for members of its set".to_owned(), false)

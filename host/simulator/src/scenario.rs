@@ -49,7 +49,7 @@ pub struct Scenario {
     /// The initial objects. `uid-of(Kind namespace/name)` is replaced with the uid of an object created earlier.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// The initial contents of the config store, by full stored key.
+    /// The initial contents of the config store. Each key is written in full, as it is stored.
     #[serde(default)]
     pub config: BTreeMap<String, String>,
     /// The initial secrets.
@@ -132,7 +132,7 @@ pub struct ScriptedExtensionResponse {
     pub times: Option<u32>,
 }
 
-/// A fault that makes a request fail instead of being sent, or that alters its response.
+/// A fault that makes a request fail instead of being sent, or that alters the response.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InjectedFault {
@@ -182,7 +182,7 @@ pub enum InjectedResponse {
     /// An empty result for a `list`, or an empty body for HTTP.
     Empty,
     /// A concurrent writer interferes. After a `get` or before a write, it changes an otherwise unused annotation of the object, if the
-    /// object exists. In the stores, it executes the same request just before. HTTP requests get a 409 response.
+    /// object exists. In the stores, the writer executes the same request first. HTTP requests get a 409 response.
     Conflicting,
 }
 

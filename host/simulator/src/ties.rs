@@ -11,9 +11,9 @@ use configurator_core::result::SinkResponse;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 
 /// The exclusive upper bound on how often a request yields to other runnable tasks. Virtual time does not advance meanwhile.
-const YIELDS: u64 = 16;
+const YIELD_LIMIT: u64 = 16;
 
-/// Wraps the sinks. The same seed gives the same order.
+/// Wraps the sinks so that the seed orders simultaneous requests. The same seed gives the same order.
 pub fn break_ties(sinks: Sinks, seed: u64) -> Sinks {
     let state = Arc::new(AtomicU64::new(mix(seed)));
     sinks.wrap(|inner| YieldingSink {
@@ -34,7 +34,7 @@ impl Sink for YieldingSink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
-        for _ in 0..mix(self.state.fetch_add(1, Ordering::Relaxed)) % YIELDS {
+        for _ in 0..mix(self.state.fetch_add(1, Ordering::Relaxed)) % YIELD_LIMIT {
             tokio::task::yield_now().await;
         }
         self.inner.execute(operation, scope).await

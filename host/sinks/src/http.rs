@@ -38,12 +38,13 @@ pub struct HttpSink {
 pub struct HttpOptions {
     /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
     pub inner_hosts: Vec<InnerHost>,
-    /// The maximum number of servers with pooled connections per Configurator. A further server evicts the least recently used one, and 0
+    /// The maximum number of servers with pooled connections per Configurator. Beyond that, the least recently used server is evicted. 0
     /// disables pooling. Default: [`DEFAULT_SERVERS`].
     pub servers: usize,
-    /// The maximum number of idle connections per Configurator and server. 0 keeps none. Default: [`DEFAULT_IDLE_CONNECTIONS`].
+    /// The maximum number of idle connections per Configurator and server. With 0, connections are not reused. Default:
+    /// [`DEFAULT_IDLE_CONNECTIONS`].
     pub idle_connections: usize,
-    /// How long an idle connection is kept. Default: [`DEFAULT_IDLE_TIMEOUT`].
+    /// The time for which an idle connection is kept. Default: [`DEFAULT_IDLE_TIMEOUT`].
     pub idle_timeout: Duration,
     /// Resolves the names of hosts. Default: the resolver of the operating system.
     pub names: Arc<dyn NameResolver>,
@@ -64,7 +65,7 @@ impl Default for HttpOptions {
 impl HttpSink {
     /// Creates a sink with these options.
     ///
-    /// TLS uses the process's default cryptographic provider. If the process has none, this installs `ring`.
+    /// TLS uses the process's default cryptographic provider. If no provider is installed, this installs `ring`.
     #[must_use]
     pub fn new(options: HttpOptions) -> Self {
         let clients = Clients::new(ClientOptions {
@@ -94,7 +95,7 @@ impl HttpSink {
         let target_host = authority(&url);
         if checked != target_host {
             return Err(generic(format!(
-                "the host of the URL is ambiguous: {checked:?} is {target_host:?}"
+                "the host of the URL is ambiguous: {checked:?} is parsed as {target_host:?}"
             )));
         }
         let client = self.clients.client(&scope.configurator.to_string(), &url);
@@ -180,7 +181,7 @@ fn header(
     })?;
     if header_name == HOST {
         return Err(generic(
-            "a request cannot set the header `host`: it follows from the URL".into(),
+            "a request cannot set the header `host`: it is derived from the URL".into(),
         ));
     }
     // The client would cut the body to this length, or wait for the rest of it.

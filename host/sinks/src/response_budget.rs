@@ -1,4 +1,4 @@
-//! The memory budget for server responses. All responses to runs in progress count against this one budget.
+//! The memory budget for server responses. The responses of all runs in progress count against this one budget.
 //!
 //! A response reserves memory as it is read. Its run keeps that memory until the run ends, because the next phase is called with the
 //! response. A run can therefore hold memory while it waits for more. These rules prevent deadlocks between runs:
@@ -10,8 +10,8 @@
 //! - Paused runs keep memory for the responses that they retain, up to half of the shared part in total. A run that cannot get this memory
 //!   ends instead of pausing, and restarts later.
 //! - A run that waits for memory holds nothing else that other runs wait for. Requests are sent between handler calls, so the run holds
-//!   neither guest memory nor a turn, and it lends its slot to other runs. The run that holds the reserve never waits for a slot, or for
-//!   other suspects, which are the runs of objects that are expensive or failed before.
+//!   neither guest memory nor a turn in the call queue, and it lends its concurrency slot to other runs. The run that holds the reserve
+//!   never waits for a slot or for suspects. Suspects are runs whose objects are expensive or have failed before.
 
 use std::fmt;
 use std::pin::pin;
@@ -280,10 +280,11 @@ struct ReservationState {
 }
 
 impl ResponseReservation {
-    /// Waits until a total of `bytes` is reserved for the response. The reservation doubles if that is larger, so that waits are rare.
+    /// Waits until a total of `bytes` is reserved for the response. A reservation that must grow at least doubles, up to the size of the
+    /// reserve, so that waits are rare.
     ///
     /// # Errors
-    /// Fails if the run's responses exceed the most memory that one run can hold.
+    /// Fails if the run's responses exceed the maximum memory that one run can hold.
     pub async fn grow_to(&self, bytes: u64) -> Result<(), Fault> {
         let Some(reservation) = &self.0 else {
             return Ok(());
@@ -345,7 +346,7 @@ fn refused(needed: u64) -> Fault {
     Fault::new(
         FaultKind::ResourceGeneric,
         format!(
-            "the responses to this run need {needed} bytes in addition to those of other runs, and at most {RESERVE} are free for it; ask for less at a time, or raise the setting response_memory of the host"
+            "the responses of this run need {needed} bytes beyond the memory that runs share, and the limit is {RESERVE}; request less data at a time, or raise the host's setting response_memory"
         ),
     )
 }
@@ -534,7 +535,7 @@ mod tests {
         let fault = read(&first, 5 * MIB).await.unwrap_err();
         assert_eq!(
             fault.message,
-            "the responses to this run need 68157440 bytes in addition to those of other runs, and at most 67108864 are free for it; ask for less at a time, or raise the setting response_memory of the host"
+            "the responses of this run need 68157440 bytes beyond the memory that runs share, and the limit is 67108864; request less data at a time, or raise the host's setting response_memory"
         );
     }
 }

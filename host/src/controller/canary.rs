@@ -10,8 +10,8 @@ use kube::ResourceExt as _;
 
 use crate::resource::{CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus};
 
-/// The annotation with the digest that `configurator rollback` returned to. That module takes over all objects at once, regardless of
-/// `spec.module.rollout`.
+/// The annotation that holds the digest of the module that `configurator rollback` restored. That module takes over all objects at once,
+/// regardless of `spec.module.rollout`.
 pub const ROLLBACK_ANNOTATION: &str = "configurator.dev/rollback";
 
 /// A canary that handles objects.
@@ -91,7 +91,7 @@ impl Canary {
             let runs = self.policy.min_runs.saturating_sub(progress.counts.runs);
             match progress.objects {
                 Some(objects) => format!(
-                    "for {runs} more runs, or one of each of {} objects",
+                    "for {runs} more runs, or one run for each of {} objects",
                     objects.awaited
                 ),
                 None => format!("for {runs} more runs"),
@@ -142,7 +142,7 @@ fn host_progress(canary: &HostCanaryStatus) -> CanaryProgress {
     }
 }
 
-/// Returns how another host ended the canary with this digest, if one did. A rollback wins over a promotion.
+/// Returns the outcome of the canary with this digest, if another host has ended it. A rollback wins over a promotion.
 #[must_use]
 pub fn ended_by(digest: &str, others: &[HostStatus]) -> Option<CanaryEnd> {
     let rolled_back = others.iter().filter_map(|other| other.rolled_back.as_ref());
@@ -193,7 +193,7 @@ mod tests {
             total_with(std::slice::from_ref(&other)),
             (7, 2, objects(10, 4))
         );
-        // A host that does not report, or reports on another module, makes the number unknown.
+        // A host that does not report, or reports on another module, makes the object count unknown.
         assert_eq!(total_with(&[other.clone(), host(None)]), (7, 2, None));
         assert_eq!(total_with(&[host(Some(canary("old", 4)))]), (3, 1, None));
         // A host without shards has no objects.

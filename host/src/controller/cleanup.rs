@@ -1,8 +1,8 @@
 //! Removes the host's records of objects that were deleted, or that a Configurator no longer selects.
 //!
 //! A deselected object can be selected again, with the same uid, before its cleanup executes. A cleanup must therefore never remove what a
-//! newer run created. The ledger removes only the exact record that the cleanup names. The state and the cause of HTTP requests are removed
-//! only once the API no longer has the object, because a uid is never reused.
+//! newer run created. The ledger removes only the exact record that the cleanup names. The machine state and the idempotency records of
+//! HTTP requests are removed only after the object is gone from the API. That is safe, because a uid is never reused.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ pub(super) struct Cleanup {
 pub(super) enum Records {
     /// All records. Holds the ledger record to remove.
     All(Option<EndedRecord>),
-    /// The state and the causes of HTTP requests.
+    /// The machine state and the idempotency records of HTTP requests.
     Stored,
 }
 
@@ -133,7 +133,7 @@ async fn execute(context: &RunContext, cleanup: Cleanup) {
     }
 }
 
-/// Returns the objects that have a stored state, or a stored cause of HTTP requests.
+/// Returns the objects that have a stored machine state or an idempotency record.
 ///
 /// # Errors
 /// Fails if the config store cannot be read.
@@ -148,7 +148,7 @@ pub(super) async fn stored_objects(
     Ok(stored)
 }
 
-/// Removes the state of an object and the cause of its HTTP requests, if the API no longer has the object.
+/// Removes an object's machine state and idempotency records, if the API no longer has the object.
 async fn remove_stored(
     context: &RunContext,
     key: &ObjectRef,

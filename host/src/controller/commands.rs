@@ -1,4 +1,4 @@
-//! Commands, with which people and other controllers control machines.
+//! Commands, which let people and other controllers control machines.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -63,9 +63,9 @@ pub(crate) fn watch_commands(
 /// A reference to a Command, used to write its status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CommandRef {
-    /// Its namespace and name.
+    /// The Command's namespace and name.
     pub(crate) key: ObjectRef,
-    /// Its uid.
+    /// The Command's uid.
     pub(crate) uid: String,
     /// True if the API server verified the requester.
     pub(crate) is_verified: bool,
@@ -104,7 +104,7 @@ pub(crate) struct Finished {
     pub(crate) ttl: Option<Duration>,
 }
 
-/// Returns when a Command was executed or refused, or `None` if it is still pending.
+/// Returns the completion time and TTL of a Command that was executed or refused, or `None` if it is still pending.
 pub(crate) fn finished(command: &Command) -> Option<Finished> {
     let status = command.status.as_ref()?;
     match status.phase? {
@@ -236,7 +236,8 @@ pub(crate) enum CommandTask {
     Refuse(CommandRef, String),
     /// Marks a Command as pending for this reason.
     MarkPending(CommandRef, String),
-    /// Looks up the uid of this object and writes it to the Command's status, if the Command still has this version.
+    /// Looks up the target's uid and writes it to the Command's status, unless the Command has changed. Holds the Command, its resource
+    /// version, and the target.
     ResolveTarget(CommandRef, String, ObjectRef),
     /// Deletes a finished Command, identified by name and uid, whose TTL has expired.
     Delete(ObjectRef, String),
@@ -351,7 +352,7 @@ async fn run(
                 match machine.store.uid(&target).await {
                     Ok(uid) => break uid,
                     Err(fault) => {
-                        tracing::debug!(%fault, "the host retries reading the object of a Command");
+                        tracing::debug!(%fault, "cannot read the object of a Command; the host retries");
                         clock.sleep(RETRY_DELAY).await;
                     }
                 }

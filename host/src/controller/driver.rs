@@ -46,9 +46,9 @@ pub(crate) enum PausedWork {
 pub(crate) struct RunReport {
     /// The outcome.
     pub(crate) outcome: RunOutcome<PausedWork>,
-    /// For a turn: the state to pass to the next turn, if it is still cached then.
+    /// The in-memory state for the machine's next turn, which gets it unless it is evicted first. Set only for a turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
-    /// For a turn: the objects that the machine waits for.
+    /// The objects that the machine waits for. Set only for a turn.
     pub(crate) awaited: Vec<AwaitedObject>,
 }
 
@@ -60,9 +60,9 @@ pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 pub(crate) struct LeafContext {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
-    /// Until this checkpoint is due, an entry that continues immediately defers its status write.
+    /// The next checkpoint. Until it is due, an entry that continues immediately defers its status write.
     pub(crate) checkpoint: Checkpoint,
-    /// `None` if the entry does not belong to a node, or if the Configurator has no sets.
+    /// The entry's claim to the object's set. `None` if the entry does not belong to a node, or if the Configurator has no sets.
     pub(crate) set: Option<SetClaim>,
 }
 
@@ -342,7 +342,7 @@ impl Driver {
         context.set_run(&self.run, &self.responses, permit, &self.redactor)
     }
 
-    /// Assigns keys to HTTP requests before they are sent, so that each takes effect once.
+    /// Assigns idempotency keys to HTTP requests before they are sent, so that each takes effect once.
     async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
         let Self {
             context,
@@ -382,7 +382,7 @@ impl Driver {
         }
     }
 
-    /// Places the finalizer on the objects, and returns whether one of them did not have it before.
+    /// Places the finalizer on the objects, and returns whether any object lacked it before.
     async fn place_finalizer(&self) -> Result<bool, Fault> {
         let Some(finalizer) = &self.context.finalizer else {
             return Ok(false);

@@ -22,7 +22,7 @@ const MAX_ATTEMPTS: usize = 10;
 pub struct Finalizer {
     client: Client,
     resource: ApiResource,
-    /// The namespace of the Configurator; empty if it has none.
+    /// The namespace of the Configurator. Empty for a ClusterConfigurator.
     namespace: String,
     name: String,
     manager: String,
@@ -84,8 +84,8 @@ impl Finalizer {
         }
     }
 
-    /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores observations
-    /// that are not newer than the last release. [`place`](Self::place) then queries the API.
+    /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores an observation
+    /// that is not newer than the last release, so that [`place`](Self::place) queries the API instead.
     pub fn note_placed(&self, uid: &str, version: Option<u64>) {
         let mut state = self.state();
         let may_be_stale = state
@@ -121,7 +121,7 @@ impl Finalizer {
         uid: &str,
         object: &Document,
     ) -> Result<bool, Fault> {
-        // This comes first, so that a release in progress sees it.
+        // Mark the object as placed first, so that a release in progress sees the mark.
         {
             let mut state = self.state();
             state.releasing.remove(uid);
@@ -211,7 +211,7 @@ impl Finalizer {
             let page = api
                 .list_metadata(&params)
                 .await
-                .map_err(|error| fault_of("list for the finalizer", false, &error))?;
+                .map_err(|error| fault_of("listing objects with the finalizer", false, &error))?;
             for object in page.items {
                 if object.finalizers().contains(&self.name) {
                     let uid = object.uid().unwrap_or_default();
@@ -229,8 +229,8 @@ impl Finalizer {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` saves a read if it needs the
-    /// change and is still current.
+    /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` is the last observed
+    /// metadata. It saves a read if it is still current and its finalizers must change.
     async fn change(
         &self,
         key: &ObjectRef,
@@ -250,7 +250,7 @@ impl Finalizer {
                 None => {
                     let found = api.get_metadata_opt(&key.name).await;
                     let found =
-                        found.map_err(|error| fault_of("get for the finalizer", false, &error))?;
+                        found.map_err(|error| fault_of("reading the finalizers", false, &error))?;
                     found.map(|object| object.metadata)
                 }
             };
@@ -286,7 +286,7 @@ impl Finalizer {
                 Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {
                     last_conflict = Some(status.message.clone())
                 }
-                Err(error) => return Err(fault_of("patch for the finalizer", true, &error)),
+                Err(error) => return Err(fault_of("patching the finalizers", true, &error)),
             }
         }
         Err(Fault::new(

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::tasks::mutex::lock;
 
-/// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply has all of them.
+/// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply must contain all fields.
 #[derive(Default)]
 pub(crate) struct HandlerStatus {
     /// The fields that the API has accepted.

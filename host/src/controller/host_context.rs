@@ -78,7 +78,7 @@ pub(crate) struct HostContext {
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
     pub(crate) identifies_requests: bool,
     pub(crate) state_retention: Duration,
-    /// The time for which a partition is kept after it is found without its Namespace.
+    /// The time for which the host keeps a partition after finding that its Namespace is missing.
     pub(crate) partition_grace: Duration,
     pub(crate) seed: u64,
     /// The shards that this host holds, if sharding is enabled.
@@ -94,7 +94,7 @@ pub(crate) struct HostContext {
 }
 
 impl HostContext {
-    /// Returns the stores as the sets of a Configurator use them.
+    /// Returns the stores that a Configurator's sets use.
     pub(crate) fn stores_of(&self, configurator: &Configurator) -> Stores {
         Stores {
             config: self.config_store.clone(),

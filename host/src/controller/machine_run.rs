@@ -55,7 +55,7 @@ use crate::watched::is_marked_cancelled;
 /// The maximum time that the config store may lag behind the newest state revision while steps run back to back.
 const RECORD_AFTER: Duration = Duration::from_secs(1);
 
-/// The suffix of a remedy's results key. It cannot occur in a node name.
+/// The suffix of the key under which a remedy's results are kept. It cannot occur in a node name.
 const REMEDY: &str = "\0";
 
 type Results = Vec<(String, ResultEntry)>;
@@ -147,7 +147,7 @@ struct MachineRun {
     aborts: HashMap<u64, AbortHandle>,
     gate: SendingGate,
     sending: mpsc::Receiver<(u64, oneshot::Sender<()>)>,
-    /// True if nothing has happened to the object since it was read.
+    /// True if the object is not known to have changed since it was read.
     is_fresh: bool,
     /// The object as handlers see it, cached until the object changes.
     handler_view: Option<Document>,
@@ -157,7 +157,7 @@ struct MachineRun {
     has_started_upkeep: bool,
     record_due: Timestamp,
     checkpoint: Checkpoint,
-    /// Objects that changed while entries were in progress. Those entries may still start to wait for them.
+    /// Objects that changed while entries were in progress. An entry may still start to wait for one of these objects.
     changed: Vec<Seen>,
     writes: TurnWrites,
 }

@@ -18,7 +18,7 @@ impl Default for NamespaceChanges {
 }
 
 impl NamespaceChanges {
-    /// Notifies the receivers of a namespace. An empty namespace stands for all.
+    /// Notifies the receivers of a namespace. An empty namespace notifies all receivers.
     pub(crate) fn notify(&self, namespace: &str) {
         // An error only means that the channel has no receivers.
         let _ = self.0.send(namespace.into());

@@ -83,8 +83,7 @@ fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
             error,
             failures,
         } => {
-            let message =
-                format!("{path} failed, {failures} in a row, and the host retries: {error}");
+            let message = format!("{path} failed ({failures} in a row); the host retries: {error}");
             (true, "StepFailed", message)
         }
         MachineNotice::StepEnded {

@@ -201,7 +201,7 @@ impl SourcedParameters {
         Ok(())
     }
 
-    /// Merges the parameters with `spec.parameters`, which override them.
+    /// Merges the parameters with `spec.parameters`, which takes precedence.
     pub(crate) fn merged_under(&self, overrides: &BTreeMap<String, Value>) -> Value {
         let mut all = self.parameters.clone();
         all.extend(overrides.clone());
@@ -231,7 +231,7 @@ fn missing_refusal(message: String) -> Refusal {
     Refusal::temporary("ParametersMissing", message)
 }
 
-/// Watches the sources of the parameters of a Configurator.
+/// Watches the ConfigMaps and Secrets that provide a Configurator's parameters.
 pub(crate) struct ParameterSources {
     streams: SelectAll<BoxStream<'static, (Source, Option<String>)>>,
     /// The resource versions that were read.

@@ -1,7 +1,8 @@
 //! Removes the partitions of deleted namespaces from the config store and the secret store.
 //!
-//! If the host sees the deletion of a namespace, it removes the partition immediately. A partition that the host only finds without its
-//! namespace is an *orphan*. A restore that changes uids turns all partitions into orphans, so the host keeps them for a grace period.
+//! If the host sees the deletion of a namespace, it removes the partition immediately. A partition is an *orphan* if its namespace is
+//! missing and the host did not see the deletion. A restore that changes uids turns all partitions into orphans, so the host keeps them for
+//! a grace period.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,8 +23,8 @@ use crate::cluster::faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
 
-/// The delay between a removal and the next scan for partitions, because a request sent before the removal can take effect after it. The
-/// delay doubles with each failure.
+/// The delay between a removal and the next scan for partitions. The scan is needed because a request sent before the removal can take
+/// effect after it. The delay doubles with each failure.
 const RESCAN_DELAY: Duration = Duration::from_secs(15);
 /// The maximum number of doublings, which caps the delay at about an hour.
 const MAX_DOUBLINGS: u32 = 8;
@@ -33,7 +34,8 @@ const ORPHANS: &str = "orphans/";
 /// A namespace by its name and uid.
 type NamespaceId = (String, String);
 
-/// Removes partitions as namespaces are deleted. Where hosts share objects, the host that holds the shard of a namespace's uid removes them.
+/// Removes partitions as namespaces are deleted. If hosts share objects, the namespace's uid determines a shard, and the host that holds
+/// this shard removes the partition.
 pub(crate) async fn run(host: Arc<HostContext>) {
     let clock = &host.clock;
     let mut namespaces = host.namespaces.subscribe();
@@ -52,10 +54,10 @@ pub(crate) async fn run(host: Arc<HostContext>) {
     loop {
         let removed = tokio::select! {
             Ok(()) = namespaces.changed() => {
-                let now = namespaces.borrow_and_update().clone();
-                let Some(now) = now else { continue };
-                match before.replace(now.clone()) {
-                    Some(before) if is_same_cluster(&before, &now) => cleaner.observe(&before, &now).await,
+                let current = namespaces.borrow_and_update().clone();
+                let Some(current) = current else { continue };
+                match before.replace(current.clone()) {
+                    Some(before) if is_same_cluster(&before, &current) => cleaner.observe(&before, &current).await,
                     _ => cleaner.scan().await,
                 }
             }
@@ -111,7 +113,7 @@ impl Cleaner<'_> {
             .iter()
             .map(|(name, known)| (name.clone(), known.uid.clone()));
         let gone: Vec<NamespaceId> = ids.filter(|id| !exists(id)).collect();
-        // Deletions in other shards are kept in case this host takes over. A standby host rarely scans, so they must also expire.
+        // Remember deletions in other shards, in case this host takes over. A standby host rarely scans, so these entries must also expire.
         self.deleted.retain(|(_, uid), deleted_at| {
             now < deleted_at.after(host.partition_grace)
                 || Shards::permit(host.shards.as_ref(), uid).is_ok()
@@ -153,7 +155,7 @@ impl Cleaner<'_> {
                     continue;
                 }
             }
-            // The marker goes last, so that a failure does not restart the grace period.
+            // Delete the marker last, so that a failure does not restart the grace period.
             if remove(host, id).await? {
                 has_removed = true;
                 write(host, id, Write::Delete(marker_key(id))).await?;

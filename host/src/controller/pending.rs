@@ -1,6 +1,6 @@
 //! Tracks Commands that wait for their object, and finished Commands until they expire.
 //!
-//! This module makes no API calls. It returns the work to do to the caller.
+//! This module makes no API calls. It tells the caller which calls to make.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::commands::PendingCommand;
 /// The maximum number of finished Commands tracked per Configurator. A later listing finds the rest.
 const MAX_FINISHED: usize = 10_000;
 
-/// Limits of the Commands of one Configurator.
+/// The limits on one Configurator's Commands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CommandLimits {
     /// The maximum number of Commands that wait for their object.

@@ -23,7 +23,7 @@ const MAX_CACHED: usize = 8;
 pub(crate) struct PinnedModules {
     source: Arc<dyn ModuleSource>,
     guest: GuestRuntime,
-    /// The owner whose turn is used when modules queue for compilation.
+    /// The owner on whose behalf modules queue for compilation.
     owner: Owner,
     call_mode: CallMode,
     spec: ModuleSpec,
@@ -114,7 +114,7 @@ impl PinnedModules {
         let found = bytes.digest();
         if found.to_string() != digest {
             return Err(format!(
-                "the source has {found} instead, and there is no copy"
+                "the source has {found} instead, and no stored copy exists"
             ));
         }
         if let Some(recorder) = &self.recorder {

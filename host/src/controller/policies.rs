@@ -39,7 +39,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 pub enum Unselected {
     /// The Configurators of the namespace do not run.
     Denied,
-    /// Only the policy of the host limits its Configurators.
+    /// The Configurators of the namespace run, limited only by the host's policy.
     Allowed,
 }
 
@@ -52,9 +52,9 @@ pub(crate) struct NamespacePolicy {
     pub(crate) denied: Option<String>,
     /// Limits the requests of the Configurators.
     pub(crate) ceiling: Arc<Ceiling>,
-    /// Limits their resource usage.
+    /// Limits the resource usage of the Configurators.
     pub(crate) limits: PolicyLimits,
-    /// Limits the modules that they may run.
+    /// Limits the modules that the Configurators may run.
     pub(crate) modules: ModulePolicies,
     /// The namespace's share of module CPU time, relative to other namespaces.
     pub(crate) weight: u32,
@@ -113,7 +113,7 @@ impl NamespacePolicy {
         forbids.map(|(policy, _)| policy.as_str())
     }
 
-    /// Returns whether older Configurators use up the quota of Configurators.
+    /// Returns whether older Configurators use up the namespace's Configurator quota.
     pub(crate) fn exceeds_configurators(
         &self,
         usage: &QuotaUsage,
@@ -206,7 +206,7 @@ impl Policies {
         if !namespace.is_empty() {
             let mut changes = self.snapshot.subscribe();
             let snapshot = tokio::time::timeout(WAIT_TIMEOUT, changes.wait_for(is_known));
-            // If this times out, `of` explains why.
+            // After a timeout, `of` returns a denial that states the reason.
             let _ = snapshot.await;
         }
         self.of(namespace)

@@ -28,7 +28,8 @@ pub(crate) async fn run(host: Arc<HostContext>) {
     }
 }
 
-/// Yields the namespace of each change. It is empty for a cluster-scoped object, and after a listing, which may contain missed changes.
+/// Yields the namespace of each change. Yields an empty namespace for a cluster-scoped object, and after each listing, because the watch
+/// may have missed changes.
 fn watch_changes<K>(client: &Client, seed: u64) -> BoxStream<'static, Arc<str>>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug + Send + 'static,
@@ -56,7 +57,7 @@ fn changed_namespace<K: Resource<DynamicType = ()>>(
                 tracing::warn!(
                     kind = %K::kind(&()),
                     error = objects::describe_error(&error),
-                    "rights are not watched, so a right that is withdrawn takes effect minutes later; the host retries"
+                    "RBAC changes cannot be watched, so the host may notice a revoked right only minutes later; the host retries"
                 );
             }
             None

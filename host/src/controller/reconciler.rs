@@ -88,34 +88,35 @@ pub(crate) struct Reconciler {
     canary: Option<Canary>,
     /// The time of the next decision about the canary.
     decide_at: Option<Timestamp>,
-    /// The digest of the last canary that was promoted, and the module before it. Another host may still roll it back.
+    /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
     promoted: Option<(String, Arc<Module>)>,
     /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
     loading: Option<BoxFuture<'static, LoadResult>>,
-    /// The version that the module's source reported at the last fetch. `poll_source_at` is the time of the next poll.
+    /// The version that the module's source reported at the last fetch.
     source_version: Option<String>,
+    /// The time of the next poll of the source.
     poll_source_at: Option<Timestamp>,
     source_poll: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
     failures: u32,
     last_retry_request: Option<String>,
     /// The digest of the last requested rollback, which applies to all objects at once.
     requested_rollback: Option<String>,
-    /// The kind whose objects may have finalizers of an earlier generation, which the current one does not place.
+    /// The kind whose objects may still have finalizers from an earlier generation. Set if the current generation places no finalizers.
     kind_to_release: Option<Box<ApiResource>>,
     /// The set deletion policy that was last reported in an Event while the Configurator is being deleted.
     reported_sets_policy: Option<SetsDeletionSpec>,
     flows: watch::Receiver<Option<Arc<FlowSet>>>,
     /// The change count of the flows at the last check.
     flow_changes: u64,
-    /// Changes of the policies for its namespace; `None` for a ClusterConfigurator.
+    /// Changes to the policies for the Configurator's namespace. `None` for a ClusterConfigurator.
     policies: Option<PolicyChanges>,
     /// The namespace policy at the last load.
     policy: Arc<NamespacePolicy>,
     /// The external sources of the Configurator's parameters.
     parameters: Option<ParameterSources>,
-    /// Changes of the rights of its ServiceAccount; `None` if it acts as the host.
+    /// Changes to the rights of the Configurator's ServiceAccount. `None` if the Configurator acts as the host.
     rbac: Option<NamespaceReceiver>,
-    /// Changes of the quota usage of its namespace; `None` for a ClusterConfigurator.
+    /// Changes to the quota usage in the Configurator's namespace. `None` for a ClusterConfigurator.
     usage: Option<NamespaceReceiver>,
     /// The claim of this Configurator; `None` if no hosts share the objects.
     claim: Option<ConfiguratorClaim>,
@@ -125,7 +126,7 @@ pub(crate) struct Reconciler {
     retry_claim_at: Option<Timestamp>,
     /// The error of the last claim attempt. A repeated error is logged only once.
     last_claim_error: Option<String>,
-    /// True if, at the last check, older Configurators had used up the quota of Configurators.
+    /// True if, at the last check, older Configurators had used up the Configurator quota.
     is_over_quota: bool,
 }
 

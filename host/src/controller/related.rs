@@ -1,7 +1,7 @@
 //! Maps changes of related objects (`spec.watch.related`) to the watched objects that need a run.
 //!
-//! The host does not cache related objects. Every listing therefore affects all watched objects, because it cannot show which related
-//! objects were deleted before it.
+//! The host does not cache related objects. Every listing therefore affects all watched objects, because a listing does not show which
+//! related objects were deleted earlier.
 
 use std::collections::BTreeSet;
 use std::task::Poll;

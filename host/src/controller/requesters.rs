@@ -137,8 +137,8 @@ fn timestamp(time: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Time) -> Opt
     time.0.to_string().parse().ok()
 }
 
-/// Returns whether a stored value equals the expected one. Ignores the defaults that an API server adds. Any other extra field may weaken
-/// the policy.
+/// Returns whether a stored value equals the expected one. Ignores the defaults that an API server adds. Any other extra field counts as a
+/// difference, because it may weaken the policy.
 fn is_same(stored: &Value, expected: &Value) -> bool {
     match (stored, expected) {
         (Value::Object(stored), Value::Object(expected)) => {

@@ -144,7 +144,7 @@ pub struct ReviewOutcome {
 struct Subject {
     configurator: Arc<Configurator>,
     watched: WatchedResource,
-    /// True if a status write was denied. The host learns that a handler writes statuses only when it does so.
+    /// True if a status write was denied. The host learns that a handler writes statuses only when the handler returns a status.
     writes_statuses: bool,
 }
 
@@ -223,7 +223,7 @@ impl RightsReview {
             return;
         };
         let refused = || report.failures.iter().filter(|failed| is_refusal(failed));
-        // A run names its own status write `status`.
+        // A failed status write is reported under the request name `status`.
         subject.writes_statuses |= refused().any(|failed| failed.request == "status");
         let failed_objects = refused().count();
         let has_increased =
@@ -331,7 +331,7 @@ fn needed_rights(subject: &Subject) -> Vec<NeededRight> {
     let mut host = Rights::default();
     host.grant_configurator(configurator, watched);
     let account = &configurator.service_account;
-    // Without a ServiceAccount, all of them are rights of the host.
+    // Without a ServiceAccount, the host needs all the rights itself.
     let mut rights = match account {
         Some(_) => Rights::default(),
         None => host.clone(),

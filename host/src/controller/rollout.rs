@@ -64,7 +64,7 @@ impl Rollout {
         module.get().unwrap_or_else(|| self.stable())
     }
 
-    /// Returns the module of all objects that the canary does not handle.
+    /// Returns the stable module, which handles all objects that the canary does not.
     #[must_use]
     pub fn stable(&self) -> Arc<Module> {
         let modules = self.modules.read();

@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn one_source_alone_is_polled_each_time() {
+    fn the_only_ready_source_is_chosen_each_time() {
         assert_eq!(poll_items([false, true, false], 3), "bbb");
         assert_eq!(poll_items([false, false, false], 2), "--");
     }

@@ -96,7 +96,7 @@ mod tests {
         let reserved: Vec<_> = (0..100).map(|_| rates.reserve("team-a", 10, now)).collect();
         let at_once = reserved.iter().filter(|at| **at <= now).count();
         assert_eq!((at_once, reserved[99]), (10, millis(1_009_000)));
-        // Another namespace does not wait for them.
+        // Another namespace does not wait for these runs.
         assert!(rates.reserve("team-b", 10, now) <= now);
         // Quota that was not used during an idle period does not accumulate.
         let later = millis(2_000_000);

@@ -39,7 +39,7 @@ enum SlotState {
     Held,
     /// Other runs may use the slot.
     Lent,
-    /// Users wait until this is granted.
+    /// The slot was requested back. Users wait for the grant.
     Reclaimed(Grant),
 }
 
@@ -155,7 +155,7 @@ impl LentSlot<'_> {
 }
 
 impl Drop for LentSlot<'_> {
-    /// The user needs the slot again, or ends.
+    /// Records that the user needs the slot again, or is about to end.
     fn drop(&mut self) {
         let mut state = self.0.state();
         state.active = state.active.saturating_add(1);

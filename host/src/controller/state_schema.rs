@@ -73,7 +73,7 @@ pub(crate) fn check(
     };
     if found.subresources.get("status").is_none() {
         return Err(format!(
-            "its version {version} has no subresource status: add subresources: {{status: {{}}}}"
+            "its version {version} has no status subresource: add subresources: {{status: {{}}}}"
         ));
     }
     for (path, field_type, form) in [

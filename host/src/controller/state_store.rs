@@ -54,7 +54,7 @@ const MAX_IN_OBJECT: usize = 256 * 1024;
 pub(crate) struct StateStore {
     client: Client,
     resource: ApiResource,
-    /// The machine, including the trees of earlier declarations that were encountered.
+    /// The machine, including the trees of earlier declarations that were loaded so far.
     machine: Mutex<Arc<Machine>>,
     /// Set once the trees are stored.
     trees_stored: OnceCell<()>,
@@ -71,7 +71,7 @@ pub(crate) struct StateHandle {
     uid: String,
     /// The newest observed version of the object.
     pub(crate) object: Value,
-    /// The resource version of the object or ConfigMap that holds the state. Empty if that does not exist yet.
+    /// The resource version of the object or ConfigMap that holds the state. Empty if the ConfigMap does not exist yet.
     version: String,
     revision: u64,
     /// The stored memento.
@@ -92,7 +92,7 @@ impl StateHandle {
         self.stored.is_some()
     }
 
-    /// Returns whether this value is still valid, given the stored state `found`. That is the case if `found` is the state that this value
+    /// Returns whether this handle is still valid, given the stored state `found`. It is valid if `found` is the state that this handle
     /// last stored or tried to store.
     pub(crate) fn is_valid_for(&self, found: &Self) -> bool {
         self.uid == found.uid
@@ -193,7 +193,7 @@ impl StateStore {
         let (nodes, engine) = match engine {
             "" => match self.records.offloaded(uid, revision).await? {
                 Some(offloaded) => offloaded,
-                None => return untrusted(handle, "the config store does not have the rest of it"),
+                None => return untrusted(handle, "its nodes are missing from the config store"),
             },
             engine => (
                 stored_parts.nodes.unwrap_or_else(|| json!({})),
@@ -242,7 +242,7 @@ impl StateStore {
         Ok(LoadedState::State(handle, Box::new(state)))
     }
 
-    /// Returns the declared machine, including the trees of earlier declarations that were encountered.
+    /// Returns the declared machine, including the trees of earlier declarations that were loaded so far.
     pub(crate) fn machine(&self) -> Arc<Machine> {
         let machine = self.machine.lock();
         machine.unwrap_or_else(PoisonError::into_inner).clone()

@@ -24,7 +24,7 @@ use crate::resource::{
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
 
-/// The largest size of the lists of objects of all hosts together, in bytes.
+/// The maximum combined size of all hosts' object lists, in bytes.
 const MAX_HOST_LISTS_SIZE: usize = 512 << 10;
 
 /// The number of digits of a short digest.
@@ -44,7 +44,7 @@ pub mod conditions {
     pub const BOOTSTRAPPED: &str = "Bootstrapped";
     /// Something is wrong, but the Configurator keeps running.
     pub const DEGRADED: &str = "Degraded";
-    /// The cluster grants the rights that the Configurator needs.
+    /// The cluster grants the permissions that the Configurator needs.
     pub const PERMITTED: &str = "Permitted";
     /// All condition names.
     pub const ALL: [&str; 7] = [
@@ -131,7 +131,7 @@ pub struct ObservedState {
     pub source_error: Option<String>,
     /// The worker's latest report.
     pub report: WorkerReport,
-    /// The result of the latest rights review.
+    /// The result of the latest permission review.
     pub permitted: Option<RightsVerdict>,
 }
 
@@ -237,8 +237,8 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
     }
 }
 
-/// Returns the digest of the stable module. While nothing runs, it is the one that ran before the host started, so that a canary can start
-/// beside it.
+/// Returns the digest of the stable module. While nothing runs, returns the module that ran before the host started, so that a canary can
+/// start beside that module.
 fn module_digest(state: &ObservedState) -> Option<String> {
     let running = state.running.as_ref().map(|(_, digest)| digest);
     running.or(state.stable.as_ref()).cloned()
@@ -463,7 +463,7 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         .iter()
         .find_map(|other| Some((&other.name, other.degraded.as_ref()?)))
     {
-        let message = format!("at {host}: {}: {}", degraded.reason, degraded.message);
+        let message = format!("on host {host}: {}: {}", degraded.reason, degraded.message);
         return (true, "HostDegraded", message);
     }
     (false, "AsExpected", String::new())

@@ -75,8 +75,8 @@ impl StatusReporter {
         }
     }
 
-    /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the Configurator
-    /// writes it. Otherwise always true.
+    /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the
+    /// Configurator writes it. Without sharding, returns true.
     pub(super) fn is_status_writer(&self) -> bool {
         let claim = self.claim.as_ref();
         claim.is_none_or(|claim| claim.holds_shard_of(&self.uid))

@@ -253,8 +253,8 @@ impl Supervisor {
         }
     }
 
-    /// Ends the reconciler of a Configurator, and returns whether it had one. `is_leaving` means that the Configurator still exists but is out
-    /// of scope.
+    /// Ends the reconciler of a Configurator, and returns whether a reconciler was running. `is_leaving` means that the Configurator still
+    /// exists but is out of scope.
     fn end(&mut self, key: &ObjectRef, is_leaving: bool) -> bool {
         let Some(running) = self.running.remove(key) else {
             return false;
@@ -293,7 +293,7 @@ impl Supervisor {
         }
     }
 
-    /// Ends the reconciler of an out-of-scope Configurator, if it has one. Remembers the Configurator, because it may enter the scope later.
+    /// Ends any running reconciler of an out-of-scope Configurator. Remembers the Configurator, because it may enter the scope later.
     fn mark_out_of_scope(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
         self.end(&key, true);
         let name = key.to_string();

@@ -52,7 +52,7 @@ use crate::sets::{self, MemberWatches, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, Tasks};
 
-/// The maximum length of the lists of failed and of delayed objects in the status.
+/// The maximum number of failed objects that the status lists. The same limit applies to delayed objects.
 pub const MAX_LISTED: usize = 50;
 /// The maximum length of a message in the status, in characters.
 const MAX_MESSAGE: usize = 1024;
@@ -225,7 +225,7 @@ struct Worker {
     ledger_error: Option<(SinkName, String)>,
     /// The number of watches whose first listing is incomplete.
     pending_listings: usize,
-    /// True once all listings have been complete at least once.
+    /// True once every watch has completed a listing.
     is_listed: bool,
     /// The shards that this worker handles, if hosts share the objects.
     held_shards: BTreeSet<u16>,
@@ -243,7 +243,7 @@ struct Worker {
     pending: PendingCommands,
     /// The API requests for those Commands.
     command_tasks: CommandTasks,
-    /// True once the state records of objects that were deleted while no host was running have been swept.
+    /// True once the worker has removed the state records of objects that were deleted while no host was running.
     has_swept: bool,
     /// The watches of the objects.
     streams: SelectAll<ObjectStream>,

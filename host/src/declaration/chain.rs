@@ -17,7 +17,7 @@ pub(super) fn root_chain(specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, Declara
     phases("spec.chain.phases", specs)
 }
 
-/// Checks that each phase has a unique name. A phase without a declared handler uses the handler with the phase's name.
+/// Validates the phases, whose names must be unique. A phase without a declared handler uses the handler with the phase's name.
 pub(super) fn phases(path: &str, specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, DeclarationError> {
     let mut phases: Vec<Phase> = Vec::with_capacity(specs.len());
     for (index, spec) in specs.iter().enumerate() {

@@ -246,7 +246,7 @@ fn check_reachable(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationE
     for (index, phase) in spec.phases.iter().enumerate() {
         if !reachable.contains(phase.name.as_str()) {
             let message = format!(
-                "nothing leads to the phase {:?}; if a handler selects it, list it in `next` of that handler's phase",
+                "no transition leads to the phase {:?}; if a handler selects it, list it in `next` of that handler's phase",
                 phase.name
             );
             return Err(invalid_field(
@@ -262,7 +262,10 @@ fn check_phase_exists(path: &str, to: &str, names: &[&str]) -> Result<(), Declar
     if names.contains(&to) {
         return Ok(());
     }
-    let message = format!("there is no phase {to:?}; there are {}", names.join(", "));
+    let message = format!(
+        "there is no phase {to:?}; the phases are {}",
+        names.join(", ")
+    );
     Err(invalid_field(path, &message))
 }
 
@@ -343,7 +346,7 @@ fn status_field(path: &str, text: &str) -> Result<Vec<String>, DeclarationError>
     };
     let is_in_status = names.first().is_some_and(|first| first == "status");
     if names.len() < 2 || !is_in_status || !names.iter().all(is_plain) {
-        let message = format!("{text:?} is not a field of the status such as .status.phase");
+        let message = format!("{text:?} is not a status field; use a path such as .status.phase");
         return Err(invalid_field(path, &message));
     }
     Ok(names)

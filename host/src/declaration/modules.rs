@@ -41,7 +41,7 @@ pub(super) fn check_uses(
         {
             return Err(invalid_field(
                 "spec.modules",
-                &format!("lacks {key:?}, which a step of {location} names"),
+                &format!("has no module {key:?}, but a step of {location} uses it"),
             ));
         }
     }

@@ -110,7 +110,7 @@ pub(super) fn check_partitions(rules: &mut Capabilities) -> Result<(), Declarati
     Ok(())
 }
 
-/// Returns the namespaces of the rules for stores, with their paths.
+/// Returns the namespaces of each store rule, with the field path.
 fn partitions(rules: &mut Capabilities) -> impl Iterator<Item = (String, &mut Vec<String>)> {
     let path = |store: &str, index| format!("spec.capabilities.{store}[{index}].namespaces");
     let configstore = rules.configstore.iter_mut().enumerate();

@@ -94,7 +94,7 @@ impl PolicyLimits {
         let limits = &configurator.limits;
         let exceeds = |path: &str, value: String, max: String| {
             let message = format!(
-                "is {value}, and the ConfiguratorPolicies of the namespace allow {max} at most"
+                "is {value}, but the ConfiguratorPolicies of the namespace allow at most {max}"
             );
             Err(invalid_field(path, &message))
         };
@@ -128,7 +128,7 @@ impl PolicyLimits {
 }
 
 impl Policy {
-    /// Checks the resource.
+    /// Validates a ConfiguratorPolicy.
     ///
     /// # Errors
     /// Returns the first validation error.
@@ -186,13 +186,13 @@ impl Policy {
     /// Returns the capabilities allowed for a Configurator in this namespace.
     #[must_use]
     pub fn capabilities_in(&self, namespace: &str) -> Arc<Capabilities> {
-        let has_all_namespaces = |rules: &Capabilities| {
+        let every_rule_names_namespaces = |rules: &Capabilities| {
             rules
                 .kubernetes
                 .iter()
                 .all(|rule| !rule.namespaces.is_empty())
         };
-        if has_all_namespaces(&self.capabilities) {
+        if every_rule_names_namespaces(&self.capabilities) {
             return self.capabilities.clone();
         }
         let mut rules = Capabilities::clone(&self.capabilities);
@@ -243,7 +243,9 @@ mod tests {
         let expressions = json!([{"key": "tenant", "operator": "In"}]);
         check(
             json!({"namespaceSelector": {"matchExpressions": expressions}}),
-            expect![[r#"spec.namespaceSelector: In of "tenant" needs values"#]],
+            expect![[
+                r#"spec.namespaceSelector: the operator In for the key "tenant" needs values"#
+            ]],
         );
         check(
             json!({"serviceAccountName": "kube:admin"}),

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{FlowSet, check as declare};
 use crate::resource;
 
-/// Checks the validation result for a Configurator with a change that the resource schema would not always reject.
+/// Applies `change` to a valid Configurator and checks the validation result. The resource schema would not reject every such change.
 #[track_caller]
 fn check(change: impl FnOnce(&mut Value), expected: Expect) {
     let mut object = json!({

@@ -12,7 +12,7 @@ use kube::core::{GroupVersionKind, Selector};
 use super::{DeclarationError, check_duration, invalid_field};
 use crate::resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
-/// The shortest `interval` of a related kind. It bounds the rate of a handler that changes a related object in every run.
+/// The shortest `interval` of a related kind. It limits the run rate of a handler that changes a related object in every run.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Checks `spec.watch`.
@@ -113,7 +113,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
             .is_some_and(|values| !values.is_empty());
         if is_set && !has_values {
             let message = format!(
-                "{} of {:?} needs values",
+                "the operator {} for the key {:?} needs values",
                 expression.operator, expression.key
             );
             return Err(invalid_field(path, &message));

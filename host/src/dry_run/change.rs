@@ -12,7 +12,7 @@ pub struct Change {
     pub action: ChangeAction,
     /// The target: `Kind.group namespace/name`, `config-store key KEY`, `secret-store secret NAME`, or an endpoint.
     pub object: String,
-    /// The request or entry that causes it, the reason for a deletion, or the condition that is awaited.
+    /// The request or entry that causes the change, the reason for a deletion, or the condition that is awaited.
     pub reason: String,
     /// The fields that differ, ordered by path. Values of secrets are redacted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

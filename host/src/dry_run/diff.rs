@@ -16,7 +16,7 @@ const VOLATILE: [&str; 5] = [
     "resourceVersion",
     "uid",
 ];
-/// The fields of a Secret that are shown. Annotations are hidden, because kubectl copies the data into one.
+/// The fields of a Secret that are shown. Annotations are hidden, because kubectl copies the data into an annotation.
 const PUBLIC: [&str; 7] = [
     "/apiVersion",
     "/kind",

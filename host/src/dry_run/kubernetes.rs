@@ -89,7 +89,7 @@ impl DryRunKubernetes {
         self.planned.lock().await.insert(key, planned);
     }
 
-    /// Returns the planned subresource, or else its planned object.
+    /// Returns the planned subresource of a request, or else the planned object.
     async fn planned(&self, request: &KubernetesRequest) -> Option<Planned> {
         let planned = self.planned.lock().await;
         match planned.get(&key_of(request, None)) {

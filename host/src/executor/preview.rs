@@ -8,7 +8,7 @@ use super::{Executor, SendContext};
 use crate::dry_run::Journal;
 
 impl Executor {
-    /// Sends all requests in the foreground, and assumes that their objects become ready. Returns one result for each.
+    /// Sends all requests in the foreground, and assumes that their objects become ready. Returns one result per request.
     pub(crate) async fn preview(
         &self,
         plan: &Plan,
@@ -41,7 +41,7 @@ impl Executor {
         }
         match attempt.finish(self.clock.now()) {
             AttemptOutcome::Finished(results) => results,
-            // No step has ended as unready.
+            // This is unreachable, because no step ends as unready in a preview.
             AttemptOutcome::Unready(_) => Vec::new(),
         }
     }

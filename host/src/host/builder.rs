@@ -74,7 +74,7 @@ pub enum BuildError {
     Sharding(#[from] ShardingError),
     /// The scope is limited, but the host does not claim its Configurators.
     #[error(
-        "a host whose scope is limited must claim its Configurators by Leases: call `sharding`, with a name for the hosts that have this scope"
+        "a host whose scope is limited must claim its Configurators with Leases: call `sharding`, with a name for the hosts that have this scope"
     )]
     Scope,
 }
@@ -124,8 +124,8 @@ pub struct HostBuilder {
 }
 
 impl HostBuilder {
-    /// Sets the Kubernetes API: a cluster from [`cluster::connect`], or the client of another API, such as an embedded one. Neither retries
-    /// on its own, and a custom client should not either.
+    /// Sets the Kubernetes API: a cluster from [`cluster::connect`], or the client of another API, such as an embedded one. These clients
+    /// do not retry on their own. A custom client should not retry either.
     #[must_use]
     pub fn client(mut self, cluster: impl Into<Cluster>) -> Self {
         self.cluster = Some(cluster.into());
@@ -168,8 +168,9 @@ impl HostBuilder {
         self
     }
 
-    /// Adds a sink for requests to the extension of this name. It gets operations that the Configurator's capabilities and the policy
-    /// of the host allow, and reads them from [`Operation::Extension`](configurator_core::request::Operation::Extension). Default: none.
+    /// Adds a sink for requests to the extension with this name. The sink receives only operations that the Configurator's capabilities and
+    /// the host's policy allow. It reads them from [`Operation::Extension`](configurator_core::request::Operation::Extension). Default:
+    /// none.
     #[must_use]
     pub fn extension(mut self, name: impl Into<String>, sink: impl Sink) -> Self {
         self.extensions.add(name, Arc::new(sink));
@@ -201,8 +202,8 @@ impl HostBuilder {
         self
     }
 
-    /// Adds the Configurator's name to each of its Kubernetes requests, in the header `x-configurator`. Configurators then share no watch.
-    /// Default: off.
+    /// Adds the Configurator's name to each of its Kubernetes requests, in the header `x-configurator`. Configurators then do not share
+    /// watches. Default: off.
     #[must_use]
     pub fn identify_requests(mut self) -> Self {
         self.identifies_requests = true;

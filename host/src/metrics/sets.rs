@@ -27,7 +27,7 @@ pub(crate) struct SetMetrics {
     configurator: ConfiguratorLabels,
 }
 
-/// Counts an idle set until it is dropped.
+/// A guard that counts a set as idle until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct IdleGuard(Gauge);
 
@@ -143,7 +143,7 @@ impl SetMetrics {
         }
     }
 
-    /// Counts a set of which only a summary is in memory.
+    /// Counts an idle set, for which the host keeps only a summary in memory.
     pub(crate) fn idle(&self) -> IdleGuard {
         let idle = self.families.idle.get_or_create_owned(&self.configurator);
         idle.inc();

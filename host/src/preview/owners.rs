@@ -35,7 +35,7 @@ pub(super) enum Origin {
     Stored,
     /// A dry run of a manifest changed the owner.
     Changed,
-    /// A manifest changed the owner, but the real result may differ or may not be watched.
+    /// A manifest changed the owner, but the real result may differ, or the watch may not select it.
     Unchecked,
     /// The owner does not exist yet.
     New,
@@ -143,7 +143,7 @@ impl OwnerFinder<'_> {
         let (api_version, kind) = (text(manifest, "/apiVersion"), text(manifest, "/kind"));
         if api_version != resource.api_version || kind != resource.kind {
             return Err(PreviewError::Invalid(format!(
-                "cannot plan a {kind} of {api_version}: the Configurator watches the kind {} of {}",
+                "cannot plan a {kind} ({api_version}): the Configurator watches the kind {} ({})",
                 resource.kind, resource.api_version
             )));
         }
@@ -286,7 +286,7 @@ fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, 
     )
 }
 
-/// Sets the fields that only the earlier manifest has to `null` in a merge patch. Keeps labels and annotations from other writers.
+/// Writes `null` into a merge patch for each field that is only in the earlier manifest. Keeps labels and annotations from other writers.
 fn remove_dropped(earlier: &Value, patch: &mut Value) {
     let (Value::Object(earlier), Value::Object(patch)) = (earlier, patch) else {
         return;

@@ -28,7 +28,7 @@ pub struct PreviewRequest {
     pub groups: Vec<String>,
     /// The maximum number of owners that [`Subject::All`] covers.
     pub limit: usize,
-    /// The deadline, including the wait for other previews.
+    /// The timeout in seconds, including the wait for other previews.
     pub timeout_seconds: u64,
 }
 
@@ -51,7 +51,7 @@ pub enum Subject {
         /// The revision. `None` means the newest earlier revision that was ready.
         to: Option<u64>,
     },
-    /// One object, as if the hold of its undo were released.
+    /// One object, as if its set were no longer held at the revision that an undo restored.
     Released(ObjectRef),
 }
 

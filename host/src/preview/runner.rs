@@ -191,11 +191,11 @@ impl<'a> Runner<'a> {
         let start = self.start(owner)?;
         if configurator.suspend {
             self.journal
-                .note("the Configurator is suspended; these changes follow when you resume it");
+                .note("the Configurator is suspended; these changes happen when you resume it");
         }
         if start.chain == Chain::Phases && !configurator.watch.starts_run(owner.event) {
             self.journal.note(
-                "spec.watch.events starts no run for this change; these changes follow at a resync",
+                "spec.watch.events starts no run for this change; these changes happen at the next resync",
             );
         }
         if matches!(owner.origin, Origin::New | Origin::Unchecked) || configurator.batch.is_some() {
@@ -396,7 +396,7 @@ impl<'a> Runner<'a> {
     }
 }
 
-/// Reports a failure, and every other missing permission of the same plan.
+/// Reports a failure, together with every other permission that the same plan lacks.
 fn failed(failure: &Failure, refusals: &[Fault]) -> Halt {
     let others = refusals.iter().filter(|fault| {
         fault.kind == FaultKind::ResourcePermission

@@ -1,4 +1,4 @@
-//! Previews and requests an undo. The host executes it when it sees the annotation on the owner.
+//! Previews and requests an undo. The host executes the undo when it sees the annotation on the owner.
 
 use configurator_core::desired::history::Undo;
 use configurator_core::desired::marks;

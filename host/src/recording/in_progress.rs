@@ -59,7 +59,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         self.calls.len() >= MAX_CALLS
     }
 
-    /// Adds a call. `digest` is set if its module is one of `spec.modules`.
+    /// Adds a call. `digest` is set if the call's module is one of `spec.modules`.
     pub(crate) fn add_call(
         &mut self,
         handler: &str,
@@ -163,7 +163,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
 }
 
 impl RecordingInProgress<Arc<Module>> {
-    /// Writes the recording now, or leaves that to the backlog of the recorder.
+    /// Writes the recording now, or adds the write to the recorder's backlog.
     pub(crate) async fn finish(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let recorder = self.recorder.clone();
         recorder
@@ -224,7 +224,7 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
 }
 
 /// A recording that has ended. Calls that involved secrets must be repeated with stand-ins. The recording keeps the repeated calls, which
-/// are as valid as any other and do not depend on the secrets.
+/// replay like any other call and do not depend on the secrets.
 pub(crate) struct EndedRecording<M> {
     recorder: Arc<Recorder>,
     replacer: Replacer,

@@ -30,21 +30,21 @@ pub struct Index {
 pub struct IndexEntry {
     /// The file, relative to the folder.
     pub file: PathBuf,
-    /// Its size in bytes.
+    /// The file's size in bytes.
     pub size: u64,
     /// The Configurator.
     pub configurator: ObjectRef,
     /// The objects of the run, as `namespace/name`.
     pub objects: Vec<String>,
-    /// Their uids, in the same order.
+    /// The uids of the objects, in the same order.
     pub uids: Vec<String>,
     /// The start of the run.
     pub time: Timestamp,
-    /// The digests of its modules. The main one is the first.
+    /// The digests of the run's modules, starting with the main module.
     pub digests: Vec<String>,
     /// The outcome, as in [`Recording::end`].
     pub outcome: String,
-    /// Up to 16 of its requests, as in `apply configmaps shop/web`.
+    /// Up to 16 of the run's requests, such as `apply configmaps shop/web`.
     pub targets: BTreeSet<String>,
     /// The value of [`Index::dropped`] when the entry was written.
     pub dropped: u64,

@@ -45,11 +45,11 @@ pub struct Recording {
     pub time: Timestamp,
     /// The digest of the module: `sha256:` and 64 hexadecimal digits.
     pub module: String,
-    /// Limits of each call.
+    /// The limits of each call.
     pub limits: CallLimits,
     /// The objects of the run, as `namespace/name`.
     pub objects: Vec<String>,
-    /// Their uids, in the same order.
+    /// The uids of the objects, in the same order.
     #[serde(default)]
     pub uids: Vec<String>,
     /// The calls, in order.
@@ -67,7 +67,7 @@ pub struct Recording {
 pub struct RecordedCall {
     /// The handler.
     pub handler: String,
-    /// The digest of its module, if that is one of `spec.modules`.
+    /// The digest of the handler's module, if the module is one of `spec.modules`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
     /// The handler's complete input.

@@ -20,7 +20,7 @@ use crate::clock::SharedClock;
 use crate::resource::segment_of;
 use crate::tasks::mutex::lock;
 
-/// The default limit of a folder of recordings: 1 GiB.
+/// The default size limit of a folder of recordings: 1 GiB.
 pub const DEFAULT_RECORDINGS_SIZE: u64 = 1 << 30;
 /// The default time for which a recording is kept: seven days.
 pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
@@ -133,7 +133,7 @@ impl Recorder {
         }
     }
 
-    /// Writes a run, now or with the backlog.
+    /// Writes a run now, or adds the write to the backlog.
     pub(super) async fn schedule(&self, write: BoxFuture<'static, ()>) {
         self.run_or_defer(write, Backlog::add_run).await;
     }

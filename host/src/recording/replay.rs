@@ -16,9 +16,9 @@ use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
 /// The precision with which a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exactness {
-    /// Byte for byte. Use this for the recorded module.
+    /// The outputs must match byte for byte. Use this for the recorded module.
     Bytes,
-    /// Equal values, ignoring how documents are formatted. Use this for a different module.
+    /// The values must be equal, but documents may be formatted differently. Use this for a different module.
     Values,
 }
 
@@ -119,7 +119,7 @@ impl Recording {
         self.replay_calls_of(None, guest, module, exactness)
     }
 
-    /// Returns the digests of the modules of `spec.modules` that the run called.
+    /// Returns the digest of each module in `spec.modules` that the run called.
     #[must_use]
     pub fn step_modules(&self) -> BTreeSet<&str> {
         self.calls

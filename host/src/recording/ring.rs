@@ -59,7 +59,7 @@ impl Ring {
         })
     }
 
-    /// Adds a module. It stays as long as this ring lives.
+    /// Adds a module. This ring never evicts it.
     pub(super) fn add_module(&mut self, digest: &str, bytes: &[u8]) -> io::Result<()> {
         let path = module_path(&self.folder, digest);
         self.old_modules.remove(&path);
@@ -76,7 +76,7 @@ impl Ring {
         }
     }
 
-    /// Adds a recording, and removes those that are older than it by more than the age limit.
+    /// Adds a recording. First removes the recordings that had passed the age limit when the new one started.
     pub(super) fn add(&mut self, mut entry: IndexEntry, bytes: &[u8]) -> io::Result<()> {
         self.expire(entry.time);
         let added = self.add_file(&self.folder.join(&entry.file), bytes);
@@ -111,7 +111,7 @@ impl Ring {
             if !(fits && (self.drop_unused_module() || self.drop_oldest())) {
                 let limit = self.max_size;
                 return Err(io::Error::other(format!(
-                    "{size} bytes do not fit into the limit of {limit}"
+                    "a file of {size} bytes does not fit within the limit of {limit} bytes"
                 )));
             }
         }

@@ -289,8 +289,8 @@ impl Replacer {
         }
     }
 
-    /// Returns a replacement seed, in the range that hosts use. Values that a handler derived from the original seed cannot be derived from
-    /// it.
+    /// Returns a replacement seed, in the range that hosts use. The replacement cannot reproduce values that a handler derived from the
+    /// original seed.
     #[must_use]
     pub fn seed(&self, seed: u64) -> u64 {
         self.stand_ins.pseudorandom(&seed.to_be_bytes(), 0) >> 11
@@ -471,7 +471,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_fields_numbers_and_bodies_are_replaced() {
+    fn secrets_in_field_names_numbers_and_bodies_are_replaced() {
         let replacer = replacer_for(r#"["hunter22", 1234567, 12.345678]"#);
         let other = replaced(
             &replacer,

@@ -1,4 +1,4 @@
-//! Abandons a set at a user's request, which leaves its members in place.
+//! Abandons a set at a user's request. Its members stay in place.
 
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
@@ -37,7 +37,7 @@ impl SetRun<'_> {
             .map_or(self.run.configurator().undo().is_some(), |set| {
                 set.stored.has_history
             });
-        let aftermath = match loaded {
+        let marks_outcome = match loaded {
             Ok(set) if !set.stored.exists() => {
                 self.sets.forget(&member.uid);
                 return Ok(());
@@ -67,7 +67,7 @@ impl SetRun<'_> {
             self.subject(member),
             "SetAbandoned",
             self.redactor.redact(&format!(
-                "the set is abandoned, and no member was deleted ({reason}): {aftermath}"
+                "the set is abandoned, and no member was deleted ({reason}): {marks_outcome}"
             )),
         ));
         Ok(())

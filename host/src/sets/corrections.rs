@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn corrections_in_a_row_are_spaced_out() {
+    fn consecutive_corrections_back_off() {
         let mut corrections = Corrections::default();
         let mut now = Timestamp::from_millis(1_000_000_000);
         let mut pauses = Vec::new();

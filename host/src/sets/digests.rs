@@ -7,7 +7,7 @@ use crate::seal::StateKey;
 
 /// The digests of a set. They are keyed, because entries may contain secrets.
 pub(super) struct Digests {
-    /// Covers everything that the check of the set depends on.
+    /// The digest of everything that the set's validation depends on.
     pub(super) all: String,
     pub(super) entries: Vec<String>,
 }

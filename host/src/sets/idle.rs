@@ -1,5 +1,5 @@
-//! Idle sets. The host keeps only a summary of each in memory, enough to detect whether an event changes anything. After such an event, the
-//! host reloads the set.
+//! Idle sets. The host keeps only a summary of each in memory, enough to detect whether an event changes anything. The host reloads the set
+//! after an event that changes it.
 
 use std::collections::HashMap;
 use std::collections::hash_map::RandomState;
@@ -66,7 +66,7 @@ struct IdleMember {
     kind: u64,
     /// The hash of its namespace.
     namespace: u64,
-    /// The hash of the digest of its entry.
+    /// The hash of its entry's digest.
     digest: u64,
     seen: MemberSnapshot,
     conditions: Conditions,

@@ -76,7 +76,7 @@ impl SetRun<'_> {
                     ..HostEvent::warning(
                         self.subject(owner),
                         "Drifted",
-                        format!("{key} was {verb} by others, and is not corrected, because the phase of the object has no upkeep"),
+                        format!("{key} was {verb} externally; the host does not repair it, because the object's current phase has no upkeep handler"),
                     )
                 });
             }

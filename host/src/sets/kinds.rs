@@ -37,12 +37,12 @@ pub(crate) struct ServedKinds {
 pub(crate) struct KindName {
     pub(crate) group: String,
     pub(crate) kind: String,
-    /// `None`: the version that the API prefers.
+    /// The version. `None` means the version that the API prefers.
     pub(crate) version: Option<String>,
 }
 
 impl KindName {
-    /// Returns the kind that an entry names, or `None` if it lacks one. The check of the set reports that error.
+    /// Returns the kind that an entry names, or `None` if the entry has no kind. The set's validation reports that error.
     pub(crate) fn of(entry: &DesiredEntry) -> Option<Self> {
         let object: TypeMeta = object_of(entry)?.read().ok()?;
         let (api_version, kind) = (object.api_version.as_str(), object.kind.as_str());
@@ -63,7 +63,7 @@ impl ServedKinds {
         }
     }
 
-    /// Returns the kind as the API serves it. `None`: the API does not serve it.
+    /// Returns the kind as the API serves it, or `None` if the API does not serve it.
     ///
     /// # Errors
     /// Fails if the API request fails.

@@ -60,7 +60,7 @@ pub(crate) struct CompiledSet {
     pub(crate) checked: Arc<CheckedSet>,
     /// The digest of all entries.
     pub(crate) digest: String,
-    /// By the index of the entry.
+    /// The compiled entries, in the order in which the handler returned them.
     pub(super) entries: Vec<CompiledEntry>,
     by_key: HashMap<MemberKey, usize>,
     /// True if any member is in a store.
@@ -166,7 +166,7 @@ impl CompiledSet {
     }
 }
 
-/// The object that an entry describes.
+/// Returns the object that an entry describes, or `None` for a key or a secret.
 pub(crate) fn object_of(entry: &DesiredEntry) -> Option<&Document> {
     match &entry.content {
         Content::Kubernetes(object) => Some(object),
@@ -210,7 +210,7 @@ impl LiveSet {
             known.observation.found = match &known.member {
                 // The readiness rules may have changed, and the object was not kept, so it must be read again.
                 Some(_) => Found::Unknown,
-                // Assume that it is absent. If it exists, the server rejects the creation and the host reads it.
+                // Assume that the object is absent. If it exists, the server rejects the creation and the host reads it.
                 None => Found::Absent,
             };
             known.observation.rejection = None;
@@ -372,8 +372,8 @@ impl LiveSet {
         }
     }
 
-    /// Forgets permanent rejections, and foreign objects, which lack the set's label. No watch reports when these causes of failure end.
-    /// The next run then sends the write or reads the object again.
+    /// Forgets permanent rejections and foreign objects (objects without the set's label). No watch reports when these causes of failure
+    /// end. The next run then sends the write or reads the object again.
     pub(super) fn forget_failures(&mut self) {
         let keys = Vec::from_iter(self.members.iter().map(|(key, _)| key.clone()));
         for key in keys {
@@ -502,8 +502,8 @@ impl Conditions {
     /// Returns the health of an object. `is_status_older` means that its status predates its last write.
     pub(super) fn health(&self, object: &Value, is_status_older: bool) -> Health {
         // An evaluation error does not count as a failure, because the referenced field may not exist yet.
-        let has_failed = self.failed_when.as_ref();
-        if has_failed.is_some_and(|condition| condition.evaluate(object) == Ok(true)) {
+        let failed_when = self.failed_when.as_ref();
+        if failed_when.is_some_and(|condition| condition.evaluate(object) == Ok(true)) {
             return Health::Failed("the expression of `failed-when` is true".to_owned());
         }
         self.ready_when.health(object, is_status_older)

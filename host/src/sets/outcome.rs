@@ -25,9 +25,9 @@ pub(super) enum AttemptEnd {
 
 /// The state of a set at the time of a plan.
 pub(super) enum PlannedState<'a> {
-    /// The text names the change that the set makes.
+    /// The set converges on its entries. The string names the change that the set makes.
     Desired(Plan, &'a CheckedSet, &'a str),
-    /// The text is the reason why no member may be deleted yet.
+    /// The set is being deleted. The string, if set, is the reason why no member may be deleted yet.
     Deletion(Deletion, Option<&'a str>),
 }
 
@@ -131,7 +131,9 @@ fn combined_fault(failed: Vec<String>) -> Fault {
         .collect::<Vec<_>>()
         .join("; ");
     if more > 0 {
-        message.push_str(&format!("; and {more} more, which the ObjectSet names"));
+        message.push_str(&format!(
+            "; and {more} more; see the status of the ObjectSet"
+        ));
     }
     Fault::new(FaultKind::ResourceGeneric, message)
 }

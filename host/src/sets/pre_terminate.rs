@@ -31,7 +31,7 @@ const MAX_BYTES: usize = 256 << 10;
 /// The polling interval for an object that must be ready before the deletion continues.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The requests of the newest set that was ready, and their progress.
+/// The `pre-terminate` requests of the newest set that was ready, and their progress.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PreTerminate {
     requests: Vec<Request>,
@@ -54,7 +54,7 @@ pub(super) enum Preparation {
     Done,
     /// The deletion waits, for this reason.
     Waiting(String),
-    /// A request has failed. The text is for the status.
+    /// A request has failed. The string is the message for the status.
     Failed(Failure, String),
 }
 
@@ -167,7 +167,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
     let text = text_of(requests);
     if text.len() > MAX_BYTES {
         return Err(invalid(format!(
-            "the requests of `pre-terminate` have {} bytes as JSON; {MAX_BYTES} are allowed",
+            "the requests of `pre-terminate` take {} bytes as JSON; the limit is {MAX_BYTES}",
             text.len()
         )));
     }
@@ -201,7 +201,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
 }
 
 impl SetRun<'_> {
-    /// Stores the requests of a set that is ready.
+    /// Stores the `pre-terminate` requests of a set that is ready.
     pub(super) async fn store_pre_terminate(
         self,
         set: &mut LiveSet,

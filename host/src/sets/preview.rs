@@ -54,7 +54,7 @@ impl SetRun<'_> {
                         .await?;
                 }
             }
-            // The deadline of the preview can only end a task that yields.
+            // Yield, so that the preview's timeout can stop this loop.
             tokio::task::yield_now().await;
         }
     }

@@ -63,9 +63,9 @@ pub(crate) struct SetRun<'a> {
     pub(crate) clock: &'a SharedClock,
     pub(crate) publisher: &'a Publisher,
     pub(crate) redactor: &'a Arc<Redactor>,
-    /// The same flag as in [`SendContext`](crate::executor::SendContext).
+    /// True to yield between requests, as in [`SendContext`](crate::executor::SendContext).
     pub(crate) yields: bool,
-    /// Reads the owner.
+    /// The client that reads the owner.
     pub(crate) client: &'a Client,
     /// The owner's kind.
     pub(crate) resource: &'a ApiResource,
@@ -73,7 +73,7 @@ pub(crate) struct SetRun<'a> {
     pub(crate) is_canary: bool,
     /// True if the owner did not have the finalizer before this run, so that it most likely has no inventory.
     pub(crate) is_new: bool,
-    /// `Some` in a preview, whose sinks and stores write to this journal.
+    /// The journal that the sinks and stores of a preview write to. `None` outside a preview.
     pub(crate) journal: Option<&'a Journal>,
 }
 
@@ -260,7 +260,7 @@ impl<'a> SetRun<'a> {
             (AttemptEnd::Complete, true) => self.results(&set).await?,
             _ => Vec::new(),
         };
-        // Otherwise members without an entry may remain, and a later run must prune them.
+        // After a hold, suspended pruning or an undo, members without an entry may remain, and a later run must prune them.
         if let (AttemptEnd::Complete, None, false, None) =
             (&outcome, hold, keeps_members, &restored)
         {
@@ -317,7 +317,7 @@ impl<'a> SetRun<'a> {
         Subject::watched(self.run.configurator(), &member.key, &member.uid)
     }
 
-    /// Checks the set that a handler returned, and the rights that it needs.
+    /// Checks the set that a handler returned, and the permissions that it needs.
     async fn desired(
         self,
         owner: &SetOwner,
@@ -379,7 +379,7 @@ impl<'a> SetRun<'a> {
         self.save_with(set, None).await
     }
 
-    /// Writes the inventory, and `status` too if that takes no further request.
+    /// Writes the inventory. Also writes `status` if the same request can carry it.
     pub(super) async fn save_with(
         self,
         set: &mut LiveSet,

@@ -44,7 +44,7 @@ pub(crate) struct Sets {
 
 #[derive(Default)]
 struct RegistryState {
-    /// By the uid of the owner.
+    /// The sets, by the owner's uid.
     sets: HashMap<String, Slot>,
     /// The owner's uid, by the id of the set.
     owners: HashMap<String, String>,
@@ -73,7 +73,7 @@ pub(super) struct TakenSet {
     pub(super) live: Option<Box<LiveSet>>,
     /// The summary of the set, if it was idle.
     pub(super) idle: Option<Box<IdleSet>>,
-    /// Collects its events.
+    /// The inbox that collects the set's events.
     pub(super) inbox: Arc<Inbox>,
 }
 
@@ -175,8 +175,8 @@ impl Inbox {
 }
 
 impl Listing {
-    /// Marks members that are believed to exist but are not listed, so that they are read again. A member created after the listing is read
-    /// needlessly.
+    /// Marks members that are believed to exist but are not listed, so that they are read again. A member that was created after the
+    /// listing causes one unnecessary read.
     fn apply(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let is_missing = |key: &MemberKey| {
             let is_of_kind = matches!(key, MemberKey::Kubernetes { group, kind, namespace, .. }
@@ -483,7 +483,7 @@ fn observe(
         .get(key)
         .is_some_and(|state| state.member.is_some());
     match observation {
-        // An object that carries the label without a record is found when its entry is written.
+        // Ignore a labeled object that is not in the inventory. The host finds it when it writes the object's entry.
         _ if !is_known => false,
         MemberObservation::Object(object) => set.observe(key, Some(object), ReadSource::Read, now),
         // This version was already read.

@@ -19,7 +19,7 @@ use super::kinds::ServedKind;
 use super::live::object_of;
 use crate::objects::text;
 
-/// A version that no object has. An apply that names it creates the object, or is a conflict if the object exists.
+/// A version that no object has. An apply with this version creates the object, or fails with a conflict if the object exists.
 const NO_VERSION: &str = "18446744073709551615";
 
 /// Builds the requests of one run.
@@ -38,7 +38,7 @@ pub(super) enum Target<'a> {
 }
 
 impl<'a> MemberRequests<'a> {
-    /// Reads a member.
+    /// Builds the request that reads a member.
     pub(super) fn get(
         self,
         key: &MemberKey,
@@ -48,7 +48,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Builds an apply of an entry's object as the handler returned it. The request is only used to check rights, and is never sent.
+    /// Builds an apply of an entry's object as the handler returned it. The request is only used to check permissions, and is never sent.
     pub(super) fn apply_unmarked(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -59,7 +59,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Applies an entry.
+    /// Builds the request that applies an entry.
     pub(super) fn apply(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -94,8 +94,8 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Transfers the fields of adopted managers to the set's manager, if the object still has the version that was read. Returns `None` if
-    /// those managers own no fields.
+    /// Builds the request that transfers the fields of adopted managers to the set's manager, if the object still has the version that was
+    /// read. Returns `None` if those managers own no fields.
     pub(super) fn hand_over(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -120,7 +120,8 @@ impl<'a> MemberRequests<'a> {
         Ok(Some(authorized.map_err(|denied| denied.into_fault())?))
     }
 
-    /// Marks a member as about to be pruned by this version of the set, if it still has the version that was read.
+    /// Builds the request that marks a member for pruning by this version of the set. The request fails if the member has changed since it
+    /// was read.
     pub(super) fn mark(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -133,7 +134,7 @@ impl<'a> MemberRequests<'a> {
         self.apply_mark((key, kind), &object, precondition)
     }
 
-    /// Removes the pruning mark.
+    /// Builds the request that removes the pruning mark.
     pub(super) fn unmark(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -155,7 +156,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_marks(self.configurator()))
     }
 
-    /// Deletes a member with foreground propagation, if it still has the given version.
+    /// Builds the request that deletes a member with foreground propagation, if it still has the given version.
     pub(super) fn delete(
         self,
         (key, kind): (&MemberKey, &ServedKind),

@@ -70,7 +70,7 @@ pub(super) async fn check_pruned(
     kinds: &ServedKinds,
 ) -> Result<(), Fault> {
     let mut review = Review::new(run);
-    // The lookup of a missing kind is not cached, so it is not repeated for each member.
+    // `kinds` does not cache missing kinds, so remember them here to avoid one lookup per member.
     let mut unavailable = HashSet::new();
     for (key, _) in members.inventory() {
         match key {

@@ -14,7 +14,7 @@ pub(super) struct MemberSnapshot {
     pub(super) generation: Option<u64>,
     /// The digest that the object carries.
     pub(super) digest: Option<String>,
-    /// The hash of the object, without status and versions, from when it last matched its entry.
+    /// The hash that the object had when it last matched its entry. It excludes the status and the versions.
     pub(super) settled: Option<u64>,
     /// The hash of its status.
     pub(super) status: u64,
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_status_is_older_than_the_last_change_of_the_generation() {
+    fn status_before_holds_the_status_at_the_last_generation_change() {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             version: None,
             generation: Some(generation),

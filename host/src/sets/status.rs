@@ -13,7 +13,7 @@ use crate::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
 
-/// The state of a set whose change would delete more members than is allowed.
+/// The state of a set whose change would delete too many members.
 pub(super) const UNCONFIRMED: &str = "Unconfirmed";
 /// The state of a set whose owner suspends it.
 const SUSPENDED: &str = "Suspended";
@@ -115,7 +115,7 @@ pub(super) fn mark_drifted(status: &mut ObjectSetStatus) {
 /// Returns the message that explains why the change with this name is not executed.
 pub(super) fn unconfirmed(pruned: usize, members: usize, change: &str) -> String {
     format!(
-        "the change would delete {pruned} of {members} members, which is more than spec.sets.maxPrunePercent allows; to allow it, give the owner the annotation {}: \"{change}\"",
+        "the change would delete {pruned} of {members} members, which is more than spec.sets.maxPrunePercent allows; to allow it, annotate the owner with {}: \"{change}\"",
         marks::CONFIRM_PRUNE
     )
 }

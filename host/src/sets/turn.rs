@@ -50,9 +50,9 @@ pub(super) struct Planned<'a> {
 /// The goal of an attempt.
 #[derive(Clone, Copy)]
 pub(super) enum Goal<'a> {
-    /// Each entry has its member, and no other member is left. The text names the change that this makes.
+    /// Each entry has its member, and no other member is left. The string names the change that the set makes.
     Desired(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
-    /// No member remains. The text, if set, is the reason why no member may be deleted yet.
+    /// No member remains. The string, if set, is the reason why no member may be deleted yet.
     Empty(TerminationPolicy, Option<&'a str>),
 }
 
@@ -163,7 +163,7 @@ impl SetRun<'_> {
                         }
                     }
                     () = inbox.notified() => {
-                        // Most events are the echoes of the actions.
+                        // Most events only confirm this run's own writes, and need no new plan.
                         if inbox.apply_new_events(set, self.clock.now()) {
                             break;
                         }
@@ -303,7 +303,7 @@ impl SetRun<'_> {
         self.sets.metrics.repaired();
         let conflicts = match conflict {
             None if key.partition().is_some() => " the store does not record the writer",
-            None => " no field manager has the fields that differed",
+            None => " no field manager owns the fields that differed",
             Some(conflict) => conflict
                 .split(FIELD_CONFLICT_MESSAGE)
                 .nth(1)

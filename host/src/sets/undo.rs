@@ -31,7 +31,8 @@ impl StoredHistory {
         format!("{request}:{}", key.seal(&self.token_parts(&request)))
     }
 
-    /// Returns the request in the owner's annotation, if its token is valid. Otherwise a tenant could revert the operator's module or parameters.
+    /// Returns the request in the owner's annotation, if its token is valid. Without the token, a tenant could revert the operator's module
+    /// or parameters.
     fn requested(&self, key: &StateKey, owner: &Value) -> Option<Undo> {
         let (request, token) = marks::annotation(owner, marks::UNDO)?.rsplit_once(':')?;
         // An empty history has nothing to restore, so it needs no token. It only skips the revision numbers of a leftover annotation.
@@ -39,8 +40,8 @@ impl StoredHistory {
         Undo::parse(request).filter(|_| is_empty || key.verify(&self.token_parts(request), token))
     }
 
-    /// Returns the parts that a token covers. The name binds the token to the Configurator and the owner. The digest invalidates it in a new
-    /// history that reuses the numbers.
+    /// Returns the parts that a token covers. The name binds the token to the Configurator and the owner. The digest invalidates the token
+    /// in a new history that reuses the revision numbers.
     fn token_parts<'a>(&'a self, request: &'a str) -> [&'a [u8]; 4] {
         [
             "undo",
@@ -113,7 +114,7 @@ impl SetRun<'_> {
     ) -> Result<Option<StoredHistory>, Fault> {
         let configurator = self.run.configurator();
         let options = configurator.undo();
-        // The flag is set before the history exists and cleared after it is gone, so that a deletion never misses it.
+        // The flag is set before the history exists and cleared after the history is gone, so that a deletion never misses a history.
         if set.stored.has_history != options.is_some() {
             if options.is_none() {
                 self.delete_history(&set.stored.owner.uid).await?;

@@ -13,7 +13,7 @@ pub(crate) struct WatchedKind {
     pub(crate) version: String,
     pub(crate) kind: String,
     pub(crate) plural: String,
-    /// Empty: objects of a cluster-scoped kind, or those in all namespaces.
+    /// The namespace. Empty for a cluster-scoped kind, or for all namespaces.
     pub(crate) namespace: String,
 }
 

@@ -36,7 +36,7 @@ const MAX_BATCH: usize = 32;
 
 type WatchResult = watcher::Result<Event<LazyObject>>;
 
-/// How members are watched.
+/// The options for watching members.
 pub(crate) struct WatchOptions {
     /// The uid of the Configurator.
     pub(crate) configurator: String,
@@ -439,7 +439,7 @@ mod tests {
                 .into_iter()
                 .all(|source| source == EventSource::Refused)
         );
-        // With fewer namespaces, each is watched as before.
+        // With fewer namespaces, each remaining namespace keeps its own watch.
         watches.watch(HashSet::from([kind(0)]));
         assert_eq!(watches.watches.len(), 1);
     }

@@ -16,7 +16,7 @@ impl StartPermits {
         Self(Semaphore::new(parallel.min(Semaphore::MAX_PERMITS)))
     }
 
-    /// Waits until the action may start. Actions start in the order of their calls.
+    /// Waits until the action may start. Actions start in the order in which they call this method.
     pub(super) async fn wait(&self) {
         if let Ok(permit) = self.0.acquire().await {
             // The window returns permits in batches.
@@ -25,7 +25,7 @@ impl StartPermits {
     }
 }
 
-/// Runs at most `parallel` actions at a time. Each must [wait](StartPermits::wait) once.
+/// Runs at most `parallel` actions at a time. Each action must [wait](StartPermits::wait) once.
 ///
 /// While the window is full, further actions start only when a quarter of the running ones have ended. Their requests then share system
 /// calls, and one plan covers them.

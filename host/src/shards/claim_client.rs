@@ -27,11 +27,11 @@ use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
 use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
-/// The name prefix of claims, followed by the Configurator's uid. All groups use the same prefix.
+/// The name prefix of claims. The Configurator's uid follows it. All groups use the same prefix.
 const PREFIX: &str = "configurator-claim-";
-/// Label of claims; its value is the name of the group.
+/// The label on claims. Its value is the name of the group.
 const LABEL: &str = "configurator.dev/claimed-by";
-/// Annotation with the hosts that run the Configurator, separated by commas.
+/// The annotation that lists the hosts that run the Configurator, separated by commas.
 const HOSTS: &str = "configurator.dev/hosts";
 /// The informational annotation with the kind, namespace and name of the Configurator.
 const CONFIGURATOR: &str = "configurator.dev/configurator";
@@ -45,7 +45,7 @@ pub(crate) struct ClaimClient {
     shards: Arc<Shards>,
     leases: Api<Lease>,
     store: Arc<dyn ConfigStore>,
-    /// The version of each Lease of other groups, by name, and the time at which this version was first seen.
+    /// The Leases of other groups, by name: the latest version of each, and the time when this host first saw that version.
     seen: Mutex<HashMap<String, (String, Instant)>>,
 }
 
@@ -56,10 +56,10 @@ pub(crate) enum ClaimFault {
     #[error("the hosts of the group {0:?} run it")]
     Elsewhere(String),
     /// The API server refused the request, or did not respond.
-    #[error("its claim: {0}")]
+    #[error("its claim cannot be updated: {0}")]
     Api(#[from] kube::Error),
     /// The fences of the hosts of another group could not be raised.
-    #[error("its claim: {0}")]
+    #[error("its claim cannot be updated: {0}")]
     Store(Fault),
 }
 
@@ -277,8 +277,8 @@ impl ClaimClient {
             let seconds = lease.spec.as_ref();
             let seconds = seconds.and_then(|spec| spec.lease_duration_seconds);
             let seconds = seconds.and_then(|seconds| u64::try_from(seconds).ok());
-            let lease = seconds.map_or(self.shards.sharding.lease, Duration::from_secs);
-            all_expired &= now.duration_since(*seen_at) >= lease * 3 / 2;
+            let duration = seconds.map_or(self.shards.sharding.lease, Duration::from_secs);
+            all_expired &= now.duration_since(*seen_at) >= duration * 3 / 2;
         }
         all_expired
     }

@@ -14,7 +14,7 @@ const UNKNOWN: u64 = 0;
 const STANDBY: u64 = 1;
 /// Another group has claimed the Configurator.
 const ELSEWHERE: u64 = 2;
-/// The first [tenure](Shards::tenure). This number or a larger one is the tenure in which this host added itself to the claim.
+/// The first [tenure](Shards::tenure). A state of this value or higher is the tenure in which this host added itself to the claim.
 pub(super) const FIRST_TENURE: u64 = 3;
 
 /// The shards of this host for one Configurator. The host has shards for it only after adding itself to the claim in the current
@@ -102,13 +102,12 @@ impl ConfiguratorClaim {
         self.shards.changes()
     }
 
-    /// Returns the claim to the shards of these objects of the Configurator.
+    /// Returns the claim to the shards that hold these objects, limited to this Configurator.
     pub(crate) fn claim<'a>(&self, uids: impl IntoIterator<Item = &'a str>) -> Claim {
         self.shards.claim(uids).of_configurator(self.clone())
     }
 
-    /// Returns a permit to write the data of this object of the Configurator. Returns `None` without sharding, where a permit is
-    /// unnecessary.
+    /// Returns a permit to write this object's data for the Configurator. Returns `None` without sharding, where a permit is unnecessary.
     ///
     /// # Errors
     /// Fails if the object belongs to another host, or the Configurator to another group.

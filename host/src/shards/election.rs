@@ -52,7 +52,7 @@ pub(crate) struct Election {
     unfenced: BTreeMap<u16, AbortHandle>,
     /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
     /// before then.
-    unsettled: BTreeMap<u16, Timestamp>,
+    blocked_until: BTreeMap<u16, Timestamp>,
     publisher: Publisher,
 }
 
@@ -133,7 +133,7 @@ impl Election {
             ending: BTreeSet::new(),
             previous_fences: BTreeMap::new(),
             unfenced: BTreeMap::new(),
-            unsettled: BTreeMap::new(),
+            blocked_until: BTreeMap::new(),
             publisher,
             shards,
         }
@@ -155,9 +155,10 @@ impl Election {
         let shards = self.shards.clone();
         loop {
             let now = self.now();
-            self.unsettled.retain(|_, until| now < *until);
-            let is_quiet =
-                |shard: &u16| self.shards.is_quiet(*shard) && !self.unsettled.contains_key(shard);
+            self.blocked_until.retain(|_, until| now < *until);
+            let is_quiet = |shard: &u16| {
+                self.shards.is_quiet(*shard) && !self.blocked_until.contains_key(shard)
+            };
             for shard in self.ending.extract_if(.., is_quiet) {
                 self.ring.mark_idle(shard);
             }
@@ -297,7 +298,7 @@ impl Election {
             }
             | Completion::Settled { shard, fence } => {
                 self.unfenced.remove(&shard);
-                self.unsettled.remove(&shard);
+                self.blocked_until.remove(&shard);
                 tracing::info!(shard, "this host now holds the shard");
                 self.shards.acquire(shard, fence);
                 self.update_metrics();
@@ -307,11 +308,11 @@ impl Election {
                 fence,
                 is_behind: true,
             } => {
-                let message = "the config store knows of a later owner of the shard than its Lease: the control plane was restored from a backup, or the Lease was deleted. The host waits until no other host can be working in the shard";
+                let message = "the config store records a newer owner of the shard than the Lease does. Either the control plane was restored from a backup, or the Lease was deleted. The host waits until any other host must have stopped working on the shard";
                 self.warn_about(&LeaseId::Shard(shard), message);
                 let sharding = &self.shards.sharding;
                 let span = sharding.lease + sharding.max_request_timeout();
-                self.unsettled.insert(shard, now.after(span));
+                self.blocked_until.insert(shard, now.after(span));
                 let clock = self.clock.clone();
                 self.start_fencing(shard, async move {
                     clock.sleep(span).await;

@@ -7,16 +7,16 @@ use serde_json::Value;
 
 use crate::clock::SharedClock;
 
-/// Label of the Leases of a group. Its value is the name of the group.
+/// The label on a group's Leases. Its value is the name of the group.
 pub(super) const GROUP_LABEL: &str = "configurator.dev/ring";
 
-/// Returns the shard of a Lease of this group, or `None` if it is not a shard Lease.
+/// Returns the shard number in a Lease's name, or `None` if the Lease is not one of this group's shard Leases.
 pub(super) fn shard_of(group: &str, lease: &str) -> Option<u16> {
     let shard = lease.strip_prefix(group)?.strip_prefix("-shard-")?;
     shard.parse().ok()
 }
 
-/// Returns the name of the fence of a shard in the config store.
+/// Returns the name of a shard's fence in the config store.
 pub(super) fn fence_name(group: &str, shard: u16) -> String {
     format!("{group}/{shard}")
 }

@@ -1,6 +1,7 @@
 //! Shares the objects among several hosts.
 //!
-//! Hosts with the same name are a group. Several groups can share a cluster: `ClaimClient` claims each Configurator for one of them.
+//! Hosts with the same [`Sharding::name`] form a group. Several groups can share a cluster: `ClaimClient` claims each Configurator for one
+//! of them.
 //!
 //! [`configurator_core::ring`] makes the decisions, and `Election` executes them on Leases. The rest of the host asks `Shards` which objects
 //! it owns, and whether a request may still be sent.
@@ -45,7 +46,8 @@ pub struct Sharding {
     pub namespace: String,
     /// The name of this host. A random suffix makes it unique.
     pub host: String,
-    /// How long a Lease lasts after each renewal, in whole seconds and at least two. A dead host is replaced after 1.5 times this duration.
+    /// The time for which a Lease lasts after each renewal. It must be a whole number of seconds, and at least two. A dead host is replaced
+    /// after 1.5 times this duration.
     pub lease: Duration,
 }
 
@@ -101,10 +103,10 @@ impl Sharding {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ShardingError {
     /// The number of shards is out of range.
-    #[error("{0} shards: there can be 1 to {MAX_SHARDS}")]
+    #[error("the number of shards must be from 1 to {MAX_SHARDS}, not {0}")]
     Shards(u16),
     /// The lease duration is too short or not in whole seconds.
-    #[error("a lease of {0:?}: it must last whole seconds, at least two")]
+    #[error("the lease duration must be a whole number of seconds and at least 2s, not {0:?}")]
     Lease(Duration),
     /// A name is not valid for Leases.
     #[error(
@@ -149,8 +151,8 @@ pub(crate) struct Shards {
     shards: Mutex<Vec<Shard>>,
     /// The live hosts, as far as this host knows.
     members: Mutex<BTreeSet<String>>,
-    /// The number of times that this host gained a shard while it had none. Before each gain, another group may have considered this host
-    /// dead and claimed its Configurators. Changes only while `shards` is locked.
+    /// The tenure: a counter that increases when this host gains a shard while holding no other. Before each such gain, another group may
+    /// have considered this host dead and claimed its Configurators. Changes only while `shards` is locked.
     tenure: AtomicU64,
     /// Signals that a shard was gained or lost, or that a host joined or left.
     changed: watch::Sender<()>,
@@ -255,7 +257,7 @@ impl Shards {
         ConfiguratorClaim::new(self.clone())
     }
 
-    /// Returns the number of the tenure.
+    /// Returns the current tenure. A new tenure starts when this host gains a shard while holding no other.
     fn tenure(&self) -> u64 {
         self.tenure.load(Ordering::SeqCst)
     }
@@ -402,11 +404,17 @@ mod tests {
         assert_eq!(valid.check(), Ok(()));
         type Change = fn(&mut Sharding);
         let changes: [(Change, &str); 5] = [
-            (|it| it.shards = 0, "0 shards: there can be 1 to 256"),
-            (|it| it.shards = 257, "257 shards: there can be 1 to 256"),
+            (
+                |it| it.shards = 0,
+                "the number of shards must be from 1 to 256, not 0",
+            ),
+            (
+                |it| it.shards = 257,
+                "the number of shards must be from 1 to 256, not 257",
+            ),
             (
                 |it| it.lease = Duration::from_millis(2500),
-                "a lease of 2.5s: it must last whole seconds, at least two",
+                "the lease duration must be a whole number of seconds and at least 2s, not 2.5s",
             ),
             (
                 |it| it.host = "Pod_7".into(),

@@ -17,7 +17,7 @@ use crate::sinks::configstore::Fence;
 pub(crate) struct Claim {
     shards: Arc<Shards>,
     numbers: BTreeSet<u16>,
-    /// The claim of the Configurator that the objects belong to. `None`: the claim is not for a Configurator.
+    /// The claim of the Configurator that the objects belong to. `None` if this claim is not limited to a Configurator.
     configurator: Option<ConfiguratorClaim>,
 }
 
@@ -37,7 +37,7 @@ impl Claim {
         }
     }
 
-    /// Limits the claim to the time in which the group of this host has claimed the objects' Configurator.
+    /// Makes the claim valid only while this host's group holds the claim on the objects' Configurator.
     pub(super) fn of_configurator(self, configurator: ConfiguratorClaim) -> Self {
         Self {
             configurator: Some(configurator),
@@ -131,7 +131,7 @@ impl Permit {
         }
     }
 
-    /// Returns the fences of a permit, if there is one.
+    /// Returns the fences of a permit, or an empty slice without a permit.
     pub(crate) fn fences_of(permit: Option<&Self>) -> &[Fence] {
         permit.map_or(&[], Self::fences)
     }

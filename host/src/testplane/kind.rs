@@ -39,10 +39,10 @@ pub struct TestKind {
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// A built-in manifest is malformed.
-    #[error("a built-in manifest of the tests is malformed: {0}")]
+    #[error("a built-in test manifest is malformed: {0}")]
     Manifest(String),
     /// The API refused an object.
-    #[error("cannot install the controller of the tests: {0}")]
+    #[error("cannot install the test controller: {0}")]
     Object(#[from] ObjectError),
 }
 

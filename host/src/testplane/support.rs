@@ -95,7 +95,7 @@ impl TestSupport {
         }
     }
 
-    /// Reads queue depths from this host from now on.
+    /// Makes this host the source of all later queue depth measurements.
     pub fn observe(&self, host: &Host) {
         self.measurements.observe(host.metrics());
     }
@@ -119,7 +119,7 @@ fn check_namespace(namespace: &str, scope: &Scope) -> Result<(), Fault> {
         own_namespace if own_namespace.is_empty() || own_namespace == namespace => Ok(()),
         own_namespace => {
             let message = format!(
-                "a test of the namespace {own_namespace} can name only Configurators and objects of that namespace"
+                "a test in the namespace {own_namespace} can name only Configurators and objects of that namespace"
             );
             Err(Fault::new(FaultKind::ResourcePermission, message))
         }

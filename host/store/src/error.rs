@@ -68,9 +68,7 @@ pub enum StoreError {
         cause: Arc<str>,
     },
     /// The transaction's own code panicked. Nothing was written.
-    #[error(
-        "a transaction panicked: {cause}. Nothing of it was written; this is a bug in the program"
-    )]
+    #[error("a transaction panicked: {cause}. Nothing was written; this is a bug in the program")]
     Panicked {
         /// The panic's message.
         cause: Arc<str>,

@@ -30,9 +30,9 @@
 //!
 //! # Failed syncs
 //!
-//! After a failed sync, the store reopens its file and checks whether the transaction is there. Until it can do so, the outcome is unknown.
-//! Before it reads, it rewrites everything since the last successful sync, because most file systems mark such pages as clean. Before a
-//! process opens the file, it drops the file's cached pages, so that it builds on what the disk really holds.
+//! After a failed sync, the store reopens its file and checks whether the transaction is there. Until that check succeeds, the outcome is
+//! unknown. Before any read, the store rewrites everything since the last successful sync, because most file systems mark such pages as
+//! clean. Before a process opens the file, it drops the file's cached pages, so that it builds on what the disk really holds.
 
 mod error;
 mod file;
@@ -163,7 +163,7 @@ impl Store {
         })?
     }
 
-    /// Returns the current revision, which is the number of transactions that have written so far.
+    /// Returns the current revision, which is the number of transactions that have written to the store so far.
     pub fn revision(&self) -> Result<u64, StoreError> {
         self.read(|state| state.revision())
     }

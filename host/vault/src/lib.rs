@@ -264,7 +264,7 @@ impl VaultSecretStore {
 
     fn unversioned_mount(&self, subject: &str) -> Fault {
         unavailable(format!(
-            "{subject}: the KV engine that Vault has mounted at {mount}/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning {mount}`, or correct the setting `mount`",
+            "{subject}: the KV engine that Vault has mounted at {mount}/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning {mount}`, or correct the setting `mount`",
             mount = self.mount
         ))
     }
@@ -488,7 +488,7 @@ fn unavailable(message: String) -> Fault {
 fn refusal(subject: &str, response: &VaultResponse) -> Fault {
     let mut fault = response.to_failure().fault(Step::Request, subject);
     if response.status == 403 {
-        fault.message += "; a policy of the host's token has to allow it";
+        fault.message += "; allow this request in a Vault policy for the host's token";
     }
     fault
 }

@@ -34,7 +34,7 @@ pub struct VaultOptions {
     /// The longest `Retry-After` that the client honors. Default: 1 h.
     #[serde(skip, default = "default_max_retry_after")]
     pub max_retry_after: Duration,
-    /// How to log in.
+    /// The login method and its credentials.
     pub auth: VaultAuth,
 }
 

@@ -25,7 +25,7 @@ enum Better {
 }
 
 impl Baseline {
-    /// Returns the fraction by which `figure` is worse than this baseline. Negative if it is better.
+    /// Returns the fraction by which `figure` is worse than this baseline. The result is negative if `figure` is better.
     fn worse_by(self, figure: f64) -> f64 {
         match self.better {
             Better::Higher => self.figure / figure - 1.0,

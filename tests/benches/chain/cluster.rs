@@ -25,7 +25,7 @@ use crate::row;
 const CLUSTERS: usize = 200;
 const CHANGES: usize = 11;
 const DELETIONS: usize = 50;
-/// Longer than the interval within which member changes trigger another run.
+/// The pause after a change. It is long enough for the resulting member changes to trigger another run.
 const PAUSE: Duration = Duration::from_millis(2500);
 const TIMEOUT: Duration = Duration::from_secs(600);
 const VERSION: &str = "clusters.configurator.dev/v1alpha1";
@@ -42,7 +42,7 @@ spec:
       orders: {provision: [meta, cache, data, proxy], terminate: [proxy, data, cache, meta]}
 ";
 
-/// The owner of each reconcile.
+/// Records the name of the Cluster that each reconcile is for.
 #[derive(Clone, Default)]
 struct Reconciles(Arc<Mutex<Vec<String>>>);
 
@@ -57,7 +57,7 @@ impl RunObserver for Reconciles {
     }
 }
 
-/// The groups of the deleted Components in order, by Cluster.
+/// The group names of each Cluster's deleted Components, in order of deletion.
 type Deleted = Arc<Mutex<BTreeMap<String, Vec<String>>>>;
 
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {

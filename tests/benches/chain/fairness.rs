@@ -10,7 +10,7 @@ use configurator_tests::world::StoreLocation;
 const HEALTHY: usize = 200;
 /// The number of consecutive series of healthy objects on one host.
 const SERIES: usize = 3;
-/// The number of hosts on which each count of poisoned objects is measured. The counts alternate.
+/// The number of rounds. Each round measures every number of poisoned objects once, on a new host.
 const ROUNDS: usize = 3;
 /// The percentile across all series that is reported. A single disk or machine stall determines the 99th percentile of a series, and a
 /// shared machine has periods with many stalls. Stalls only add latency, and they hit some series but not others, with or without poison.
@@ -68,7 +68,7 @@ pub async fn measure(names: &[String], figures: &mut Vec<(String, f64)>) -> Resu
     Ok(())
 }
 
-/// Measures on durable embedded stores.
+/// Measures the latencies of healthy objects on a new host with durable embedded stores.
 async fn run(kind: Poison, poisoned: usize) -> Result<[Vec<f64>; 2]> {
     let folder = tempfile::tempdir()?;
     let location = StoreLocation {

@@ -16,10 +16,10 @@ use serde_json::{Value, json};
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// The number of flows per side and round.
+/// The number of flows that the host and Temporal each run per round.
 const FLOWS: usize = 400;
 const STEPS: usize = 10;
-/// The number of rounds per side.
+/// The number of rounds.
 const ROUNDS: usize = 5;
 
 /// The wall time and CPU time of a number of steps.
@@ -39,7 +39,7 @@ struct Temporal {
     server: String,
 }
 
-/// Measures the two sides alternately, so that other load on the machine affects both.
+/// Measures the host and Temporal alternately, so that other load on the machine affects both.
 pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let location = StoreLocation {

@@ -1,4 +1,4 @@
-//! Plans of large sets of objects.
+//! Measures the time to plan large sets of objects.
 
 use std::hint::black_box;
 use std::time::{Duration, Instant};
@@ -19,8 +19,8 @@ use crate::row;
 
 const FEW: usize = 1_000;
 const MANY: usize = 10_000;
-/// The entries per layer. Each depends on the previous layer. The first layer has no dependencies, so it is small: both sizes then have
-/// about three dependencies per entry.
+/// The number of entries per layer. Each entry depends on the previous layer. Layers are small because the first one has no dependencies.
+/// Sets of both sizes then average about three dependencies per entry.
 const LAYER: usize = 10;
 const DEPENDENCIES: usize = 3;
 const ROUNDS: usize = 21;

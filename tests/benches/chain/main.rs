@@ -58,11 +58,12 @@ static ALLOCATOR: measure::CountingAllocator = measure::CountingAllocator;
 const PODS: usize = 10_000;
 /// The number of idle Configurators that exist before the memory of additional ones is measured.
 const FIRST_IDLE: usize = 50;
-/// Large enough that the store cache, whose size varies by a megabyte, does not affect the result.
+/// The number of idle Configurators to measure. It is large enough that the store cache, whose size varies by a megabyte, does not affect
+/// the result.
 const IDLE: usize = 800;
 /// The time that Configurators need to become idle.
 const SETTLE_TIME: Duration = Duration::from_secs(5);
-/// How many times memory is measured, a second apart.
+/// The number of memory samples, taken one second apart.
 const MEMORY_SAMPLES: usize = 5;
 const CALLS: usize = 20_000;
 
@@ -72,7 +73,7 @@ fn main() -> Result<()> {
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
-    // These parts need real servers, so they run only if named explicitly.
+    // Parts that are slow or need real servers run only if they are named explicitly.
     let is_named = |part: &str| arguments.iter().any(|name| name == part);
     let is_selected = |part: &str| arguments.iter().all(|name| name == "keep") || is_named(part);
     let mut figures = Vec::new();

@@ -17,7 +17,7 @@ use crate::measure::median;
 
 /// The language names that the program uses.
 const LANGUAGES: [&str; 5] = ["rust", "go", "javascript", "python", "c"];
-/// Languages alternate, so that a temporary load on the machine does not skew a single language.
+/// The number of rounds. Each round measures every language, so that a temporary load on the machine does not skew a single language.
 const ROUNDS: usize = 7;
 const CALLS: usize = 300;
 /// The number of calls per reused instance.

@@ -131,7 +131,7 @@ async fn list(client: Client) -> Result<(Duration, usize)> {
     Ok((elapsed, document.to_string().len() * OBJECTS))
 }
 
-/// Returns the seconds until the host is ready if `event` triggers runs.
+/// Returns the seconds until the host is ready, with a Configurator that runs only on `event`.
 async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
     let (elapsed, world) = start_world(plane, name, event).await?;
     tear_down(world, name).await?;

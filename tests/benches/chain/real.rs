@@ -23,14 +23,14 @@ use self::request_logs::RequestLogs;
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// The number of Pods per side and round.
+/// The number of Pods that each side (the host and the bare loop) processes per round.
 const PODS: usize = 200;
 const ROUNDS: usize = 25;
 const NODES: usize = 10;
 const CONCURRENCY: usize = 32;
 const PREFIX: &str = "config.configurator.dev/";
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// How long the idle host is measured.
+/// The duration of the measurement of the idle host.
 const IDLE_TIME: Duration = Duration::from_secs(10);
 const SIDES: [&str; 2] = ["host", "bare"];
 

@@ -28,7 +28,7 @@ use crate::replay::Replay;
 use crate::row;
 
 const MEMBERS: usize = 100;
-/// Rounds on the embedded API, where each takes milliseconds and depends on the disk.
+/// The number of rounds on the embedded API. It is high because a round takes only milliseconds and varies with the disk.
 const EMBEDDED_ROUNDS: usize = 51;
 /// The number of owner changes that do not affect the owner's set.
 const TOUCHES: usize = 200;
@@ -39,7 +39,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 /// The time for watches to catch up with the writes and for the host to become idle.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
 
-/// The successful runs of each owner.
+/// Counts the successful runs of each owner.
 #[derive(Clone, Default)]
 struct Runs {
     ended: Arc<Mutex<HashMap<String, usize>>>,
@@ -98,7 +98,7 @@ enum Side {
     Replay,
     /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the host and the replay.
     Owner,
-    /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. Only on a real API.
+    /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. This side runs only on a real API.
     DefaultClient,
 }
 
@@ -274,7 +274,7 @@ async fn send<F: Future<Output = Result<()>>>(
         .await
 }
 
-/// Measures on a durable in-process API.
+/// Measures set creation and unchanged runs on a durable in-process API.
 pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = StoreLocation {

@@ -14,10 +14,10 @@ use serde_json::json;
 
 /// The namespaces, their weights, and their numbers of Configurators, which must not affect the shares.
 const NAMESPACES: [(&str, u32, usize); 2] = [("light", 1, 3), ("heavy", 3, 1)];
-/// The number of objects per Configurator, all processed continuously. Large enough that calls are always queued, even though objects are
-/// stored between calls.
+/// The number of objects per Configurator, all processed continuously. It is large enough that calls are always queued, even though objects
+/// are stored between calls.
 const OBJECTS: usize = 64;
-/// The number of steps per call, about 5 ms. Module time then dominates host time, and no call counts as long.
+/// The number of steps per call. They take about 5 ms. Module time then dominates host time, and no call counts as long.
 const STEPS: u64 = 10_000_000;
 const WARM_UP: Duration = Duration::from_secs(5);
 const MEASUREMENT_TIME: Duration = Duration::from_secs(20);

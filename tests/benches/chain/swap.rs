@@ -21,13 +21,13 @@ const LANGUAGES: [&str; 2] = ["rust", "javascript"];
 /// The number of objects. Each changes continuously, and waits for its run before it changes again.
 const OBJECTS: usize = 4;
 const SWAPS: u8 = 20;
-/// How long the baseline without swaps is measured.
+/// The duration of the baseline measurement, which has no swaps.
 const BASELINE_TIME: Duration = Duration::from_secs(5);
 
 /// An observer that reports finished runs and the module that was swapped in.
 #[derive(Clone)]
 struct Watcher {
-    /// The waiters, by the mark that an object must have.
+    /// The tasks that wait for a run to end, keyed by the object's `mark` annotation.
     awaited: Arc<Mutex<HashMap<String, oneshot::Sender<()>>>>,
     swapped: watch::Sender<String>,
 }

@@ -16,12 +16,13 @@ use crate::row;
 const TESTS: usize = 1_000;
 /// The number of runs in virtual time. Each takes only seconds, so a single one would measure the machine's noise.
 const RUNS: usize = 7;
-/// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
+/// The number of tests that chainsaw runs with each value of `--parallel`. It then runs the full suite with the fastest value.
 const SAMPLE: usize = 200;
-/// The values to compare. All are below [`SAMPLE`], because starting all tests at once is fast for a short suite and slow for a long one.
+/// The values of `--parallel` to compare. All are below [`SAMPLE`], because starting all tests at once is fast for a short suite and slow
+/// for a long one.
 const PARALLEL: [usize; 3] = [25, 50, 100];
 
-/// The cost in seconds, excluding the startup time measured with a single test.
+/// The wall time and CPU time of a command, in seconds.
 #[derive(Clone, Copy)]
 struct Cost {
     wall: f64,

@@ -1,4 +1,4 @@
-//! The simulated workloads, compared with the real kube-controller-manager with KWOK.
+//! The simulated workloads, compared with a real kube-controller-manager and KWOK.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -23,7 +23,8 @@ const REPLICAS: i32 = 100;
 const ROUNDS: usize = 5;
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Measures both sides. The time of the simulation includes its startup, while the time of the real control plane does not.
+/// Measures the simulation and the real control plane. The time of the simulation includes its startup, while the time of the real control
+/// plane does not.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let start = Instant::now();
     let world = World::start().await?;

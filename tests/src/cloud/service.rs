@@ -20,7 +20,8 @@ use super::{APP_ID, Refusal, SECRET_ID, SECRET_KEY, State, UIN};
 type Cloud = Arc<Mutex<State>>;
 type ApiResult = Result<(u16, Value), Refusal>;
 
-/// A hook called for each request before it takes effect (with `true`) and after. If it returns false, the client gets no response.
+/// A hook that is called twice per request: with `true` before the request takes effect, and with `false` afterward. If it returns false,
+/// the client gets no response.
 pub(super) type RequestHook = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
 
 pub(super) async fn serve(listener: TcpListener, cloud: Cloud, hook: RequestHook) {

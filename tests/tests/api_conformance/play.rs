@@ -19,7 +19,7 @@ pub struct Entry {
     pub response: RawResponse,
 }
 
-/// The steps of one case on one server.
+/// Runs the steps of one case on one server.
 pub struct Player<'a> {
     client: Client,
     variables: &'a BTreeMap<String, Value>,

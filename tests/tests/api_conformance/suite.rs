@@ -7,7 +7,7 @@ use configurator_tests::guests::workspace;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// One file: cases of one topic.
+/// A file with the cases of one topic.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Topic {
@@ -38,7 +38,7 @@ pub struct Case {
     pub steps: Vec<Step>,
 }
 
-/// One request. Exactly one of the verbs has a path.
+/// One request. Exactly one of the verb fields is set, and its value is the path.
 #[derive(Debug, Default, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
@@ -90,10 +90,10 @@ pub struct Step {
     /// The number of watch events to wait for before the steps in `during` run.
     #[serde(default)]
     pub first: usize,
-    /// Steps while a watch is open.
+    /// The steps to run while the watch is open.
     #[serde(default)]
     pub during: Vec<Step>,
-    /// The number of watch events to wait for, including the first ones. If `None`, reads until the watch ends.
+    /// The number of watch events to wait for, including those that `first` counts. If `None`, reads until the watch ends.
     pub take: Option<usize>,
 }
 

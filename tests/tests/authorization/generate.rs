@@ -42,17 +42,17 @@ const ODD: [&str; 24] = [
     "\u{ff0e}\u{ff0e}",
 ];
 
-/// A request and the facts about its body.
+/// A request and a description of its body.
 pub struct Case {
     pub request: KubernetesRequest,
-    pub body: BodyFacts,
+    pub body: GeneratedBody,
     /// True if the server has the object.
     pub exists: bool,
 }
 
-/// The identity of the object according to a generated body.
+/// A generated body, and the object identity that it declares.
 #[derive(Debug, Clone, Default)]
-pub struct BodyFacts {
+pub struct GeneratedBody {
     /// The body as JSON, before any ambiguity is added. `null` if the request has no body.
     pub value: Value,
     pub api_version: Option<String>,
@@ -169,7 +169,9 @@ pub fn case(rng: &mut Rng) -> Case {
         });
     }
     let body = match verb {
-        KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Delete => BodyFacts::default(),
+        KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Delete => {
+            GeneratedBody::default()
+        }
         KubernetesVerb::Patch if request.patch_type == PatchType::Json => {
             json_patch(rng, &mut request)
         }
@@ -185,35 +187,35 @@ pub fn case(rng: &mut Rng) -> Case {
     }
 }
 
-/// Generates a body that matches its request in most fields, and occasionally in none.
-fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
+/// Generates a body that usually matches its request, and is occasionally malformed.
+fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> GeneratedBody {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
         group => format!("{group}/{}", request.version),
     };
-    let mut facts = BodyFacts::default();
+    let mut generated = GeneratedBody::default();
     let mut declared = |requested: &str| match rng.below(48) {
         0..16 => None,
         16 => Some("other".to_owned()),
         17 => Some(String::new()),
         _ => Some(requested.to_owned()),
     };
-    facts.api_version = declared(&api_version);
-    facts.kind = declared(&request.kind);
-    facts.name = declared(&request.name);
-    facts.namespace = declared(&request.namespace);
+    generated.api_version = declared(&api_version);
+    generated.kind = declared(&request.kind);
+    generated.name = declared(&request.name);
+    generated.namespace = declared(&request.namespace);
     if request.verb == KubernetesVerb::Create && rng.one_in(8) {
         request.name.clear();
-        facts.name = None;
-        facts.generate_name = Some("job-".to_owned());
+        generated.name = None;
+        generated.generate_name = Some("job-".to_owned());
     } else if rng.one_in(24) {
-        facts.generate_name = Some(rng.pick(&["app-", "x"]).to_owned());
+        generated.generate_name = Some(rng.pick(&["app-", "x"]).to_owned());
     }
     let mut metadata = Map::new();
     for (field, value) in [
-        ("name", &facts.name),
-        ("namespace", &facts.namespace),
-        ("generateName", &facts.generate_name),
+        ("name", &generated.name),
+        ("namespace", &generated.namespace),
+        ("generateName", &generated.generate_name),
     ] {
         if let Some(value) = value {
             metadata.insert(field.into(), value.as_str().into());
@@ -223,7 +225,10 @@ fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
         metadata.insert("labels".into(), json!({"a": "b"}));
     }
     let mut object = Map::new();
-    for (field, value) in [("apiVersion", &facts.api_version), ("kind", &facts.kind)] {
+    for (field, value) in [
+        ("apiVersion", &generated.api_version),
+        ("kind", &generated.kind),
+    ] {
         if let Some(value) = value {
             object.insert(field.into(), value.as_str().into());
         }
@@ -232,8 +237,8 @@ fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
         object.insert("metadata".into(), Value::Object(metadata));
     }
     object.insert("data".into(), json!({"k": "v"}));
-    facts.value = Value::Object(object);
-    let mut text = facts.value.to_string();
+    generated.value = Value::Object(object);
+    let mut text = generated.value.to_string();
     let is_object_patch = request.verb == KubernetesVerb::Patch;
     if rng.one_in(12) {
         let tricks = [
@@ -244,20 +249,20 @@ fn object(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
             r#","\u212aind":"Secret""#,
         ];
         text.insert_str(text.len() - 1, rng.pick(&tricks));
-        facts.is_ambiguous = true;
+        generated.is_ambiguous = true;
     } else if is_object_patch && request.patch_type == PatchType::Strategic && rng.one_in(8) {
         text.insert_str(text.len() - 1, r#","$patch":"replace""#);
-        facts.is_ambiguous = true;
+        generated.is_ambiguous = true;
     } else if rng.one_in(24) {
         text = rng.pick(&["[]", "null", "7", r#""{}""#]).to_owned();
-        facts.is_ambiguous = true;
+        generated.is_ambiguous = true;
     }
     request.body = Some(Document::parse(text).unwrap());
-    facts
+    generated
 }
 
 /// Generates a JSON Patch from paths that are known to be either harmless or harmful.
-fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
+fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> GeneratedBody {
     const HARMLESS: [&str; 6] = [
         "/data/k",
         "/metadata/labels/a",
@@ -282,7 +287,7 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     ];
     /// Paths whose first segment some servers ignore.
     const LOOSE: [&str; 2] = ["metadata/name", "x/kind"];
-    let mut facts = BodyFacts::default();
+    let mut generated = GeneratedBody::default();
     let mut operations = Vec::new();
     for _ in 0..=rng.below(2) {
         let odd = rng.one_in(8);
@@ -302,7 +307,7 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
             4 => json!({"op": "copy", "path": path, "from": from}),
             _ => json!({"op": "add", "path": path, "value": "x"}),
         };
-        facts.touches_identity |= match operation["op"].as_str().unwrap() {
+        generated.touches_identity |= match operation["op"].as_str().unwrap() {
             "test" => false,
             "move" => is_identity || is_identity_from,
             _ => is_identity,
@@ -310,10 +315,10 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
         operations.push(operation);
     }
     if rng.one_in(12) {
-        facts.touches_identity = true;
+        generated.touches_identity = true;
         operations.push(json!({"op": "add", "path": rng.pick(&LOOSE), "value": "x"}));
     }
-    facts.value = Value::Array(operations);
-    request.body = Some(Document::of(&facts.value).unwrap());
-    facts
+    generated.value = Value::Array(operations);
+    request.body = Some(Document::of(&generated.value).unwrap());
+    generated
 }

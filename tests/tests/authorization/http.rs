@@ -18,7 +18,7 @@ use super::model::matches;
 use super::rng::Rng;
 use super::{Rules, scope};
 
-/// Spellings of hosts, each with the host it refers to. `None` if the spelling is not plain.
+/// Spellings of hosts, each with the host it refers to. The host is `None` for an obfuscated spelling.
 const HOSTS: [(&str, Option<&str>); 12] = [
     ("one.test", Some("one.test")),
     ("ONE.test", Some("one.test")),
@@ -33,7 +33,7 @@ const HOSTS: [(&str, Option<&str>); 12] = [
     ("one.test%00", None),
     ("one.test\t", None),
 ];
-/// The number of leading entries of `HOSTS` that are plain.
+/// The number of leading entries of `HOSTS` that are not obfuscated.
 const PLAIN_HOST_COUNT: usize = 6;
 /// URL prefixes, up to the host.
 const PREFIXES: [&str; 6] = [

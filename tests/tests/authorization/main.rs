@@ -31,13 +31,13 @@ use configurator_host::sinks::Scope;
 
 use self::rng::Rng;
 
-/// Generated requests to the Kubernetes API.
+/// The number of generated requests to the Kubernetes API.
 const KUBERNETES_CASES: u64 = 20_000;
-/// Generated requests to each of the two stores.
+/// The number of generated requests to each of the two stores.
 const STORE_CASES: u64 = 6_000;
-/// Generated requests to HTTP endpoints.
+/// The number of generated requests to HTTP endpoints.
 const HTTP_CASES: u64 = 3_000;
-/// Generated requests to extensions.
+/// The number of generated requests to extensions.
 const EXTENSION_CASES: u64 = 3_000;
 /// The rules that must all allow a request.
 #[derive(Debug)]

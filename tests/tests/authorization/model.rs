@@ -4,7 +4,7 @@ use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, PatchType, PropagationPolicy};
 use serde_json::{Map, Value, json};
 
-use super::generate::{BodyFacts, Case};
+use super::generate::{Case, GeneratedBody};
 
 /// The field manager of the requests.
 pub const FIELD_MANAGER: &str = "ccfgr/demo";
@@ -141,7 +141,11 @@ fn is_well_formed(request: &KubernetesRequest, is_generated: bool) -> bool {
         && (request.precondition.is_none() || may_have_precondition)
 }
 
-fn body_matches_request(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> bool {
+fn body_matches_request(
+    request: &KubernetesRequest,
+    body: &GeneratedBody,
+    is_generated: bool,
+) -> bool {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
         group => format!("{group}/{}", request.version),

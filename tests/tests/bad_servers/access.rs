@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use crate::cluster::Cluster;
 use crate::front::{Authority, Front, closed_port, open};
 
-/// How long a token may remain in use after it is replaced in its file.
+/// The maximum time that a token may remain in use after it is replaced in its file.
 const TOKEN_RELOAD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The program, with a kubeconfig in a folder of its own.

@@ -1,4 +1,4 @@
-//! Writes that a real server refuses in its own way.
+//! Writes that a real server refuses with unusual errors.
 
 use anyhow::Result;
 use configurator_host::cluster::faults::is_uid_mismatch;

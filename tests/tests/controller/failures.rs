@@ -138,7 +138,7 @@ async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Resul
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_temporarily_refused_object_does_not_delay_others() -> Result<()> {
-    // A disruption budget that forbids an eviction, an aggregated API that is down, a slow list or a short timeout.
+    // These cases represent a disruption budget that forbids an eviction, an aggregated API that is down, and a request that times out.
     for status in [Some(429), Some(503), None] {
         refuse_one(status, None).await?;
     }

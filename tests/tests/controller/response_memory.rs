@@ -151,7 +151,7 @@ async fn a_run_that_reads_a_large_response_lends_its_slot() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_machine_whose_entry_reads_a_large_response_lends_its_slot() -> Result<()> {
+async fn a_machine_step_that_reads_a_large_response_lends_its_slot() -> Result<()> {
     check_lending(true).await
 }
 

@@ -1,4 +1,4 @@
-//! `deploy/helm`.
+//! Tests the Helm chart in `deploy/helm`.
 
 use std::path::Path;
 

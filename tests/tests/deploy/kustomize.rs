@@ -1,4 +1,4 @@
-//! `deploy/kustomize`.
+//! Tests the manifests in `deploy/kustomize`.
 
 use configurator_tests::program::Program;
 use expect_test::expect;
@@ -15,7 +15,7 @@ fn the_committed_manifests_match_the_generated_ones() {
         "deploy/helm/configurator/crds/configurator.yaml",
         &definition,
     );
-    // The same command as in the comment in its kustomization.
+    // Run the command that the kustomization of pod-config documents.
     let program = Program::new("rbac")
         .args("--filename configurators/pod-config --no-statuses")
         .folder(&file(""));

@@ -151,7 +151,7 @@ async fn the_program_needs_only_the_printed_permissions() {
     host.signal("TERM").unwrap();
     assert!(host.wait_for_exit().unwrap().success(), "{}", host.stdout());
 
-    // The audit log records watches when they end. The host used their results, and no request was denied.
+    // The audit log records a watch only when it ends, so wait for all expected requests. Then check that none was denied.
     let needed = [
         "create leases coordination.k8s.io",
         "delete leases coordination.k8s.io",

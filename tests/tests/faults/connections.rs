@@ -1,4 +1,4 @@
-//! Connections that are cut, that trickle, and that are half open.
+//! Connections that are cut, slow or half-open.
 
 use std::time::Duration;
 

@@ -30,7 +30,7 @@ async fn outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2])
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_api_server_is_killed() -> Result<()> {
+async fn the_host_converges_after_the_api_server_is_killed() -> Result<()> {
     outage(
         "api-killed",
         "kube-apiserver",
@@ -40,7 +40,7 @@ async fn the_api_server_is_killed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_api_server_is_stopped() -> Result<()> {
+async fn the_host_converges_after_the_api_server_is_paused() -> Result<()> {
     outage(
         "api-stopped",
         "kube-apiserver",
@@ -50,7 +50,7 @@ async fn the_api_server_is_stopped() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_etcd_of_the_api_is_killed() -> Result<()> {
+async fn the_host_converges_after_the_cluster_etcd_is_killed() -> Result<()> {
     outage(
         "etcd-killed",
         "etcd",
@@ -60,7 +60,7 @@ async fn the_etcd_of_the_api_is_killed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_etcd_of_the_api_is_stopped() -> Result<()> {
+async fn the_host_converges_after_the_cluster_etcd_is_paused() -> Result<()> {
     outage(
         "etcd-stopped",
         "etcd",

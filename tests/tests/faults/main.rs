@@ -1,5 +1,6 @@
 //! Complete hosts on real servers that refuse requests or are disconnected, slowed, paused or killed. The end state must match a fault-free
-//! run, with few extra requests and no repeat of a successful change. The tests check the servers' own logs, never the host's reports.
+//! run, with few extra requests and no repeat of a successful change. The request counts come from the servers and the proxies, not from
+//! the host's reports.
 
 #![allow(
     clippy::unwrap_used,

@@ -40,7 +40,7 @@ const CHANGED: std::ops::Range<usize> = 0..10;
 const DELETED: std::ops::Range<usize> = 30..35;
 /// The number of configured Pods at which the host is in the middle of its work.
 const MID_WORK_PODS: usize = 4;
-/// Longer than all backoffs of a scene combined.
+/// A duration that exceeds all backoffs of a scene combined.
 const BEYOND_ALL_BACKOFFS: Duration = Duration::from_secs(1);
 /// The time allowed to converge to the fault-free state after the fault ends.
 const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -304,7 +304,7 @@ impl Scene {
     }
 }
 
-/// Returns servers that may be paused and killed. A test that does so must restart them.
+/// Returns servers that may be paused and killed. A test that pauses or kills a server must restore it.
 async fn disruptable_servers() -> Result<ControlPlane> {
     static DISRUPTABLE: OnceCell<ControlPlane> = OnceCell::const_new();
     let plane = DISRUPTABLE.get_or_try_init(|| async {
@@ -351,7 +351,7 @@ pub fn pod(number: usize) -> String {
     format!("web-{number:02}")
 }
 
-/// Returns whether a key is the host's own, such as its ledger or the owner of the prefix.
+/// Returns whether a key is internal to the host, such as a ledger record or the key that names the owner of the prefix.
 fn is_internal_key(key: &str) -> bool {
     key.starts_with("ledger/") || key == "owner" || key == "end"
 }

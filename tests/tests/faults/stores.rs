@@ -33,7 +33,7 @@ async fn outage(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_config_store_is_killed() -> Result<()> {
+async fn the_host_converges_after_the_config_store_is_killed() -> Result<()> {
     let members = ["store-0", "store-1", "store-2"];
     outage(
         "store-killed",
@@ -45,7 +45,7 @@ async fn the_config_store_is_killed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_config_store_is_stopped() -> Result<()> {
+async fn the_host_converges_after_the_config_store_is_paused() -> Result<()> {
     let members = ["store-0", "store-1", "store-2"];
     outage(
         "store-stopped",
@@ -57,7 +57,7 @@ async fn the_config_store_is_stopped() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_config_store_loses_its_quorum() -> Result<()> {
+async fn the_host_converges_after_the_config_store_loses_quorum() -> Result<()> {
     let members = ["store-1", "store-2"];
     outage(
         "quorum",
@@ -83,12 +83,12 @@ async fn no_leader(name: &str, [disrupt, restore]: [ServerAction; 2]) -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leader_of_the_config_store_is_killed() -> Result<()> {
+async fn the_host_converges_after_the_config_store_leader_is_killed() -> Result<()> {
     no_leader("leader-killed", [ServerAction::Kill, ServerAction::Start]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leader_of_the_config_store_is_stopped() -> Result<()> {
+async fn the_host_converges_after_the_config_store_leader_is_paused() -> Result<()> {
     no_leader(
         "leader-stopped",
         [ServerAction::Pause, ServerAction::Resume],
@@ -97,7 +97,7 @@ async fn the_leader_of_the_config_store_is_stopped() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn vault_is_killed() -> Result<()> {
+async fn the_host_converges_after_vault_is_killed() -> Result<()> {
     outage(
         "vault-killed",
         "secretstore",
@@ -108,7 +108,7 @@ async fn vault_is_killed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn vault_is_stopped() -> Result<()> {
+async fn the_host_converges_after_vault_is_paused() -> Result<()> {
     outage(
         "vault-stopped",
         "secretstore",
@@ -119,7 +119,7 @@ async fn vault_is_stopped() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn vault_is_sealed() -> Result<()> {
+async fn the_host_converges_after_vault_is_sealed() -> Result<()> {
     let (scene, plane): (Scene, ControlPlane) =
         Scene::on_disruptable("sealed", Options::default()).await?;
     scene.start_work().await?;

@@ -17,7 +17,7 @@ const CONFLICTS: usize = 8;
 
 /// Eight other clients repeatedly take the same field of the same objects, and release it at the end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn eight_other_clients_write_the_same_objects() -> Result<()> {
+async fn the_host_converges_although_other_clients_write_the_same_objects() -> Result<()> {
     let options = Options {
         // While other clients own the field, the host can only retry.
         retry: json!({"maxAttempts": 100, "initialDelay": "200ms", "maxDelay": "1s"}),

@@ -15,7 +15,7 @@ async fn token(vault: &Operator, name: &str, ttl: &str) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_expires_and_is_replaced() -> Result<()> {
+async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
     let vault = Operator::new(&ControlPlane::shared().await?)?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("token");

@@ -8,7 +8,7 @@ use etcd_client::CompactionOptions;
 use crate::scene::{Options, PODS, Scene, revision};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn watches_disconnect_at_random() -> Result<()> {
+async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()> {
     const BREAKS: u64 = 3;
     let scene = Scene::on_shared("watches", Options::default()).await?;
     scene
@@ -30,7 +30,7 @@ async fn watches_disconnect_at_random() -> Result<()> {
 
 /// While the watch is cut, objects are created, changed and deleted, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_history_of_a_watch_is_compacted() -> Result<()> {
+async fn the_host_lists_again_after_its_watch_history_is_compacted() -> Result<()> {
     let (scene, plane) = Scene::on_disruptable("compaction", Options::default()).await?;
     scene.start_work().await?;
     scene.kubernetes.set_mode(ConnectionMode::Held);

@@ -30,7 +30,7 @@ pub struct Cluster {
 
 enum Kind {
     Embedded(Box<Embedded>),
-    /// Shared with other tests, so it is never stopped.
+    /// A real control plane that other tests share, so it is never stopped.
     Shared(Box<ConnectionInfo>),
     Dedicated(ControlPlane),
 }
@@ -218,7 +218,7 @@ impl Cluster {
         api.create(&PostParams::default(), &object).await.unwrap()
     }
 
-    /// Waits until `condition` returns true for the object or its absence, and returns the object.
+    /// Waits until `condition` returns true for the object, and returns it. An absent object is `None`.
     pub async fn until(
         &self,
         api: &Api<DynamicObject>,

@@ -63,7 +63,7 @@ async fn check(cluster: Cluster) {
         json!({"did": "see", "type": "MODIFIED", "config_map": "first", "color": "blue"}),
     );
 
-    // kopf holds the objects that it handles with a finalizer, until their daemons have ended.
+    // kopf keeps a finalizer on each object that it handles until the object's daemons have ended.
     cluster.delete(&widgets, "second").await;
     until_printed(json!({"did": "end", "widget": "second"}));
     until_printed(json!({"did": "delete", "widget": "second", "alike": ["second"]}));

@@ -1,4 +1,4 @@
-//! A client as a process.
+//! Runs a client as a child process.
 
 use std::io::Write as _;
 use std::process::{ChildStdin, Command, Stdio};
@@ -16,7 +16,7 @@ pub struct Program {
 }
 
 impl Program {
-    /// Starts one of `tests/servers/controlplane/clients`.
+    /// Starts one of the clients in `tests/servers/controlplane/clients`.
     pub fn start(cluster: &Cluster, client: &str, flags: &[&str]) -> Self {
         let path = guests::cache().unwrap().join("controlplane/clients");
         assert!(

@@ -41,7 +41,7 @@ pub struct Case {
     plan: Option<SamplePlan>,
     #[serde(default)]
     pub seed: u64,
-    /// True if passed-on documents are shown exactly as written.
+    /// True if pass-through arguments are shown exactly as written.
     #[serde(default)]
     pub as_written: bool,
 }
@@ -114,7 +114,7 @@ struct LastEntry {
 const NOW: &str = "2026-02-28T23:59:58.125Z";
 
 impl Case {
-    /// Creates a call of a handler with only a seed.
+    /// Creates a call to a handler whose only input is the seed.
     pub fn of_seed(handler: &str, seed: u64) -> Self {
         Self {
             name: handler.into(),

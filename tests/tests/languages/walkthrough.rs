@@ -145,7 +145,7 @@ fn check(setup: &LanguageSetup) -> Result<()> {
         .succeeds()?;
     ensure!(accepted.contains("1 passed, 0 failed"), "{accepted}");
 
-    // The objects that the host stores under the folder do not count as sources, but the Configurator does.
+    // The host's data files in the folder are not watched for changes, but the Configurator's manifest is.
     let declaration = walkthrough.folder.join("configurator.yaml");
     let declared = fs::read_to_string(&declaration)?;
     let narrower = declared.replace(
@@ -165,7 +165,7 @@ fn check(setup: &LanguageSetup) -> Result<()> {
 }
 
 impl LanguageSetup {
-    /// Returns the component's name for the language of its SDK.
+    /// Returns the language suffix of the SDK's name in the component's metadata.
     fn sdk(&self) -> &'static str {
         match self.language {
             "go" => " (Go)",

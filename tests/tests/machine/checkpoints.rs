@@ -1,4 +1,4 @@
-//! Machines with `checkpointInterval`, and the writes of a machine without one.
+//! The state writes of machines with and without a `checkpointInterval`.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// Returns a machine whose first step reports a status in each of three entries.
+/// Returns a machine whose first step is entered three times. The first two entries report a status, and the third runs `last`.
 fn counting_machine(interval: &str, last: Value) -> Value {
     let count = json!([
         {"again": true, "status": {"made": {"first": 1}}},
@@ -62,7 +62,7 @@ async fn check_writes(interval: &str, expected: Expect) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_state_is_written_without_a_conflict_after_a_status() -> Result<()> {
+async fn a_state_write_does_not_conflict_with_the_preceding_status_write() -> Result<()> {
     check_writes("0s", expect!["6 times 200"]).await
 }
 
@@ -71,7 +71,7 @@ async fn entries_within_the_interval_share_their_writes() -> Result<()> {
     check_writes("1h", expect!["2 times 200"]).await
 }
 
-/// Returns how often the host reads the object for a step of four entries. The second entry sends these requests.
+/// Returns how often the host reads the object for a step that is entered four times. The second entry sends these requests.
 async fn count_reads(requests: Value) -> Result<u64> {
     let servers = StoreLocation::default().open().await?;
     let client = servers.cluster.client.clone();

@@ -72,7 +72,7 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
         .world
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
         .await?;
-    // Waits for the condition about the module. No module ran before.
+    // Waits until the `ModuleLoaded` condition has this reason. Also checks that no previous module is recorded.
     let until_reason = async |reason: &str| {
         things
             .world

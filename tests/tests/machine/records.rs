@@ -1,4 +1,4 @@
-//! The host's records of objects that stop matching, and match again while their removal is in progress.
+//! Objects that stop matching a Configurator, and match again while the host is still removing their records.
 
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;

@@ -1,4 +1,4 @@
-//! A real API server checks who creates Commands, and the host knows whether it does.
+//! A real API server can verify who creates Commands. The host detects whether that check is enabled.
 
 use anyhow::{Context as _, Result};
 use configurator_host::resource::command::{Command, CommandPhase, RequesterStatus};
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// Returns the Commands of `default`, accessed as a user that RBAC knows.
+/// Returns the Commands of `default`, accessed by impersonating this user.
 async fn commands_of(plane: &ControlPlane, user: &str) -> Result<Api<Command>> {
     let kubeconfig = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
     let mut config =

@@ -220,7 +220,7 @@ pub fn thing(name: &str, spec: Value) -> Value {
     })
 }
 
-/// Starts a host with the kind Thing. A gate blocks the requests of handlers to its config store.
+/// Starts a host with the kind Thing. A gate blocks the handlers' config store requests.
 pub async fn start_gated(location: &StoreLocation) -> Result<(World, Gate)> {
     let gate = Gate::new(GateMode::Held);
     let sink_gate = gate.clone();

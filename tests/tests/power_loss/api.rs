@@ -65,7 +65,7 @@ enum OperationResult {
     Listed(BTreeMap<u64, Object>, u64),
 }
 
-/// The objects. An object has no revision until a client has observed one.
+/// The model of the stored objects. An object has no revision until a client has observed one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Objects {
     objects: BTreeMap<u64, (u64, Option<u64>)>,
@@ -73,7 +73,7 @@ struct Objects {
 }
 
 impl Objects {
-    /// Writes an object whose revision may be known.
+    /// Writes an object. Returns false if `revision` is known and is not newer than the latest one.
     fn write(&mut self, name: u64, number: u64, revision: Option<u64>) -> bool {
         self.objects.insert(name, (number, revision));
         match revision {
@@ -171,7 +171,7 @@ struct Lines {
 }
 
 impl Lines {
-    /// Returns the next line, if one is available. Returns `None` when the stream has ended.
+    /// Returns the next line, or `Some(None)` if no line is available yet. Returns `None` when the stream has ended.
     fn next(&mut self) -> Option<Option<Value>> {
         loop {
             if let Some(end) = self.buffer.iter().position(|&byte| byte == b'\n') {

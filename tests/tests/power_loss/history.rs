@@ -8,7 +8,7 @@ use futures::future::join_all;
 
 use crate::linear::{Call, Model, is_linearizable};
 
-/// A history has at most 6 rounds of 4 calls, plus the final call.
+/// The maximum number of rounds in a history. Each round has at most 4 calls, and one final call follows.
 const ROUNDS: u64 = 6;
 const MAX_CONCURRENT_CALLS: u64 = 4;
 /// The number of rounds in a history in which one disk operation fails.
@@ -22,7 +22,7 @@ const FAULTS: [Fault; 5] = [
     Fault::PowerOff,
 ];
 
-/// How a call ended.
+/// The outcome of a call.
 #[derive(Debug, Clone)]
 pub enum Outcome<A> {
     Returned(A),
@@ -152,7 +152,7 @@ struct History<S: Subject> {
     rng: SeededRng,
     disk: Disk,
     calls: Vec<CallOf<S>>,
-    /// Other events, for failure messages.
+    /// The events other than calls. Failure messages show them.
     events: Vec<String>,
     time: Cell<u64>,
     count: Count,

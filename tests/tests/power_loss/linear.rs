@@ -9,8 +9,8 @@ pub trait Model: Clone + Default + Eq + Hash {
     type Operation: Clone + Debug;
     type Output: Clone + Debug;
 
-    /// Returns the state after an operation, if the operation may return this result. `None` means that the operation executed, but its
-    /// result is unknown.
+    /// Returns the state after an operation, if the operation may return this result. A `result` of `None` means that the operation
+    /// executed, but its result is unknown.
     fn step(&self, operation: &Self::Operation, result: Option<&Self::Output>) -> Option<Self>;
 }
 
@@ -20,7 +20,7 @@ pub struct Call<O, A> {
     pub operation: O,
     pub called: u64,
     pub ended: u64,
-    /// If `None`, the call took effect either within its interval or never.
+    /// The result. If it is `None`, the call either took effect within its interval or never did.
     pub result: Option<A>,
 }
 

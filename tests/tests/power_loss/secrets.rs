@@ -46,7 +46,7 @@ type Secret = (u64, u64);
 #[derive(Debug, Clone)]
 enum OperationResult {
     Created(Secret, bool),
-    /// `None` means that another version was stored.
+    /// The updated secret, or `None` if the stored version was not the expected one.
     Updated(Option<Secret>),
     Got(Option<Secret>),
     Deleted(bool),
@@ -56,7 +56,7 @@ enum OperationResult {
 /// The secrets, and the last version that was seen under each name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Names {
-    /// A secret has no version until a client has observed one.
+    /// The version and number of each secret. A secret has no version until a client has observed one.
     secrets: BTreeMap<u64, (Option<u64>, u64)>,
     versions: BTreeMap<u64, u64>,
 }
@@ -76,7 +76,7 @@ impl Names {
         }
     }
 
-    /// Returns whether this version can be the stored one. 0 means that the secret does not exist.
+    /// Returns whether this version can be the stored one. Version 0 means that the secret does not exist.
     fn can_be(&self, name: u64, version: u64) -> bool {
         let newest = self.versions.get(&name).copied().unwrap_or_default();
         match self.secrets.get(&name) {
@@ -95,7 +95,7 @@ impl Names {
         }
     }
 
-    /// Replaces a version.
+    /// Replaces the secret that has this version. Its new version is unknown until a client observes it.
     fn update(&mut self, name: u64, version: u64, number: u64) {
         let newest = self.versions.entry(name).or_default();
         *newest = version.max(*newest);

@@ -124,7 +124,7 @@ fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
     expect![[r#"
         .half.cwasm.1.0 4 TIME removed
         NOTHING SIZE TIME removed
-        left: 1 file, SIZE bytes
+        remaining: 1 file, SIZE bytes
     "#]]
     .assert_eq(&cache.masked(&cache.program("prune").succeeds()?));
     expect![[r#"
@@ -146,13 +146,13 @@ fn a_cache_file_of_another_build_passes_verification() -> Result<()> {
     )?;
     fs::remove_file(file)?;
     expect![[r#"
-        - NOTHING: not for this host
+        - NOTHING: not usable by this host
         ✓ SCRIPTED
     "#]]
     .assert_eq(&cache.verdicts(&cache.program("verify").succeeds()?));
     expect![[r#"
         NOTHING 5 TIME removed
-        left: 1 file, SIZE bytes
+        remaining: 1 file, SIZE bytes
     "#]]
     .assert_eq(&cache.masked(&cache.program("prune").succeeds()?));
     Ok(())
@@ -165,7 +165,7 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
     let prune = format!("prune --unused-for 1h --max-size {size}");
     expect![[r#"
         NOTHING SIZE TIME removed
-        left: 1 file, SIZE bytes
+        remaining: 1 file, SIZE bytes
     "#]]
     .assert_eq(&cache.masked(&cache.program(&prune).succeeds()?));
     let file = fs::File::open(cache.file("SCRIPTED")?)?;
@@ -173,7 +173,7 @@ fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
     let prune = "prune --unused-for 1h";
     expect![[r#"
         SCRIPTED SIZE 1970-01-01T00:00:00Z removed
-        left: 0 files, 0 bytes
+        remaining: 0 files, 0 bytes
     "#]]
     .assert_eq(&cache.masked(&cache.program(prune).succeeds()?));
 

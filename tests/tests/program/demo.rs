@@ -1,4 +1,4 @@
-//! `cargo xtask demo`, whose program is an example.
+//! Tests `examples/demo`, the program that `cargo xtask demo` runs.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use configurator_tests::program::{Running, beside_tests};
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_tests::{guests, tutorial};
 
-/// The last line about the set of the demo.
+/// The line that the demo prints after it deletes its set of objects.
 const SET_DELETED: &str = "✓ the page, the database and the Application are gone";
 
 /// Runs the demo, expecting success, and returns its output.

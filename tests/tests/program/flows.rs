@@ -122,7 +122,7 @@ fn check(text: &str, expected: Expect) {
     expected.assert_eq(&mask_times(text));
 }
 
-/// Removes the times from a text.
+/// Replaces the durations and timestamps in a text with placeholders.
 fn mask_times(text: &str) -> String {
     let mut words: Vec<String> = Vec::new();
     let mut lines = Vec::new();
@@ -205,7 +205,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
             ✓ subnets  TIME
         ✗ InFlight  TIME
           ✓ pause  TIME · entry 2
-          ✗ attach  TIME · failed 1 in a row
+          ✗ attach  TIME · consecutive failures: 1
               it is attached elsewhere (BUSY)
               │ Detach the interface in the **console**.
               │ Then resume.
@@ -284,7 +284,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
           ⤼ attach  TIME
               skipped: by-hand; skipped by kubernetes-admin (unverified)
           ✓ clean-up  TIME
-        Succeeded, the end ◀
+        Succeeded (terminal) ◀
         history
           ✓ move in InFlight, THEN TIME
           ✗ move in InFlight, THEN :TIME it is attached elsewhere

@@ -236,7 +236,7 @@ fn a_watch_shows_added_and_changed_objects() -> Result<()> {
     let cluster = Cluster::start("-f pod-config.yaml")?;
     cluster.kubectl("wait --for=condition=Ready ccfgr/pod-config --timeout=30s")?;
     let watching = Running::start(cluster.command("get ccfgr --watch"))?;
-    // The table grows wider with the names in it.
+    // Ignore the padding, because column widths depend on the names in the table.
     let until_row = |words: &str| {
         watching.until_stdout(words, |text| {
             let table = mask_ages(text);

@@ -67,7 +67,7 @@ spec:
 }
 
 #[test]
-fn handlers_that_allocate_leave_the_program_under_its_limit() -> Result<()> {
+fn the_program_stays_under_its_memory_limit_while_handlers_allocate() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let mut manifests = r#"
 apiVersion: configurator.dev/v1alpha1

@@ -98,7 +98,7 @@ fn additional_modules_are_checked_like_the_main_one() -> Result<()> {
     check(
         "module: extra",
         "module: other",
-        expect![[r#"spec.modules: lacks "other", which a step of phase "root" names"#]],
+        expect![[r#"spec.modules: has no module "other", but a step of phase "root" uses it"#]],
     )?;
     check(
         "handler: root",

@@ -151,7 +151,7 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         "empty.yaml",
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: empty}}",
     )?;
-    // The second host finds the socket of the first.
+    // The second host finds the socket that the killed host left behind.
     let cluster = Cluster::start_in(
         Cluster::start_in(sandbox, "-f empty.yaml")?.kill()?,
         "-f empty.yaml",
@@ -177,7 +177,7 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         "plan",
         "-f web.yaml -f empty.yaml",
         expect![[r#"
-        error: cannot plan a ConfigMap of v1: the Configurator watches the kind Secret of v1
+        error: cannot plan a ConfigMap (v1): the Configurator watches the kind Secret (v1)
         exit status: 1"#]],
     )?;
     check(

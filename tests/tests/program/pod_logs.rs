@@ -21,7 +21,7 @@ const SECOND_LOG: &str = r#"{"timestamp":"T2","level":"WARN","target":"run","mes
 /// The log of a real host.
 static REAL_LOG: OnceLock<String> = OnceLock::new();
 
-/// Responds like an API in which the name of a namespace lists its Pods: `a-b` has the Pods `a` and `b`.
+/// Responds like a Kubernetes API. Pod names come from the namespace name: the namespace `a-b` has the Pods `a` and `b`.
 fn respond(url: &str) -> Option<Vec<u8>> {
     let (path, query) = url.split_once('?').unwrap_or((url, ""));
     let (status, body) = match Vec::from_iter(path.split('/'))[..] {

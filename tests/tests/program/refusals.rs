@@ -8,7 +8,7 @@ use expect_test::{Expect, expect};
 
 use crate::sandbox::{STORES, Sandbox};
 
-/// The program must fail with exit code 1 and this message, and print nothing else.
+/// Checks that the program fails with exit code 1 and this message, and prints nothing else.
 #[track_caller]
 fn check_refused(program: Program, expected: Expect) {
     check_refused_with(program, |text| text, expected);
@@ -345,7 +345,7 @@ fn a_limited_scope_requires_a_group_of_hosts() -> Result<()> {
 }
 
 #[test]
-fn hosts_that_share_objects_need_all_servers_in_common() -> Result<()> {
+fn sharding_requires_a_cluster_and_shared_stores() -> Result<()> {
     let sandbox = Sandbox::new()?;
     check_refused(
         sandbox.program("run", "--shards 2"),

@@ -79,7 +79,7 @@ fn rollback_restores_the_previous_module_and_keeps_it() -> Result<()> {
         .arg(format!("--to={}", digest(&two)))
         .succeeds()?;
     until_running(&two)?;
-    // Pinning a module by other means does not switch all objects to it at once.
+    // A pin without the rollback annotation does not switch all objects at once, so `rollback` accepts the same digest again.
     cluster.kubectl("annotate ccfgr pod-config configurator.dev/rollback-")?;
     rollback("pod-config")
         .arg(format!("--to={}", digest(&two)))

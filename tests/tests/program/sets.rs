@@ -136,7 +136,7 @@ fn kubectl_shows_why_a_set_is_waiting() -> Result<()> {
 
 const CHART: &str = "{apiVersion: v2, name: books, version: 1.0.0}";
 
-/// The objects of the release, and one that was applied by hand.
+/// The object of the Helm release. The test applies [`SETTINGS`] with kubectl.
 const PAGE: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: books-page, labels: {app: books, app.kubernetes.io/managed-by: Helm}}, data: {text: old, gone: x}}";
 const SETTINGS: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: books-settings, labels: {app: books}}, data: {text: old, gone: x}}";
 

@@ -221,7 +221,7 @@ fn a_junit_report_has_the_same_results() -> Result<()> {
     Ok(())
 }
 
-/// Parses XML without comments and returns the unclosed elements. A report that CI systems can read has none.
+/// Parses XML without comments and returns the unclosed elements. CI systems cannot read a report with unclosed elements.
 fn open_elements(xml: &str) -> Result<Vec<String>> {
     let mut open: Vec<String> = Vec::new();
     for piece in xml.split('<').skip(1) {

@@ -133,12 +133,12 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
         for round in 1..=kills {
             let pods = Running::start(cluster.command(&format!("get pods --watch {COLUMNS}")))?;
             cluster.kubectl(&format!("set image -f workloads.yaml main=v{round}"))?;
-            // A whole rollout has about 40 changes of new Pods. The kill follows one of the first ten.
+            // A whole rollout causes about 40 watch events for new Pods. The test kills the host after one of the first ten.
             pods.until_stdout("new Pods", |lines| {
                 lines.matches(&format!(" v{round} ")).count() > (round + round / 10) % 10
             })?;
             cluster = Cluster::start_in(cluster.kill()?, "--workloads")?;
-            // Every tenth interrupted rollout must finish by itself. Each of them is interrupted after a different change.
+            // Every tenth interrupted rollout must finish by itself. Each of them is interrupted after a different event.
             if round.is_multiple_of(10) || round == kills {
                 let counts = until_rolled_out(&cluster)?;
                 for (owner, count) in [("DaemonSet", 3), ("ReplicaSet", 8), ("StatefulSet", 3)] {

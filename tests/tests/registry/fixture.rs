@@ -6,7 +6,8 @@ use std::sync::Arc;
 use anyhow::Result;
 use configurator_host::host::HostBuilder;
 use configurator_host::modules::oci::{
-    Artifact, ArtifactMetadata, Authority, Login, Reference, Registries, Registry, RegistryOptions,
+    Artifact, ArtifactMetadata, CaCertificates, Login, Reference, Registries, Registry,
+    RegistryOptions,
 };
 use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModulePolicy, ModuleSources,
@@ -26,7 +27,7 @@ pub fn variant(number: u8) -> Vec<u8> {
 
 pub fn options(server: &RegistryServer) -> RegistryOptions {
     RegistryOptions {
-        ca: vec![Authority::from_pem(&std::fs::read(&server.ca).unwrap()).unwrap()],
+        ca: vec![CaCertificates::from_pem(&std::fs::read(&server.ca).unwrap()).unwrap()],
         reach: Reach::Public(vec![server.address.parse().unwrap()]),
         plain_http: Vec::new(),
     }
@@ -94,7 +95,7 @@ pub async fn world_with(
     Ok(world)
 }
 
-/// Returns a Configurator that uses `module` to write a key for each ConfigMap with data.
+/// Returns a Configurator that uses `module` to write a key for each ConfigMap in the namespace `shop`.
 pub fn configurator(module: &Value) -> Value {
     let request = json!({"name": "put", "put": {"key": "seen/{name}", "value": "1"}});
     json!({
@@ -129,7 +130,7 @@ pub async fn status(world: &World) -> Result<Value> {
     Ok(found.map_or(Value::Null, |mut found| found.data["status"].take()))
 }
 
-/// Waits until the condition has this status and reason, and its message contains `message`.
+/// Waits until the `ModuleLoaded` condition has this status and reason, and its message contains `message`.
 pub async fn until_module_condition(
     world: &World,
     status_and_reason: (&str, &str),

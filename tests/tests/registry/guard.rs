@@ -86,7 +86,7 @@ async fn an_internal_registry_needs_the_operators_permission() {
         ..RegistryOptions::default()
     };
     let outcome = pull(&address, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
+    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
     let outcome = pull(
         &address,
@@ -106,7 +106,7 @@ async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealin
         ..RegistryOptions::default()
     };
     let outcome = pull(&name, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
+    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
@@ -141,7 +141,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
             plain_http: vec![address.clone(), other.clone()],
             ..plain_http_options(&[address])
         },
-        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"],
+        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"],
     )
     .await;
     // The address is permitted, but the server does not use TLS.
@@ -151,13 +151,13 @@ async fn a_redirect_target_is_checked_like_the_registry() {
             plain_http: vec![address.clone()],
             ..plain_http_options(&[address, other])
         },
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"],
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"],
     )
     .await;
     check_redirect(
         |_| "https://169.254.169.254/latest/meta-data".to_owned(),
         |address, _| plain_http_options(&[address]),
-        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"],
+        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"],
     )
     .await;
     check_redirect(
@@ -169,7 +169,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
     check_redirect(
         |_| "file:///etc/passwd".to_owned(),
         |address, _| plain_http_options(&[address]),
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"],
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"],
     )
     .await;
     check_redirect(
@@ -244,7 +244,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
             ..reachable.clone()
         };
         let outcome = pull(&address, login.clone(), &options).await;
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"].assert_eq(&outcome);
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"].assert_eq(&outcome);
         assert_eq!(request_count.load(Ordering::Relaxed), 0);
     }
     for login in [Login::anonymous(), basic_login(), identity_login(&address)] {
@@ -268,7 +268,7 @@ async fn an_internal_token_server_needs_the_operators_permission() {
         ..plain_http_options(&[&address])
     };
     let outcome = pull(&address, basic_login(), &options).await;
-    expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
+    expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert!(!outcome.contains(&tokens));
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
@@ -297,7 +297,7 @@ async fn a_token_server_cannot_redirect_a_login_to_another_server() {
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
-/// The redirect target could name its own token server.
+/// The redirect target could name its own token server to obtain the login.
 #[tokio::test]
 async fn a_redirect_target_cannot_request_the_login() {
     let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
@@ -329,7 +329,7 @@ async fn a_redirect_target_cannot_request_the_login() {
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
-/// The author of a Configurator chooses the server and can read the condition.
+/// The author of a Configurator chooses the server and can read the condition, so a quoted response could leak internal data.
 #[tokio::test]
 async fn messages_contain_no_text_from_a_response() {
     let error_response = |line: &str, body: &str| {
@@ -413,7 +413,7 @@ fn proxies_of_the_environment_are_not_used() {
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
-/// The host polls tags continuously.
+/// The host polls tags continuously, so it must reuse its connections.
 #[tokio::test]
 async fn all_pulls_share_connections() {
     let connections: Arc<Mutex<BTreeSet<usize>>> = Arc::default();

@@ -70,7 +70,7 @@ async fn a_pull_secret_provides_the_login() -> Result<()> {
         .apply(&secret("elsewhere", "ghcr.io", "right"))
         .await?;
     use_secret("elsewhere").await?;
-    until_module_condition(&world, ("False", "ModuleNotFound"), "has no login at").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "has no login for").await?;
     world
         .apply(&secret("wrong", &server.address, "wrong"))
         .await?;

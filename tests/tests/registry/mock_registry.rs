@@ -219,7 +219,7 @@ async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
         "more than the 10 bytes that the manifest declares",
     )
     .await?;
-    check(|_| ok(&manifest(b"x", 1 << 40)), "134217728 are allowed").await?;
+    check(|_| ok(&manifest(b"x", 1 << 40)), "the limit is 134217728").await?;
     check(
         |_| ok(&vec![b' '; 5 << 20]),
         "the registry returned more than the 4194304 bytes",

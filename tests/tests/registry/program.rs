@@ -234,14 +234,14 @@ async fn errors_are_reported_with_a_remedy() -> Result<()> {
         &server,
         push(&module.display().to_string()),
         expect![[r"
-        error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or give --username
+        error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or pass --username
     "]],
     )?;
     check(
         &server,
         program(&server, "pull", "team/scripted:1").folder(folder.path()),
         expect![[r"
-            error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or give --username
+            error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or pass --username
         "]],
     )?;
     Ok(())
@@ -321,7 +321,7 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
         (
             "403 Forbidden",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry denied this operation: use a login that has permission; log in with `docker login REGISTRY`, or give --username
+                error: REGISTRY/team/login-ui:1: the registry denied this operation: use a login that has permission; log in with `docker login REGISTRY`, or pass --username
             "]],
         ),
         // An upload without a location to continue at.

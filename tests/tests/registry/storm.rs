@@ -27,7 +27,7 @@ use crate::signatures::key;
 
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
-/// The number of modules that may run. The same number of other modules must never run.
+/// The number of modules that may run. Variants with this number or a higher one must never run.
 const GOOD_MODULES: u8 = 6;
 
 /// The current behavior of the registry.
@@ -54,7 +54,7 @@ enum RegistryBehavior {
 }
 
 impl RegistryBehavior {
-    /// Returns the behavior for a reload. Every second one is healthy.
+    /// Returns the behavior for a reload. The registry is healthy for every even-numbered reload.
     fn of(number: usize) -> Self {
         match number % 16 {
             1 => Self::Unavailable,
@@ -205,7 +205,7 @@ async fn change(world: &World, object: &str, number: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
+async fn a_thousand_reloads_from_an_unreliable_registry_lose_no_run() -> Result<()> {
     let (trusted, public) = key();
     let (untrusted, _) = key();
     let first = RegistryContent::new(RegistryBehavior::Healthy, variant(0), &trusted);

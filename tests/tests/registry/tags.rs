@@ -45,7 +45,7 @@ async fn a_pinned_module_is_kept_when_its_tag_moves() -> Result<()> {
     world.apply(&configurator(&oci(&server, &pinned))).await?;
     until_module_condition(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
 
-    // A digest that neither the tag nor a stored copy has.
+    // Pin a digest that matches neither the tag nor a stored copy.
     module["digest"] = digest(&variant(3)).into();
     world.apply(&configurator(&module)).await?;
     until_module_condition(&world, ("False", "DigestMismatch"), "continues to run").await?;
@@ -79,7 +79,7 @@ async fn a_pulled_module_runs_while_the_registry_is_unavailable() -> Result<()> 
     .await?;
     first_host.stop().await?;
 
-    // A host that starts meanwhile uses the copy, and switches to the newer module when it can.
+    // A host that starts during the outage uses the copy, and switches to a newer module after the registry recovers.
     let second_host = world(options(&server), settings).await?;
     second_host
         .apply(&configurator(&oci(&server, "team/scripted:1")))

@@ -17,7 +17,7 @@ use crate::fixture::{Guest, handler};
 use crate::swap::{condition, config_map, configurator, event, status, world};
 use configurator_tests::fake_module_source::FakeModuleSource;
 
-/// Enough objects that a canary of 50 % handles some of them, but not all.
+/// The number of objects. It is large enough that a canary of 50 % handles some of them, but not all.
 const OBJECTS: usize = 24;
 
 pub fn with_canary(canary: Value) -> Value {
@@ -122,7 +122,7 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
         )
     };
     world.apply(&declared("1h")).await?;
-    // The canary handles nearly every object.
+    // Find an object that the canary handles. At 99 %, this is nearly always the first one.
     let mut name = "web".to_owned();
     loop {
         let bare = config_map(&name, "1");
@@ -223,7 +223,7 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     world.stop().await
 }
 
-/// A rollback names the canary, which is pinned already.
+/// `spec.module.digest` already pins the canary when the rollback names it.
 #[tokio::test]
 async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
@@ -292,11 +292,11 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let message = event(&world, "ModuleRolledBack").await?;
     assert!(message.contains("runs failed"), "{message}");
 
-    // A plan uses the stable module, although the source has the other one.
+    // A plan uses the stable module, although the source still has the rolled-back one.
     let request = PreviewRequest::new(ObjectRef::cluster_scoped("scripted"), Subject::All);
     assert_eq!(world.previewer.plan(request).await?.module, digest(&good));
 
-    // The rolled-back module does not become a canary again when something else changes. A different module does.
+    // The rolled-back module does not become a canary again when the spec changes. A new module still starts a canary.
     let canaries = |notices: &[Notice]| {
         let is_bad_canary = |notice: &&Notice| matches!(notice, Notice::CanaryStarted { digest: canary, .. } if *canary == digest(&bad));
         notices.iter().filter(is_bad_canary).count()

@@ -181,7 +181,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     run_recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
         .await;
-    // Enough objects that the canary handles some of them.
+    // Create enough objects that the canary handles some of them.
     let things: Vec<String> = (0..6).map(|number| format!("t{number}")).collect();
     for name in &things {
         let thing = json!({
@@ -304,7 +304,7 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
     check(
         &message,
         expect![[
-            r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: the source has TWO instead, and there is no copy. Restore the module, or restart the phase with a Command with verb Restart""#
+            r#""the phase started with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but the module is unavailable: the source has TWO instead, and no stored copy exists. Restore the module, or restart the phase with a Command with verb Restart""#
         ]],
     );
     assert_eq!(

@@ -120,7 +120,7 @@ async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing(
     let world = start(&servers, &module_source, &recorder).await?;
     let message = until_refused(&world, &recorder, &one).await?;
     assert!(message.contains("is a canary"), "{message}");
-    // A person decides, as `configurator rollback --to` does.
+    // Promote the canary by hand, as `configurator rollback --to` does.
     let mut pinned = with_canary(json!({"percent": 99, "duration": "1h"}));
     pinned["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
     pinned["spec"]["module"]["digest"] = digest(&two).into();

@@ -35,7 +35,7 @@ fn next_module(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, boo
 }
 
 #[tokio::test]
-async fn a_thousand_reloads_under_load() -> Result<()> {
+async fn a_thousand_reloads_under_load_lose_no_run() -> Result<()> {
     let good: Vec<Vec<u8>> = (0..6).map(|number| variant(&scripted(), number)).collect();
     let (module_source, recorder) = (FakeModuleSource::with(good[5].clone()), RunRecorder::new());
     let world = world(&module_source, &recorder).await?;

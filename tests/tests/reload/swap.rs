@@ -120,7 +120,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
         .await?;
     let event_message = event(&world, "ModuleSwapped").await?;
     assert!(event_message.contains(&digest(&one)) && event_message.contains(&digest(&two)));
-    // The same bytes again are not a change, so no runs follow.
+    // Identical bytes do not count as a change, so they trigger no runs.
     fake_source.put(Ok(two));
     world.apply(&config_map("d", "1")).await?;
     world
@@ -247,7 +247,7 @@ async fn a_digest_mismatch_keeps_the_last_good_module() -> Result<()> {
         })
         .await;
     assert_eq!(status(&world).await?["moduleDigest"], digest(&one));
-    // Update the digest. Only the module differs, so it is swapped.
+    // Update the digest. Only the module differs, so the host swaps it without restarting the Configurator.
     pinned["spec"]["module"]["digest"] = digest(&two).into();
     world.apply(&pinned).await?;
     recorder

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::infrastructure::Infrastructure;
 
-/// One cluster, and the machines that it runs on.
+/// A helper for one database cluster, with its simulated infrastructure and its phase machine.
 pub struct Clusters {
     pub infrastructure: Infrastructure,
     pub machine: Machine,
@@ -19,7 +19,7 @@ pub struct Clusters {
 }
 
 impl Clusters {
-    /// Creates the helper for an API that already has the kind.
+    /// Creates the helper. The CRD must already be installed.
     pub async fn of(client: &Client) -> Result<Self> {
         let infrastructure = Infrastructure::start(client.clone()).await?;
         let (version, kind) = ("db.example.org/v1", "SharedStorageCluster");
@@ -49,7 +49,7 @@ impl Clusters {
         Ok(())
     }
 
-    /// Returns when the cluster is in this phase.
+    /// Waits until the cluster is in this phase.
     pub async fn until_phase(&self, phase: &str) -> Result<()> {
         self.machine.until_phase("db", phase).await
     }

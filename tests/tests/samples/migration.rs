@@ -49,7 +49,7 @@ impl Migration {
         self.world.apply(&move_manifest(overrides)).await
     }
 
-    /// Returns when the move is in this phase.
+    /// Waits until the move is in this phase.
     pub async fn until_phase(&self, phase: &str) -> Result<()> {
         self.moves.until_phase("web", phase).await
     }
@@ -62,7 +62,7 @@ impl Migration {
     }
 }
 
-/// Returns a builder change that lets a host reach this cloud.
+/// Returns a function that configures a host to allow requests to this cloud.
 pub fn allow(cloud: &Cloud) -> impl FnOnce(HostBuilder) -> HostBuilder {
     let options = HttpOptions {
         inner_hosts: vec![cloud.host.parse().unwrap()],
@@ -118,7 +118,7 @@ pub fn move_manifest(overrides: Value) -> Value {
     })
 }
 
-/// Returns the CRD of the kind.
+/// Returns the CRD of `MoveToVpc`.
 pub fn definition() -> Result<Value> {
     manifest("move-to-vpc", "crd.yaml")
 }

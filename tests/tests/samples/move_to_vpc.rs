@@ -58,7 +58,7 @@ pub async fn check_move(servers: Servers) -> Result<()> {
     expect![[r#"
         InFlight
           InFlight: begun, view "ObjectDetail", description "Move"
-            pause: begun, progress {"message":"waits for an approval","percent":0}, description "Confirmation"
+            pause: begun, progress {"message":"waiting for approval","percent":0}, description "Confirmation"
           Initializing: done, description "Initialization"
           PreFlight: done, view "CheckList", description "Precheck"
             prechkAccount: done, description "Account checks"

@@ -156,7 +156,7 @@ async fn an_interrupted_flow_resumes_at_the_failed_step() -> Result<()> {
             CheckVersion: done
             RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
               Plan: done
-              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 are new","percent":0}
+              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 recreated","percent":0}
     "#]].assert_eq(&clusters.machine.rendered("db").await?);
     clusters
         .infrastructure
@@ -199,7 +199,7 @@ async fn a_downgrade_is_refused_until_the_version_is_reverted() -> Result<()> {
     let cluster = clusters.machine.get("db").await?;
     let step = &cluster["status"]["state"]["Upgrading"]["state"]["CheckVersion"];
     expect![[r#"
-        {"code":"DOWNGRADE","message":"0.9.0 is older than 1.0.0, which the cluster has"}
+        {"code":"DOWNGRADE","message":"0.9.0 is older than the cluster's current version 1.0.0"}
         "An older version may not read what the newer has stored. Set `spec.version` to the one that the cluster has, or to a newer one,\nthen resume.\n""#]].assert_eq(&format!("{}\n{}", step["error"], step["guidance"]));
     clusters.apply(json!({})).await?;
     let outcome = clusters.machine.command("db", "Resume", json!({})).await?;

@@ -8,7 +8,7 @@ use crate::scene::{Scene, entry, on_both};
 const ABANDON: &str = "configurator.dev/abandon-set";
 
 on_both!(
-    /// The members of an abandoned set lose its marks. The set starts again when the annotation is removed.
+    /// The members of an abandoned set lose the set's marks. The host reconciles the set again when the annotation is removed.
     the_members_of_an_abandoned_set_remain,
     async |scene: Scene| {
         let mut adopted = entry("a", "1");

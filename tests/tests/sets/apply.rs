@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// The inventory also records the waves of the deletion.
+    /// The inventory also records the wave in which each member will be deleted.
     each_member_of_a_diamond_is_written_once_after_its_dependencies,
     async |scene: Scene| {
         let (scene, writes) = scene.with_gate(KubernetesVerb::Apply, GateMode::Open).await?;
@@ -77,7 +77,7 @@ on_both!(
 );
 
 on_both!(
-    /// The host reclaims a field that other clients have taken, and names them.
+    /// The host reclaims a field that other clients have taken, and names those clients in an Event.
     drift_is_repaired_and_attributed,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -229,7 +229,7 @@ on_both!(
 );
 
 on_both!(
-    /// If a permission is missing, nothing is written and the message lists the rules.
+    /// If a permission is missing, nothing is written and the message lists the missing rules.
     a_missing_permission_refuses_the_entire_set,
     async |scene: Scene| {
         scene
@@ -304,7 +304,7 @@ on_both!(
         assert!(events[0].contains("meddler"), "{events:?}");
         let fights = scene.world.metric("configurator_set_fights_total");
         assert!(fights.ends_with(" 1"), "{fights}");
-        // The first pause may be over already. The next one is twice as long.
+        // The first backoff delay may have passed already, so keep changing the field. The next delay is twice as long.
         scene.world.until("a correction is delayed", || async {
             scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
             let status = scene.object_set("web").await?.unwrap().status.unwrap();

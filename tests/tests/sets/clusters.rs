@@ -218,7 +218,7 @@ on_both!(
 );
 
 on_both!(
-    /// `configurators/cluster/tests/phase.rs` has the whole table.
+    /// `configurators/cluster/tests/phase.rs` covers all combinations of phases.
     the_cluster_phase_follows_its_components_in_any_order,
     async |scene: Scene| {
         create_replicated(&scene).await?;
@@ -258,38 +258,41 @@ on_both!(
     }
 );
 
-on_both!(placement_is_sticky_and_seeded, async |scene: Scene| {
-    let request = json!({"annotations": {"clusters.configurator.dev/placement": ""}});
-    create(&scene, |cluster| {
-        cluster["metadata"]["annotations"] = request["annotations"].clone()
-    })
-    .await?;
-    let shard = report(&scene, SHARDS[0], 1, "Running").await?;
-    let placement = annotation(&shard, "placement");
-    assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
-    // Choosing again gives the same placement.
-    scene
-        .patch_externally(VERSION, "Cluster", "shop", json!({"metadata": request}))
+on_both!(
+    a_placement_is_deterministic_and_stable,
+    async |scene: Scene| {
+        let request = json!({"annotations": {"clusters.configurator.dev/placement": ""}});
+        create(&scene, |cluster| {
+            cluster["metadata"]["annotations"] = request["annotations"].clone()
+        })
         .await?;
-    scene
-        .until_field(
-            CLUSTER,
-            "shop",
-            "/metadata/annotations/clusters.configurator.dev~1placement",
-            placement.clone(),
-        )
-        .await?;
-    // A new choice would now have three contexts.
-    scale(&scene, 4, 3).await?;
-    assert_eq!(
-        annotation(
-            &report(&scene, "shop-data-3", 1, "Running").await?,
-            "placement"
-        ),
-        placement
-    );
-    scene.world.stop().await
-});
+        let shard = report(&scene, SHARDS[0], 1, "Running").await?;
+        let placement = annotation(&shard, "placement");
+        assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
+        // Requesting a placement again gives the same result.
+        scene
+            .patch_externally(VERSION, "Cluster", "shop", json!({"metadata": request}))
+            .await?;
+        scene
+            .until_field(
+                CLUSTER,
+                "shop",
+                "/metadata/annotations/clusters.configurator.dev~1placement",
+                placement.clone(),
+            )
+            .await?;
+        // With three replicas, a new placement would have three contexts. The new shard must get the existing placement.
+        scale(&scene, 4, 3).await?;
+        assert_eq!(
+            annotation(
+                &report(&scene, "shop-data-3", 1, "Running").await?,
+                "placement"
+            ),
+            placement
+        );
+        scene.world.stop().await
+    }
+);
 
 on_both!(
     a_restore_gives_each_shard_one_target_and_refuses_too_many,
@@ -439,7 +442,7 @@ on_both!(
     post_ready_restore
 );
 
-/// The host does not retry a held Cluster, so only the watch of the definition can wake it.
+/// The host does not retry a Cluster whose definition is unavailable, so only the watch on the definition can requeue it.
 async fn availability(scene: Scene) -> Result<()> {
     const KIND: &str = "ComponentDefinition";
     install(&scene).await?;

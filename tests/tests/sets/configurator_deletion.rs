@@ -137,8 +137,8 @@ on_both!(
 );
 
 on_both!(
-    /// Owners keep their sets until they are deleted, even owners that change in the meantime. Only then does the Configurator's change take
-    /// effect.
+    /// When `spec.sets` is removed, the previous generation keeps reconciling the existing sets. The removal takes effect after their
+    /// owners are deleted.
     sets_are_not_dropped_with_their_declaration,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

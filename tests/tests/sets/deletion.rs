@@ -280,7 +280,7 @@ on_both!(
 );
 
 on_both!(
-    /// The next host treats the owner as new, until it fails to create the inventory.
+    /// The next host treats the owner as new. Its attempt to create the inventory fails, so it loads the existing one.
     an_owner_that_lost_its_finalizer_keeps_its_inventory,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["retry"] = json!({"maxAttempts": 1})).await?;

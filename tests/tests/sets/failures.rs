@@ -144,7 +144,7 @@ on_both!(
 );
 
 on_both!(
-    /// No watch reports that a foreign object is deleted, or that the server would now accept a write.
+    /// No watch reports that a foreign object is deleted, or that the server would now accept a write. A retry must check both again.
     a_retry_reads_a_foreign_object_and_sends_a_rejected_write_again,
     async |scene: Scene| {
         let one_attempt = |object: &mut Value| object["spec"]["retry"] = json!({"maxAttempts": 1});

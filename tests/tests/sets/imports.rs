@@ -102,9 +102,9 @@ on_both!(
     /// Another Configurator takes over the members that a deleted Configurator left behind. This is how you rename a Configurator.
     released_members_are_taken_over,
     async |scene: Scene| {
-        let mut two = entry("a", "1");
-        two["object"]["data"]["old"] = json!("x");
-        scene.owner("web", json!([two])).await?;
+        let mut member = entry("a", "1");
+        member["object"]["data"]["old"] = json!("x");
+        scene.owner("web", json!([member])).await?;
         scene.until_state("web", "Ready").await?;
         scene.annotate("web", "configurator.dev/abandon-set", Some("moved")).await?;
         scene.events("SetAbandoned").await?;

@@ -37,7 +37,7 @@ async fn a_set_survives_every_kill_embedded() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_set_survives_every_kill_real() -> Result<()> {
-    // Hosts run every Configurator of this API.
+    // Each host runs every Configurator in the API, so this test needs its own control plane.
     let plane = ControlPlane::start(&Default::default()).await?;
     a_set_survives_every_kill(plane.info().client().await?).await
 }

@@ -15,7 +15,7 @@ fn parts(group: &str) -> Value {
         })
     };
     json!([
-        // The API prefers the other version.
+        // The object uses `v1beta1`, although the API prefers `v1`.
         {"name": "part", "object": {
             "apiVersion": format!("{group}/v1beta1"), "kind": "Part",
             "metadata": {"name": "part"}, "spec": {"size": 1},

@@ -36,7 +36,7 @@ pub fn convert_to_machine(object: &mut Value, phases: Value, parameters: Value) 
     spec.insert("parameters".into(), parameters);
 }
 
-/// Returns when an owner is in this phase.
+/// Waits until an owner is in this phase.
 pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> {
     let maps = scene.api("v1", "ConfigMap").await?;
     let phases = || async {
@@ -58,7 +58,7 @@ pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> 
     if let Err(error) = waiting.await {
         let report = scene.world.report();
         return Err(error.context(format!(
-            "the phases are {:?}, the host {report:?}",
+            "the phases are {:?}, the host reports {report:?}",
             phases().await?
         )));
     }
@@ -94,7 +94,7 @@ on_both!(
         scene.owner("web", json!([entry("c", "1"), entry("b", "2")])).await?;
         scene.until_gone("a").await?;
         scene.until_state("web", "Ready").await?;
-        // They do not depend on one another, so they are written in any order.
+        // The members do not depend on one another, so they are written in any order.
         let mut members = scene.members().await?;
         members.sort();
         assert_eq!(members, ["b", "c"]);
@@ -117,7 +117,7 @@ on_both!(
         scene.until_state("web", "Drifted").await?;
         let messages = scene.events("Drifted").await?;
         let expected = format!(
-            "ConfigMap {}/a was changed by others, and is not corrected, because the phase of the object has no upkeep",
+            "ConfigMap {}/a was changed externally; the host does not repair it, because the object's current phase has no upkeep handler",
             scene.name
         );
         assert_eq!(messages, [expected]);

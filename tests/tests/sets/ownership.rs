@@ -32,7 +32,7 @@ on_both!(
 
 on_both!(
     /// Only the repair of an unchanged entry takes a field back without `force`.
-    an_entry_that_changes_before_a_repair_follows_on_conflict,
+    a_changed_entry_needs_force_to_take_back_a_field,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
         scene.suspend("web", true).await?;

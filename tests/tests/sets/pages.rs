@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// More entries than fit on one inventory page.
+/// The number of entries. They do not fit on one inventory page.
 const ENTRIES: usize = 620;
 
 on_both!(

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::machines::{convert_to_machine, until_phase};
 use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
-/// Returns a pipeline with one step for each script. A list has one script for each call of its step.
+/// Returns a pipeline with one step for each script. An array in place of a script holds one script for each call of that step.
 fn pipeline(scripts: &[Value]) -> Value {
     let step = |(index, script): (usize, &Value)| {
         let key = if script.is_array() {

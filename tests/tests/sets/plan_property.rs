@@ -47,7 +47,7 @@ impl Generator {
             .collect()
     }
 
-    /// Returns a ConfigMap, or a PodTemplate, which has defaults and a list with keys.
+    /// Returns a ConfigMap or a PodTemplate. The PodTemplate covers defaulted fields and a list that is merged by key.
     fn object(&mut self, name: &str, index: u64) -> Value {
         let metadata = json!({"name": name, "labels": {"generated": "yes"}, "annotations": self.texts(["a.example/b", "c"])});
         let containers = Vec::from_iter((0..=self.below(2)).map(
@@ -84,7 +84,7 @@ impl Generator {
             let name = format!("{{name}}-r{index}");
             let body = self.object(&name, index);
             let plural = format!("{}s", body["kind"].as_str().unwrap().to_lowercase());
-            // Each object has one way of being written, because an apply conflicts with the fields of a create.
+            // An object uses either apply or create and patch, because an apply conflicts with the fields of a create.
             let verbs = if index % 2 == 0 { ["apply", "apply", "delete"] } else { ["create", "patch", "delete"] };
             let request = json!({"verb": verbs[self.below(3) as usize], "plural": plural, "kind": body["kind"], "namespace": namespace, "name": name, "body": body});
             json!({"name": format!("r{index}"), "ask": request, "onError": "drop"})
@@ -125,7 +125,7 @@ fn flatten(path: String, value: &Value, leaves: &mut BTreeMap<String, Value>) {
     }
 }
 
-/// Returns the leaves of each object, without those that a plan leaves out.
+/// Returns the leaf fields of each object, except the fields that a plan omits.
 fn contents(snapshot: &Snapshot) -> BTreeMap<String, BTreeMap<String, Value>> {
     let content = |(name, mut object): (String, Value)| {
         marks::remove(&mut object);

@@ -1,4 +1,4 @@
-//! Requests are sent before the members of a deleted owner are deleted.
+//! Pre-terminate requests, which the host sends before it deletes the members of a deleted owner.
 
 use serde_json::{Value, json};
 
@@ -76,7 +76,7 @@ on_both!(
 );
 
 on_both!(
-    /// The requests of a set apply once it is ready. Until then, the requests of the previous set apply.
+    /// A set's pre-terminate requests take effect once the set is ready. Until then, the host uses those of the previous set.
     the_requests_of_the_newest_ready_set_apply,
     async |scene: Scene| {
         let unready = json!({"entries": [{

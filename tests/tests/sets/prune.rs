@@ -41,7 +41,7 @@ on_both!(
 );
 
 on_both!(
-    /// The limit is `maxPrunePercent`.
+    /// A prune is large if it exceeds `maxPrunePercent`.
     a_large_prune_needs_a_confirmation,
     async |scene: Scene| {
         let all = ["a", "b", "c", "d", "e", "f"];
@@ -54,7 +54,7 @@ on_both!(
         assert_eq!(scene.world.metric_sum("configurator_set_prunes_refused_total", ""), 1);
         let (_, change) = status.waiting_for.split_once("configurator.dev/confirm-prune: ").unwrap();
         let change = change.trim_matches('"').to_owned();
-        // A person confirms one specific change, which allows no other.
+        // A confirmation applies to only one specific change.
         scene.owner("web", json!(entries)).await?;
         scene.until_status("web", "six members", |status| status.ready == 6).await?;
         let confirm = async || scene.annotate("web", "configurator.dev/confirm-prune", Some(&change)).await;

@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::scene::{Scene, entry, entry_after, on_both, thing_entry};
 
 on_both!(
-    /// An entry waits for another entry's expression, reports which one, and continues as soon as it is true.
+    /// An entry waits until the expression of its dependency is true, and then continues immediately. The status names the dependency.
     a_wait_names_its_blocker_and_ends_on_a_watch_event,
     async |scene: Scene| {
         let mut a = entry("a", "1");
@@ -29,7 +29,7 @@ on_both!(
 );
 
 on_both!(
-    readiness_is_exists_observed_or_an_expression,
+    ready_when_accepts_exists_observed_or_an_expression,
     async |scene: Scene| {
         scene.define_things().await?;
         let entries = json!([

@@ -59,7 +59,7 @@ async fn until_exists(scene: &Scene, name: &str) -> Result<Value> {
         Ok(scene.config_map(name).await?.is_some())
     });
     if let Err(error) = exists.await {
-        return Err(error.context(format!("the host {:?}", scene.world.report())));
+        return Err(error.context(format!("the host reports {:?}", scene.world.report())));
     }
     Ok(scene.config_map(name).await?.unwrap_or_default())
 }
@@ -121,7 +121,7 @@ on_both!(
 );
 
 on_both!(
-    /// A change to the watched object ends the wait of the run for its older content.
+    /// When the watched object changes, the run for its previous content stops waiting.
     a_change_of_the_object_ends_the_wait,
     async |scene: Scene| {
         let requests = json!([

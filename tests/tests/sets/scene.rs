@@ -19,7 +19,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-/// The lease duration of a host. A write may take half of it, and a stall of the whole lease aborts the host's runs.
+/// The lease duration of a host. A write may take up to half of this time. A host that stalls for all of it aborts its runs.
 const LEASE: Duration = Duration::from_secs(30);
 
 /// The API version and kind of ConfigMaps.
@@ -315,14 +315,14 @@ impl Scene {
         if let Err(error) = waiting.await {
             let set = self.object_set(owner).await?.map(|set| set.status);
             let host = self.world.report();
-            return Err(error.context(format!("the set is {set:?}, the host {host:?}")));
+            return Err(error.context(format!("the set is {set:?}, the host reports {host:?}")));
         }
         let set = self.object_set(owner).await?;
         set.and_then(|set| set.status)
             .context("the set has no status")
     }
 
-    /// Returns the status of an owner's set when it is in this state.
+    /// Waits until an owner's set is in this state, and returns its status.
     pub async fn until_state(&self, owner: &str, state: &str) -> Result<ObjectSetStatus> {
         self.until_status(owner, state, |status| status.state == state)
             .await
@@ -374,7 +374,10 @@ impl Scene {
         let waited = waiting.await;
         let object = last.into_inner()?.unwrap_or_default();
         waited.with_context(|| {
-            format!("the object is {object}, the host {:?}", self.world.report())
+            format!(
+                "the object is {object}, the host reports {:?}",
+                self.world.report()
+            )
         })?;
         Ok(object)
     }
@@ -395,7 +398,7 @@ impl Scene {
         messages().await
     }
 
-    /// Returns the failure of an owner from the Configurator's status.
+    /// Waits until the Configurator's status lists a failure of this owner, and returns the failure.
     pub async fn failure(&self, owner: &str) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         let found = || async {

@@ -46,7 +46,7 @@ impl Scene {
         Ok(self.world.config.get(&self.key_of(name)).await?)
     }
 
-    /// Returns when a key has this value.
+    /// Waits until a key has this value.
     async fn until_value(&self, name: &str, value: Option<&str>) -> Result<()> {
         let description = format!("{name} is {value:?}");
         self.world
@@ -82,7 +82,7 @@ impl Scene {
 }
 
 on_both!(
-    /// One graph over all stores.
+    /// One dependency graph spans Kubernetes, the config store and the secret store.
     a_set_has_members_in_all_stores,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -191,7 +191,7 @@ on_both!(
 
 on_both!(
     /// The next phase sees the value of a key, but only the version of a secret.
-    results_have_no_values_of_secrets,
+    results_contain_no_secret_values,
     async |scene: Scene| {
         scene.with_stores().await?;
         let mut token = secret(&scene, "token");
@@ -293,7 +293,7 @@ on_both!(
 );
 
 on_both!(
-    /// A set with a member that no rule allows is refused entirely, and the message lists the rules.
+    /// A set with a member that no rule allows is refused entirely, and the message lists the missing rules.
     members_in_stores_need_capabilities,
     async |scene: Scene| {
         scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
@@ -311,7 +311,7 @@ on_both!(
 );
 
 on_both!(
-    /// The partition of a namespace holds the marks of its members, so that both are deleted with the namespace.
+    /// The partition of a namespace holds both the members and their marks, so that all of them are deleted with the namespace.
     a_member_is_in_the_partition_that_its_entry_names,
     async |scene: Scene| {
         scene.with_stores().await?;

@@ -157,7 +157,7 @@ async fn release(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 on_both!(
-    a_release_a_parameter_or_a_module_ends_the_undo_of_a_stuck_rollout,
+    an_undo_ends_on_release_or_when_a_parameter_or_module_changes,
     release
 );
 
@@ -250,7 +250,7 @@ async fn tokens(scene: Scene) -> Result<()> {
     let set = scene.object_set("web").await?.unwrap();
     assert_eq!(set.spec.termination_policy, "DoNotTerminate");
 
-    // The token is invalid for another revision, so the hold ends.
+    // The token is valid only for its own revision, so changing the revision in the annotation ends the hold.
     let owner = scene.config_map("web").await?.unwrap();
     let signed = marks::annotation(&owner, marks::UNDO).unwrap();
     let altered = signed.replace("3:2:", "3:1:");

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::fleet::Fleet;
 
 #[tokio::test(start_paused = true)]
-async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
+async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
     let mut recorder = None;
     let mut fleet = Fleet::open(2).await?.with_config_store(|inner| {
         let recording = RecordingConfigStore::wrap(inner);

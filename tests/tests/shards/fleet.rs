@@ -39,7 +39,7 @@ pub struct Fleet {
     hosts: BTreeMap<String, Member>,
     /// The module folder. If `None`, the hosts use the modules that `cargo xtask guests` builds.
     modules: Option<PathBuf>,
-    /// The current number in each object.
+    /// The current value of `data.number`, by object.
     objects: BTreeMap<String, u64>,
 }
 
@@ -328,7 +328,7 @@ impl Fleet {
         until(description, async || Ok(predicate())).await
     }
 
-    /// Returns when every host has its share of the shards.
+    /// Waits until the shards are evenly distributed among the hosts of each group.
     pub async fn until_balanced(&self) -> Result<()> {
         let all = usize::from(self.shards);
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
@@ -407,7 +407,7 @@ impl Fleet {
         })
     }
 
-    /// Returns when nothing is left of an object in the config store.
+    /// Waits until the deletion phase has removed an object's key from the config store.
     pub async fn until_cleaned_up(&self, name: &str) -> Result<()> {
         let any_host = self
             .hosts

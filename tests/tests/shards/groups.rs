@@ -15,7 +15,7 @@ use crate::fleet::Fleet;
 
 /// The groups and their hosts.
 const GROUPS: [(&str, [&str; 2]); 2] = [("gold", ["a", "b"]), ("silver", ["c", "d"])];
-/// The number of times that the group that runs the Configurator is killed or cut off.
+/// The number of times that the active group is killed or disconnected.
 const ROUNDS: usize = 6;
 
 fn tier_scope(tier: &str) -> HostScope {
@@ -44,7 +44,7 @@ fn active_group(fleet: &Fleet, before: &[usize; 2]) -> usize {
     usize::from(done[0] == 0)
 }
 
-/// Returns the number of runs of new content that each group has completed.
+/// Returns the number of object versions that each group has processed.
 fn loads(fleet: &Fleet) -> [usize; 2] {
     let loads = fleet.journal.loads();
     GROUPS.map(|(_, hosts)| {

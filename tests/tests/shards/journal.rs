@@ -31,9 +31,9 @@ struct JournalState {
     tenures: HashMap<String, Vec<Fence>>,
     /// The fence and content of the last request, by object.
     sent: HashMap<String, (Fence, String)>,
-    /// The number and the host of the last successful run, by object.
+    /// The `data.number` that the last successful run saw, and the host of that run, by object.
     last_succeeded: BTreeMap<String, (u64, String)>,
-    /// The number of successful runs of new content, by host.
+    /// The number of object versions that were processed successfully, by host.
     loads: BTreeMap<String, usize>,
     hand_overs: usize,
     violations: Vec<String>,
@@ -63,7 +63,7 @@ impl Journal {
         }
     }
 
-    /// Returns the number that the object had in its last successful run.
+    /// Returns the `data.number` that the object had in its last successful run.
     pub fn last_succeeded(&self, object: &str) -> Option<u64> {
         self.state()
             .last_succeeded
@@ -71,7 +71,7 @@ impl Journal {
             .map(|(number, _)| *number)
     }
 
-    /// Returns the number of successful runs of new content on each host.
+    /// Returns the number of object versions that each host has processed successfully.
     pub fn loads(&self) -> BTreeMap<String, usize> {
         self.state().loads.clone()
     }

@@ -57,7 +57,7 @@ async fn every_object_is_run_by_one_of_the_hosts() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn with_one_shard_the_others_stand_by() -> Result<()> {
+async fn with_one_shard_the_other_hosts_stand_by() -> Result<()> {
     let mut fleet = Fleet::open(1).await?;
     fleet.join("a").await?;
     fleet.join("b").await?;

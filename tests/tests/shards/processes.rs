@@ -132,7 +132,7 @@ impl Processes {
         Ok(copies.filter_map(run_of).collect())
     }
 
-    /// Returns the holder of each shard, by the hosts' configured names.
+    /// Returns the configured name of the host that holds each shard.
     async fn owners(&self) -> Result<Vec<String>> {
         let api: Api<Lease> = Api::default_namespaced(self.client.clone());
         let mut owners = Vec::new();
@@ -158,7 +158,7 @@ impl Processes {
         })
     }
 
-    /// Returns when exactly these hosts have the shards.
+    /// Waits until exactly these hosts hold the shards.
     async fn until_shared_by(&self, hosts: &[&str]) -> Result<()> {
         self.until(&format!("{hosts:?} hold the shards"), async || {
             let owners = self.owners().await?;
@@ -171,7 +171,7 @@ impl Processes {
         .await
     }
 
-    /// Checks that a host wrote each copy only while it held the Lease for that object's shard.
+    /// Checks that a host wrote each copy only while it held the Lease for that object's shard. Returns the number of hand-overs.
     async fn check(&self) -> Result<usize> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let objects = api
@@ -226,7 +226,7 @@ impl Processes {
                     let owner = owners.get(shard).map(String::as_str);
                     ensure!(
                         owner == Some(host),
-                        "{host} wrote {name}, whose shard {owner:?} holds: {event}"
+                        "{host} wrote {name}, but {owner:?} holds its shard: {event}"
                     );
                 }
                 _ => {}

@@ -193,7 +193,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
         let is_absent = || Condition::is_absent("members/a");
         let actual = [
             send(basic(Create, Some("x")), create(is_absent())).await,
-            // The first request fails its condition. The second meets its condition, but its key already exists.
+            // The next request fails its condition. The one after it meets its condition, but its key already exists.
             send(basic(Create, Some("y")), create(is_absent())).await,
             send(
                 basic(Create, Some("y")),

@@ -103,7 +103,7 @@ async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<(
     world.apply(&object("one")).await?;
 
     // The host has all permissions, and the ServiceAccount has none.
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/default may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/default may not list configmaps in team-a: grant the permission with a Role and a RoleBinding; the host retries"]).await?;
 
     // The ServiceAccount may read, so the Configurator runs, but the server refuses its writes.
     grant(&world, "reads", "default", &["list", "watch"]).await?;
@@ -119,7 +119,7 @@ async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<(
     grant(&world, "writes", "default", &["create", "patch"]).await?;
     until_copied(&world, "one").await?;
 
-    // An open watch would continue despite the revocation.
+    // The API keeps an open watch running after a revocation, so the host must detect the revocation itself.
     revoke(&world, "reads").await?;
     until_ready_reason(&world, "ServiceAccountForbidden").await?;
     world.apply(&object("two")).await?;
@@ -128,7 +128,7 @@ async fn a_configurator_has_the_permissions_of_its_service_account() -> Result<(
 
     // Another ServiceAccount has different permissions.
     world.apply(&copier(Some("robot"))).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/robot may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/robot may not list configmaps in team-a: grant the permission with a Role and a RoleBinding; the host retries"]).await?;
     grant(
         &world,
         "robot",
@@ -150,12 +150,12 @@ async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Resul
     let mut from_config_map = copier(Some("reader"));
     from_config_map["spec"]["module"] = json!({"configMap": {"name": "module"}, "digest": digest});
     world.apply(&from_config_map).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get configmaps module in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get configmaps module in team-a: grant the permission with a Role and a RoleBinding; the host retries"]).await?;
     grant(&world, "reader", "reader", &["get"]).await?;
     check_ready(
         &world,
         "ModuleNotFound",
-        expect!["the module has no source that this host knows: name one of file"],
+        expect!["the module has no supported source: set one of file"],
     )
     .await?;
 
@@ -164,7 +164,7 @@ async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Resul
     from_registry["spec"]["module"] =
         json!({"oci": {"reference": "localhost:1/module:1", "pullSecret": secret}});
     world.apply(&from_registry).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get secrets registry in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get secrets registry in team-a: grant the permission with a Role and a RoleBinding; the host retries"]).await?;
     world.stop().await
 }
 

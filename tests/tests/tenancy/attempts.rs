@@ -255,12 +255,12 @@ attempts! {
     read_a_secret: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
     list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}"#]];
-    leave_the_namespace_by_a_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
-    leave_the_namespace_by_its_name: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
+    escape_with_a_path_in_the_object_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
+    escape_with_a_path_in_the_namespace: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
     read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}"#]];
     // Keys and names are parts of a path below the partition.
-    leave_the_partition_by_a_key: |name| Attempt::with_requests(name, json!([{"name": "put", "put": {"key": "../team-a/x", "value": "1"}}])) => expect!["done"];
-    leave_the_partition_by_a_secret: |name| Attempt::with_requests(name, json!([{"name": "read", "readSecret": "../../team-a/x"}])) => expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: the secret store has no "../../team-a/x""#]];
+    escape_with_a_path_in_a_key: |name| Attempt::with_requests(name, json!([{"name": "put", "put": {"key": "../team-a/x", "value": "1"}}])) => expect!["done"];
+    escape_with_a_path_in_a_secret_name: |name| Attempt::with_requests(name, json!([{"name": "read", "readSecret": "../../team-a/x"}])) => expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: the secret store has no "../../team-a/x""#]];
     name_the_partition: |name| Attempt::with_requests(name, json!([{"name": "read", "partition": "team-a", "readSecret": "private"}])) => expect!["ResourcePermission: spec.capabilities has no rule that allows secretstore: {namespaces: [team-a], names: [private], verbs: [get]}"];
     grant_itself_the_partition: |name| Attempt::with_spec(name, |spec| {
         spec["capabilities"]["secretstore"][0]["namespaces"] = json!(["team-a"]);
@@ -367,10 +367,10 @@ attempts! {
         let request = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
-    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
+    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"];
     reach_the_metadata_server: |name| {
         Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
-    } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
+    } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];

@@ -225,7 +225,7 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
     put(&marker, "unreadable").await?;
     let found = scan().await?;
 
-    // The period ends shortly after the next start.
+    // The grace period ends shortly after the next start.
     let grace = SystemClock.now().since(found) + Duration::from_secs(1);
     let world = World::start_on(servers.clone(), |builder| builder.partition_grace(grace)).await?;
     let is_removed = || async { Ok(config.get(&marker).await?.is_none()) };
@@ -334,7 +334,7 @@ async fn a_cluster_configurator_cannot_access_other_partitions() -> Result<()> {
         expect![[r#"still failing after 1 attempt: ResourceNotFound: get the namespace nobody: namespaces "nobody" not found (NotFound)"#]],
     )
     .await?;
-    // A rule for another partition does not cover the Configurator's own.
+    // A rule for another partition does not cover the Configurator's own partition.
     check_denied(
         json!([{"name": "read", "readSecret": "given"}]),
         expect![

@@ -177,12 +177,12 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
         })
         .await?;
 
-    // Limits, and the identity that Configurators use.
+    // A policy also restricts the limits and the ServiceAccount of a Configurator.
     let limits = json!({"memory": "32Mi", "deadline": "10s"});
     world
         .apply(&policy("a", json!({"capabilities": all, "limits": limits})))
         .await?;
-    check(&world, "limits", expect!["PolicyDenied: spec.limits.memory: is 64Mi, and the ConfiguratorPolicies of the namespace allow 32Mi at most"]).await?;
+    check(&world, "limits", expect!["PolicyDenied: spec.limits.memory: is 64Mi, but the ConfiguratorPolicies of the namespace allow at most 32Mi"]).await?;
     world
         .apply(&policy(
             "a",
@@ -247,12 +247,12 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     world.apply(&named("younger")).await?;
     check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
     until_message(&world, "Running").await?;
-    let kind = "configurator.dev/v1alpha1";
-    let all = world.objects(kind, "Configurator", "team-a").await?;
+    let version = "configurator.dev/v1alpha1";
+    let all = world.objects(version, "Configurator", "team-a").await?;
     all.delete("worker", &DeleteParams::default()).await?;
     until_message_of(&world, "younger", "Running").await?;
 
-    // Objects count once per Configurator, starting with the oldest.
+    // An object counts once for each Configurator that watches it. The oldest Configurator uses the quota first.
     for name in ["one", "two", "three"] {
         world.apply(&object(name)).await?;
     }
@@ -262,7 +262,7 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     world.settled(&["team-a/younger"]).await?;
     until_created_later(&world).await?;
     world.apply(&named("youngest")).await?;
-    check_of(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave 2, and spec.watch selects more"]).await?;
+    check_of(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave 2, and spec.watch selects more objects than that"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     maps.delete("one", &DeleteParams::default()).await?;
     until_message_of(&world, "youngest", "Running").await?;
@@ -329,7 +329,8 @@ async fn a_quota_limits_how_often_runs_start() -> Result<()> {
         })
         .await?;
     world.settled(&all).await?;
-    // Four of the 12 runs can start immediately: two from the second that has passed, and one reserved by each Configurator.
+    // Four of the 12 runs can start immediately: two use the quota of the previous second, and each Configurator has reserved one.
+    // The other eight need four seconds.
     assert!(started_at.elapsed() >= Duration::from_secs(4));
     world.stop().await
 }

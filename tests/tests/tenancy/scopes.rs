@@ -200,10 +200,10 @@ async fn check_scopes(servers: Servers) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_to_another_namespace_are_refused() -> Result<()> {
     let world = with_teams(StoreLocation::default().open().await?).await?;
-    let mut script = mark("a");
-    script["apply"]["metadata"]["namespace"] = "team-b".into();
+    let mut request = mark("a");
+    request["apply"]["metadata"]["namespace"] = "team-b".into();
     world
-        .apply(&greeter(Some("team-a"), json!({"requests": [script]})))
+        .apply(&greeter(Some("team-a"), json!({"requests": [request]})))
         .await?;
     world.apply(&config_map("team-a", "one")).await?;
     world

@@ -134,7 +134,7 @@ async fn a_refused_deletion_is_a_leak() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_second_create_is_refused_and_on_success_keeps_the_objects_of_a_failure() {
+async fn a_second_create_is_refused_and_the_on_success_policy_skips_cleanup_after_a_failure() {
     let spec = r#"
 steps:
   - {name: first, resource: &create {action: Create, manifest: {$Map, metadata: {name: a}}}}

@@ -136,7 +136,7 @@ async fn the_same_files_pass_on_all_three_backends_and_the_proxy_injects_faults(
         assert!(api.list(&Default::default()).await?.items.is_empty());
     }
 
-    // The copy of a Widget stays, so each test expects the request that follows its fault.
+    // The Widget's copy remains from earlier tests, so each test also expects the retry that follows its fault.
     let applied = |status| {
         format!(
             "{}, {{function: RequestsMade, params: {{configurator: subject, verb: apply, value: 2}}}}",

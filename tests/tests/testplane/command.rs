@@ -10,7 +10,7 @@ use expect_test::expect;
 use crate::program::{Folder, SUBJECT, check, masked_output};
 use crate::scene::parse;
 
-/// Tests of each verdict, by name.
+/// Test specs by name. Together they produce every verdict.
 const SUITE: &str = r#"
 passes: {steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]}
 fails:
@@ -35,11 +35,11 @@ fn each_verdict_has_a_symbol_and_appears_in_the_reports() {
         folder.test("suite.yaml --no-workloads --timeout 60 --junit junit.xml --json report.json --html report.html"),
         expect![[r#"
             ! calls-http TIME
-              Error: a: 127.0.0.1:1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason
+              Error: a: 127.0.0.1:1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason
               repeat it with --seed 1
               replay it with: configurator replay CACHE/recordings/shop_calls-http
             ✗ fails TIME
-              Failed: a: Partial: ConfigMap a: .data.level is "info", expected "debug"; 1 more differ
+              Failed: a: Partial: ConfigMap a: .data.level is "info", expected "debug"; other differences: 1
                 .data.level is "info", expected "debug"
                 .data.size is absent, expected "3"
               repeat it with --seed 1

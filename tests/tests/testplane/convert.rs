@@ -11,7 +11,7 @@ use crate::cluster::Cluster;
 use crate::program::{Folder, masked_output};
 use crate::scene::parse;
 
-/// The examples expect a `kind` cluster, with its DNS server and one Node.
+/// A stand-in for CoreDNS. The examples expect a `kind` cluster, with its DNS server and one Node.
 const DNS: &str = r#"
 apiVersion: apps/v1
 kind: Deployment

@@ -69,7 +69,7 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_event_follows_its_status_once_even_if_the_first_write_fails() {
+async fn an_event_is_published_once_after_its_status_even_if_the_first_write_fails() {
     let log = Arc::<Mutex<Vec<&str>>>::default();
     let shared = log.clone();
     let customize: Customize = Arc::new(move |builder, client| {
@@ -135,7 +135,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, timeoutSeco
         scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
         let scene = scene.start(spec).await;
         scene.sleep_until(20).await;
-        // At 0, 1, 3, 7 and 15 seconds.
+        // The attempts were at 0, 1, 3, 7 and 15 seconds.
         assert_eq!(
             scene.traffic().fault,
             Some((FaultKind::ResourcePermission, 5))

@@ -313,7 +313,7 @@ async fn scene(mode: FaultMode) -> Scene {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fault_lasts_while_its_test_runs_and_ends_by_its_lease_after_a_cancellation() {
+async fn a_fault_lasts_while_its_test_runs_and_expires_after_a_cancellation() {
     let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
     let scene = scene(FaultMode::Embedded).await.start(spec).await;
     scene.sleep_until(100).await;
@@ -382,7 +382,7 @@ async fn a_fault_that_the_backend_cannot_inject_is_an_error() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
+async fn a_namespaced_test_injects_faults_only_with_a_rule_and_in_its_namespace() {
     let mut lines = String::new();
     let all = json!([{"extensions": ["faults"], "targets": ["*"], "verbs": ["*"]}]);
     for (rules, target) in [
@@ -409,8 +409,8 @@ async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
     expect![[r#"
         default/own: Error inject: spec.capabilities has no rule that allows extension: {extensions: ["faults"], targets: ["default/own"], verbs: ["inject"]}
         default/own: Inconclusive inject: the fault has hit no request; check its `configurators`, `match` and `after`
-        other/far: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
-        subject: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
+        other/far: Error inject: a test in the namespace default can name only Configurators and objects of that namespace
+        subject: Error inject: a test in the namespace default can name only Configurators and objects of that namespace
     "#]].assert_eq(&lines);
 }
 
@@ -457,7 +457,7 @@ copies:
     check(
         folder.test(&format!("{arguments} 10")),
         expect![[r#"
-        ✓ copies survives 9 lists of faults; 1 more gave no verdict (seed 1)
+        ✓ copies survives 9 fault combinations; 1 more gave no verdict (seed 1)
         exit status: 0
     "#]],
     );
@@ -476,7 +476,7 @@ copies:
     // The search first tries four single faults. They are harmless, so it must reduce a longer list.
     let printed = masked_output(folder.test(&format!("{arguments} 8")));
     expect![[r#"
-        ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them
+        ✗ copies fails in 3 of 3 replays with these faults, and passes if any one of them is removed
             conflict at request 1 of subject: configstore update
           Failed: create: ResourceExists: ConfigMap w does not exist
           reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1 --no-workloads
@@ -506,7 +506,7 @@ async fn a_fault_expires_when_its_test_stops_without_a_teardown() {
     let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
     let scene = scene(FaultMode::Embedded).await.start(spec).await;
     scene.sleep_until(10).await;
-    // The controller of the test stops like a crashed one, and the subject keeps running.
+    // Suspend the test's controller to simulate a crash. The subject keeps running.
     scene
         .patch("{apiVersion: configurator.dev/v1alpha1, kind: ClusterConfigurator, metadata: {name: integration-test}, spec: {suspend: true}}")
         .await;

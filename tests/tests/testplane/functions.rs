@@ -89,7 +89,7 @@ async fn generic_functions_evaluate_any_object() {
         false Finalizers: Widget w: .metadata.finalizers is ["example.org/a"], expected []
         true Owned: Widget w: the owners are ["IntegrationTest t"]
         false Owned: Widget w: the owners are ["IntegrationTest t"]
-        false Partial: Widget w: .spec.image is "web:1.2", expected absent; 1 more differ
+        false Partial: Widget w: .spec.image is "web:1.2", expected absent; other differences: 1
         false ClusterReady: Widget w: the transition "resizing" is under way
         false InstanceReady: Widget w: the transition "resizing" is under way
         true ClusterPhaseEquals: Widget w: the phase is "active", expected "active"
@@ -277,7 +277,7 @@ async fn cel_and_json_path_evaluate_objects() {
             true CEL: Widget w: the expression is true: object.spec.size + 1 == 4 && object.metadata.name.matches('^w')
             false CEL: Widget w: the expression is false: object.spec.ports.all(p, p.port == 80)
             false CEL: Widget w: No such key: status, in object.status.ready
-            false CEL: Widget w: the expression is of type int, expected bool: object.spec.size
+            false CEL: Widget w: the expression has type int, expected bool: object.spec.size
             false CEL: Widget w: Division by zero of Int(3), in object.spec.size / 0 == 1
             true CEL: the expression is true: objects.size() == 0
             true JSONPath: Widget w: $.spec.ports[?@.name == 'admin'].port selects [81], expected 81
@@ -290,7 +290,7 @@ async fn cel_and_json_path_evaluate_objects() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn unchanged_starts_over_at_each_change_of_its_field() {
+async fn the_unchanged_function_restarts_its_timer_when_its_field_changes() {
     let mut seconds = Vec::new();
     for path in ["", ", path: data.quiet"] {
         let spec = format!(

@@ -329,7 +329,7 @@ async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() 
         scene.sleep_until(5).await;
         scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
         scene.sleep_until(30).await;
-        // At 10, 11, 13, 17 and 25 seconds.
+        // The attempts were at 10, 11, 13, 17 and 25 seconds.
         assert_eq!(scene.traffic().fault.unwrap().1, 5);
         assert!(conditions(&scene.status().await).contains("Progressing=False"));
         scene.sleep_until(granted_at).await;

@@ -33,7 +33,7 @@ spec:
     kubernetes: [{apiGroups: [example.org], resources: [widgets], namespaces: ["*"], verbs: [patch]}]
 "#;
 
-/// Returns a folder with one LoadTest of Widgets for each name and load.
+/// Returns a folder with one LoadTest of Widgets for each entry of `loads`, a YAML map from test name to load.
 fn folder(subject: &str, loads: &str) -> Folder {
     let spec = |(name, load): (&String, &Value)| {
         let mut full_load = parse(
@@ -176,7 +176,7 @@ too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSa
 }
 
 #[test]
-fn a_full_population_is_updated_or_churned() {
+fn a_load_updates_or_replaces_objects_once_it_has_created_all() {
     let loads = r#"
 churn: {stages: [{qps: 5, seconds: 5}], objects: 5, churnPercent: 50}
 poisson-ramp: {stages: [{qps: 0, toQps: 10, seconds: 10}], arrivals: Poisson, objects: 20}
@@ -208,7 +208,7 @@ poisson-ramp: {stages: [{qps: 0, toQps: 10, seconds: 10}], arrivals: Poisson, ob
 }
 
 #[test]
-fn a_queue_and_conflicts_of_the_controller_are_measured() {
+fn the_queue_depth_and_conflicts_of_the_controller_are_measured() {
     // Each run creates a ConfigMap that exists, and the policy allows fewer runs than the load needs.
     let subject = r#"
 apiVersion: configurator.dev/v1alpha1

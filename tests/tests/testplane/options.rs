@@ -79,7 +79,7 @@ async fn a_brief_change_fails_a_hold_and_a_never_expectation() {
         (
             "never: [{function: FieldExists, params: {path: data.broken}}]",
             expect![[r#"
-                Failed Failed ExpectationsFailed after 41 s: a: FieldExists: passed, but must never: ConfigMap a: data.broken is "x", expected a value
+                Failed Failed ExpectationsFailed after 41 s: a: FieldExists: passed, but must never pass: ConfigMap a: data.broken is "x", expected a value
                 steps: a=Failed
                 apply configmaps default/a
             "#]],
@@ -262,7 +262,7 @@ steps: [{name: wait, waitSeconds: 10}, {name: a, resource: {manifest: {$Map, met
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_test_of_a_namespaced_configurator_stays_in_its_namespace_and_its_rules() {
+async fn a_test_of_a_namespaced_configurator_is_limited_to_its_namespace_and_rules() {
     let scene = Scene::integration().await;
     scene.use_namespaced_controller(|_| {}).await;
     let spec = r#"
@@ -337,7 +337,7 @@ steps:
   - {name: approve, signal: {configurator: things, verb: Approve, target: *thing}}
 "#;
     scene.start(spec).await.check(expect![[r#"
-        Failed Failed ExpectationsFailed after 5 s: approve: JSONPath: passed, but must never: Command test-DIGEST: $[?@.phase == 'Refused'].message selects ["nothing waits for an approval"]
+        Failed Failed ExpectationsFailed after 5 s: approve: JSONPath: passed, but must never pass: Command test-DIGEST: $[?@.phase == 'Refused'].message selects ["nothing waits for an approval"]
         steps: create=Succeeded go=Succeeded approve=Failed
         apply things.example.org default/a
         create commands.configurator.dev default/test-DIGEST

@@ -86,7 +86,7 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_field_path_reads_any_type_and_indexes_and_can_fail() {
+async fn field_path_reads_numbers_and_list_items_and_fails_for_an_absent_field() {
     let spec = r#"
 steps:
   - name: a

@@ -76,7 +76,7 @@ impl Folder {
         );
     }
 
-    /// Writes `suite.yaml`, with one test of a kind for each name and spec.
+    /// Writes `suite.yaml`, with one test of this kind for each entry of `specs`, a YAML map from test name to spec.
     pub fn with_tests(self, kind: &str, specs: &str) -> Self {
         let test = |(name, spec): (&String, &Value)| {
             let metadata = json!({"name": name, "namespace": "shop", "labels": {"size": name.len().to_string()}});

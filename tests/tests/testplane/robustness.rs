@@ -24,7 +24,7 @@ use crate::scene::Scene;
 const MIN_KILLS: usize = 200;
 const STEPS: usize = 1_000;
 
-/// Stops a host after each new state that it stores. A restarted host stores some states again, and must get past them.
+/// Stops a host after each new state that it stores. A restarted host stores some states again, and these repeats do not stop it.
 #[derive(Default)]
 struct Killer {
     stored: Notify,

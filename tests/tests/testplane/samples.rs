@@ -17,7 +17,7 @@ const SAMPLES: [&str; 4] = [
     "workload-config workload-config/tests",
     "shared-storage-cluster shared-storage-cluster/tests",
     "cluster cluster/example/definitions.yaml component cluster/tests",
-    // This one must be last, because it handles all Pods from then on.
+    // `pod-config` must be last, because it handles all Pods from then on.
     "pod-config pod-config/tests",
 ];
 

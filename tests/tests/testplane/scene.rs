@@ -64,7 +64,7 @@ pub struct Traffic {
     pub responses: Vec<(u16, String)>,
 }
 
-/// Changes the builder of each host of a scene. It gets a client of the API.
+/// Changes the builder of each host of a scene. The function also receives an API client.
 pub type Customize = Arc<dyn Fn(HostBuilder, Client) -> HostBuilder>;
 
 struct Tap {
@@ -206,7 +206,7 @@ impl Scene {
         self.traffic.lock().unwrap()
     }
 
-    /// Kills the host, and starts another one after a downtime.
+    /// Kills the host, and starts another one after `downtime` seconds.
     pub async fn restart(mut self, downtime: u64) -> Self {
         self.world.kill().await.unwrap();
         sleep(Duration::from_secs(downtime)).await;
@@ -236,7 +236,7 @@ impl Scene {
         self.world.apply(&parse(object)).await.unwrap();
     }
 
-    /// Sends a merge patch that names its object.
+    /// Sends a merge patch. The kind and metadata in the patch identify the object.
     pub async fn patch(&self, patch: &str) {
         let patch = parse(patch);
         let api = self.api(&patch).await;

@@ -34,7 +34,7 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
 }
 
 #[tokio::test(start_paused = true)]
-async fn entering_running_sets_the_start_time_and_all_steps() {
+async fn entering_the_running_phase_sets_the_start_time_and_lists_all_steps() {
     let spec = r#"
 steps:
   - {name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}

@@ -10,7 +10,7 @@ use regex::Regex;
 
 use crate::writing::files;
 
-/// The number of lines above which a file needs a reason not to be split.
+/// The line limit of a Rust file. Only files that consist of tables may exceed it.
 const MAX_LINES: usize = 600;
 /// Matches code that does I/O, awaits, or reads a clock.
 const IO_OR_CLOCK: &str = r"std::(fs|env|process|thread)\b|TcpStream|TcpListener|UdpSocket|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b";
@@ -55,7 +55,7 @@ fn check(folders: &[&str], pattern: &str, expected: Expect) {
 }
 
 #[test]
-fn the_host_reads_the_system_clock_in_its_clock_and_for_the_age_of_files() {
+fn only_the_clock_and_the_module_copies_read_the_system_time() {
     let now = r"(SystemTime|Timestamp|Zoned)::now";
     check(
         &HOST,

@@ -51,7 +51,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// Returns the broken links of a page. The links of a page in `site` must stay in it.
+/// Returns the broken links of a page. A page in `site` may link only to files in `site`.
 fn problems(page: &Path, site: &Path) -> Vec<String> {
     let problem = |link: &str| {
         let (path, anchor) = link.split_once('#').unwrap_or((link, ""));

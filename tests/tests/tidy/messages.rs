@@ -27,7 +27,7 @@ fn literals(tokens: TokenStream) -> Vec<String> {
     found
 }
 
-/// Returns the literals of several words, one per line, below the path of their file.
+/// Returns the literals that contain several words, one per line, below the path of their file.
 fn page() -> String {
     let words = Regex::new(r"[A-Za-z]{2}\S* (\S+ )*[A-Za-z]{2}|\b[A-Za-z]{2,} [`{]").unwrap();
     let line_break = Regex::new(r"\s*\\?\n\s*").unwrap();

@@ -104,7 +104,7 @@ impl Step {
     }
 }
 
-/// Combines two merge patches. Unlike applying one, it keeps the nulls.
+/// Combines two merge patches. The result keeps null values, which applying a patch would remove.
 fn overlay(base: &mut Value, patch: Value) {
     match (base, patch) {
         (Value::Object(base), Value::Object(patch)) => {

@@ -92,7 +92,7 @@ async fn simulate(steps: &[Step], precedences: &[Precedences]) -> Result<Vec<Vec
 }
 
 #[test]
-fn the_simulation_reaches_the_states() -> Result<()> {
+fn the_simulation_reaches_the_expected_states() -> Result<()> {
     let recorded: BTreeMap<String, Vec<Precedences>> =
         serde_json::from_str(&read(&workspace().join(PRECEDENCES))?)?;
     let (mut states, mut failures) = (States::new(), String::new());
@@ -165,7 +165,7 @@ async fn play(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_real_controllers_reach_the_states() -> Result<()> {
+async fn the_real_controllers_reach_the_expected_states() -> Result<()> {
     let states: States =
         serde_json::from_str(&read(&workspace().join("tests/workloads/states.json"))?)?;
     let is_recording = std::env::var_os("RECORD_PRECEDENCES").is_some();
@@ -203,7 +203,7 @@ async fn the_real_controllers_reach_the_states() -> Result<()> {
     world.kill().await
 }
 
-/// Writes one line for each case.
+/// Writes the precedences that all runs show, with one line for each case.
 fn record(runs: &BTreeMap<&String, Vec<Vec<Precedences>>>) -> Result<()> {
     let lines = runs.iter().map(|(name, runs)| {
         let steps = (0..runs[0].len()).map(|step| {

@@ -80,7 +80,7 @@ fn restarts(pod: &Value) -> String {
         .to_owned()
 }
 
-/// Renders the phase of a Pod, and its Node or whether the scheduler found none.
+/// Renders the phase of a Pod and its Node. A Pod without a Node is `unschedulable` or `unscheduled`.
 fn placement(pod: &Value) -> String {
     let is_unschedulable =
         summary::conditions(pod).contains(&"PodScheduled=False/Unschedulable".to_owned());

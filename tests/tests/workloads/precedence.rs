@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The changes that follow each change. The second `web-0 ready` of a step is `web-0 ready #2`.
+/// Maps each change to the changes that follow it. Repeats are numbered: the second `web-0 ready` of a step is `web-0 ready #2`.
 pub type Precedences = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the precedences of one run. Only changes of the same kind are comparable, because each kind has its own watch.
@@ -34,7 +34,7 @@ fn precedes(precedences: &Precedences, earlier: &str, later: &str) -> bool {
         .is_some_and(|successors| successors.contains(later))
 }
 
-/// Returns the precedences that all runs show, without those that follow from two others.
+/// Returns the precedences that all runs show, except those that are implied by transitivity.
 pub fn common(runs: &[Precedences]) -> Precedences {
     let holds = |earlier: &str, later: &str| runs.iter().all(|run| precedes(run, earlier, later));
     let mut common = runs[0].clone();

@@ -1,4 +1,4 @@
-//! `spec.watch.related` is refused unless it is granted. The workloads themselves show that it works.
+//! `spec.watch.related` is refused unless it is granted. The tests of the simulated workloads cover its behavior.
 
 use anyhow::Result;
 use configurator_host::objects::text;
@@ -7,7 +7,7 @@ use configurator_tests::world::World;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-/// Declares a Configurator in a namespace that may list and watch Pods and Nodes, but only list Secrets.
+/// Declares a namespaced Configurator that may list and watch Pods and Nodes, but only list Secrets.
 async fn check(related: Value, expected: Expect) -> Result<()> {
     let world = World::start().await?;
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "related": [related]});

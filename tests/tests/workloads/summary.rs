@@ -6,7 +6,7 @@ use serde_json::Value;
 pub const TEMPLATE_IMAGE: &str = "/spec/template/spec/containers/0/image";
 const REVISION: &str = "/metadata/annotations/deployment.kubernetes.io~1revision";
 
-/// The kinds, with the fields that their lines show besides the conditions and the numbers of the status.
+/// The kinds, each with the extra fields that its summary shows. Every summary also shows the conditions and the numeric status fields.
 pub const KINDS: [(&str, &str, &[&str]); 17] = [
     (
         "v1",

@@ -16,7 +16,7 @@ type Template = Object<BackupPolicyTemplate>;
 /// Cluster overrides the template.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when templates conflict, or `spec.backup` matches no template.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

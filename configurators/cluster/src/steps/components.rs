@@ -1,4 +1,4 @@
-//! Plans the Components and their orders.
+//! Plans the Components, and the order in which the host provisions, updates and terminates them.
 
 use configurator_sdk::{DesiredEntry, DesiredSet, HandlerError, Input, Orders, Output, Readiness};
 use serde_json::json;
@@ -13,7 +13,7 @@ use crate::refusal::{invalid, run_and_report};
 /// Plans every Component. The host creates, updates and prunes them, and skips those that are up to date.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when an order of the topology names an unknown component.
+/// Fails if the Cluster cannot be parsed. The outcome is `failed` when an order of the topology names an unknown component.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     run_and_report(input, plan)
 }

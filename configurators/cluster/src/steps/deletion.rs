@@ -8,10 +8,11 @@ use crate::api::{BACKUP, CLUSTER_UID};
 use crate::context::{is_first_call, read_result};
 use crate::phase::Phase;
 
-/// Tells the host where the termination policy is. For a deleted Cluster, sets the phase and deletes the Backups, which are not members.
+/// Tells the host where the termination policy is. For a deleted Cluster, sets the phase and deletes the Backups, which are not members of
+/// the desired set.
 ///
 /// # Errors
-/// When the input cannot be parsed.
+/// Fails if the input cannot be parsed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
     if cluster.metadata.deletion_timestamp.is_none() {
@@ -26,7 +27,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         _ if is_suspended_or_abandoned(&cluster) => return Ok(Output::new()),
         "Delete" => Output::new(),
         "WipeOut" if is_first_call(input) => {
-            // A name is not enough: an earlier Cluster of the same name may have left Backups.
+            // Select by uid, because an earlier Cluster of the same name may have left Backups.
             let selector = format!("{CLUSTER_UID}={}", cluster.metadata.uid);
             let backups = BACKUP.list(&cluster.metadata.namespace).labels(selector);
             return Ok(Output::new().read(Request::new("backups", backups)));

@@ -92,7 +92,7 @@ impl Resolver<'_> {
         })
     }
 
-    /// Shards are numbered, so that scaling in removes the newest ones.
+    /// Expands a sharding into its shards. They are numbered, so that scaling in removes the newest ones.
     fn sharding(&self, sharding: Sharding) -> Result<Group, HandlerError> {
         let Sharding {
             name,
@@ -108,7 +108,7 @@ impl Resolver<'_> {
             spec.component_def = definition.component_def;
         }
         let shard = |index: u32| self.planned(&format!("{name}-{index}"));
-        // Without a count, a lower minimum in the definition must not delete shards.
+        // If the Cluster sets no shard count, the existing shards stay, even after the definition lowers its minimum.
         let minimum = definition.shards_limit.map_or(1, |limit| limit.min);
         let last_existing =
             || (minimum..MAX_SHARDS).rfind(|index| self.existing.contains_key(&shard(*index).name));

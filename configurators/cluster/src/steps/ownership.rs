@@ -29,7 +29,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
         set.push(DesiredEntry {
             content: object.into(),
-            // Otherwise drift that coincides with a change of the entry would fail the set.
+            // Without force, the set would fail if an object drifted while its entry changed.
             on_conflict: Some(OnConflict::Force),
             ..entry.clone()
         });

@@ -13,13 +13,13 @@ use crate::context::{EXISTING, Existing, GROUPS, Group, is_first_call, read_resu
 use crate::phase::Phase;
 use crate::refusal::{invalid, missing, run_and_report};
 
-/// On a Cluster: a JSON object with a [`Source`] for each component or sharding to restore.
+/// The Cluster annotation that holds a JSON object with a [`Source`] for each component or sharding to restore.
 const RESTORE_FROM: &str = "clusters.configurator.dev/restore-from-backup";
-/// On a Component: `BACKUP/TARGET`.
+/// The Component annotation that names the data to restore, as `BACKUP/TARGET`.
 const RESTORE_TARGET: &str = "clusters.configurator.dev/restore-target";
-/// On a Component: the `BACKUP/TARGET` that the backup tool must load into the running database.
+/// The Component annotation that names the `BACKUP/TARGET` that the backup tool must load into the running database.
 const POST_READY: &str = "clusters.configurator.dev/post-ready-restore";
-/// On a Component: the backup tool sets it when the post-ready restore is complete.
+/// The Component annotation that the backup tool sets when the post-ready restore is complete.
 const POST_READY_DONE: &str = "clusters.configurator.dev/post-ready-restore-done";
 
 /// The Backup of one component or sharding.

@@ -17,7 +17,8 @@ const MAX_EVENTS_SIZE: usize = 4 << 10;
 const MAX_SUBJECTS: usize = 20;
 
 impl Context<'_> {
-    /// Sets `status.artifacts`: the objects of the selectors, and the newest Events of the namespace. Objects that cannot be read are left out.
+    /// Sets `status.artifacts`: the objects that the selectors match, and the newest Events of the namespace. Objects that cannot be read
+    /// are left out.
     pub fn collect_artifacts(&mut self, subjects: &[Selector]) -> Poll<()> {
         let events = Selector::events(&self.client.namespace);
         let selectors = subjects.iter().take(MAX_SUBJECTS).chain([&events]);

@@ -1,4 +1,4 @@
-//! The waits between attempts that lack a permission.
+//! The backoff after a request is refused for lack of a permission.
 
 use crate::clock::Millis;
 

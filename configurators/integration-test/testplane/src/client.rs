@@ -30,7 +30,7 @@ const HTTP_TIMEOUT: u32 = 10;
 pub(crate) struct ClientState {
     /// The discovered kinds, by `apiVersion` and kind.
     kinds: BTreeMap<String, Kind>,
-    /// The names of the requests of the last entry. True for a request to an extension.
+    /// The names of the requests of the last entry. The value is true for a request to an extension.
     awaited: BTreeMap<String, bool>,
     answers: BTreeMap<String, Response>,
     /// The earlier observations that functions compare with, by `scope/name`.
@@ -242,7 +242,7 @@ impl<'a> Client<'a> {
         baselines.retain(|name, _| !name.starts_with(&prefix));
     }
 
-    /// Returns whether this call ends with reads, so that another one follows in the same entry.
+    /// Returns whether this call ends with reads, so that another call follows in the same entry.
     pub(crate) const fn needs_another_read_round(&self) -> bool {
         self.has_missing_read && self.state.rounds < MAX_ROUNDS
     }

@@ -14,7 +14,7 @@ use crate::resource::without_secret;
 use crate::selector::Selector;
 use crate::variables::has_reference;
 
-/// Expectations that pass together: all of `allOf`, and one of `anyOf` if it has any.
+/// Expectations that pass together: all of `allOf`, and one of `anyOf` unless that list is empty.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Expectations {
@@ -36,7 +36,7 @@ pub struct Expectation {
     function: String,
     params: Option<Value>,
     webhook: Option<String>,
-    /// Replaces the objects of the step.
+    /// The objects to check, instead of those of the step.
     resource: Option<Selector>,
     quantifier: Quantifier,
 }
@@ -73,7 +73,7 @@ impl Expectations {
             .filter_map(|expectation| expectation.resource.clone())
     }
 
-    /// Takes the measurements that `RequestsMade` counts from, unless `scope` has them.
+    /// Takes the measurements that `RequestsMade` counts from, unless they were already taken for `scope`.
     ///
     /// # Errors
     /// Stalls until the host responds. Fails if the host takes no measurements.
@@ -145,7 +145,7 @@ impl Expectation {
         }
     }
 
-    /// Returns the call of a built-in function for the objects of a selector.
+    /// Creates an expectation that calls a built-in function on the selected objects.
     pub(crate) fn of(function: &str, params: Value, resource: Selector) -> Self {
         Self {
             function: function.to_owned(),
@@ -192,7 +192,7 @@ impl Expectation {
         }
     }
 
-    /// Posts the function, its parameters and the objects, by `Kind/name`.
+    /// Posts the function, its parameters and the objects to a webhook. The objects are keyed by `Kind/name`.
     fn call_webhook(
         &self,
         name: &str,

@@ -99,7 +99,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Renews the leases if that is due.
+    /// Renews the leases if the renewal is due.
     pub(crate) fn renew_faults(&mut self) {
         let faults = &self.shared.faults;
         let is_active = !faults.injected.is_empty() && !faults.are_cleared;
@@ -113,7 +113,7 @@ impl Context<'_> {
         }
     }
 
-    /// Ends all faults. Returns a failure if one has hit no request, because the test then proves nothing about it.
+    /// Ends all faults. Returns a failure if a fault has affected no request, because the test then proves nothing about that fault.
     pub fn clear_faults(&mut self) -> Poll<Option<Failure>> {
         if !self.shared.faults.are_cleared && !self.shared.faults.injected.is_empty() {
             std::task::ready!(self.send_for_faults("clear"));
@@ -138,7 +138,7 @@ impl Context<'_> {
         self.set_status("faults", ());
     }
 
-    /// Sends one request for each fault, and reports the hits. After a failed request the lease ends the fault.
+    /// Sends one request for each fault, and reports the hits. If a request fails, the fault ends when its lease expires.
     fn send_for_faults(&mut self, verb: &str) -> Poll<()> {
         let mut faults = self.shared.faults.injected.clone();
         let responses = Vec::from_iter(faults.iter().map(|fault| fault.send(SCOPE, verb, self)));

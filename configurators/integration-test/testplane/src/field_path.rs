@@ -20,7 +20,7 @@ enum Segment {
 }
 
 impl FieldPath {
-    /// Returns the value of the field. `None` if it is absent or null.
+    /// Returns the value of the field, or `None` if it is absent or null.
     #[must_use]
     pub fn find<'v>(&self, object: &'v Value) -> Option<&'v Value> {
         let mut segments = self.segments.iter();
@@ -76,7 +76,7 @@ pub(crate) fn to_plain_string(value: &Value) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Returns the string at a JSON pointer, or an empty one.
+/// Returns the string at a JSON pointer, or an empty string.
 pub(crate) fn text<'v>(object: &'v Value, pointer: &str) -> &'v str {
     let value = object.pointer(pointer);
     value.and_then(Value::as_str).unwrap_or_default()
@@ -87,7 +87,7 @@ pub(crate) fn integer(object: &Value, pointer: &str) -> Option<i64> {
     object.pointer(pointer)?.as_i64()
 }
 
-/// Returns the items of the list at a JSON pointer, or none.
+/// Returns the items of the list at a JSON pointer, or an empty slice.
 pub(crate) fn items<'v>(object: &'v Value, pointer: &str) -> &'v [Value] {
     let list = object.pointer(pointer).and_then(Value::as_array);
     list.map_or(&[], Vec::as_slice)
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_has_names_indexes_and_quoted_names() {
+    fn paths_support_names_indexes_and_quoted_names() {
         let object = json!({"spec": {"ports": [{"port": 80}], "a.b": true, "none": null}});
         let find = |path: &str| {
             let path = FieldPath::try_from(path.to_owned()).ok()?;

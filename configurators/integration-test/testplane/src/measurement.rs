@@ -15,13 +15,13 @@ const EXTENSION: &str = "measurements";
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Measurement {
-    /// Changes when the counters start over.
+    /// The ID of the session. It changes when the counters are reset.
     pub session: String,
     /// False if the host does not run the Configurator.
     pub is_running: bool,
     /// The requests so far.
     pub requests: Vec<RequestCount>,
-    /// The objects that wait for a run.
+    /// The number of objects that wait for a run.
     pub queue_depth: u64,
     /// The CPU time of the whole host.
     pub cpu_millis: u64,
@@ -32,10 +32,10 @@ pub struct Measurement {
 /// The number of requests of one class.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RequestCount {
-    /// The class.
+    /// The class of the requests.
     #[serde(flatten)]
     pub class: RequestClass,
-    /// The number.
+    /// The number of requests.
     pub count: u64,
 }
 
@@ -55,7 +55,7 @@ pub struct RequestClass {
 /// The objects of a load that have become ready.
 #[derive(Debug, Deserialize)]
 pub struct ReadyEvents {
-    /// Changes when events were lost.
+    /// The ID of the session. It changes when events are lost.
     pub session: String,
     /// The events from the cursor on, oldest first.
     pub events: Vec<ReadyEvent>,
@@ -68,12 +68,12 @@ pub struct ReadyEvent {
     pub name: String,
     /// The revision.
     pub revision: u64,
-    /// In milliseconds since 1970.
+    /// The time of the event, in milliseconds since 1970.
     pub time: i64,
 }
 
 impl Measurement {
-    /// Returns the requests since an earlier measurement. `None` if the Configurator does not run, or the counters have started over.
+    /// Returns the requests since an earlier measurement. Returns `None` if the Configurator is not running, or the counters were reset.
     #[must_use]
     pub fn requests_since(&self, earlier: &Self) -> Option<Vec<RequestCount>> {
         let added = self.requests.iter().map(|RequestCount { class, count }| {

@@ -22,9 +22,9 @@ pub(crate) enum Action {
     #[default]
     Apply,
     Create,
-    /// Replaces the whole object. It keeps its owners.
+    /// Replaces the whole object, but keeps its owners.
     Replace,
-    /// The object is a merge patch.
+    /// Sends the object as a merge patch.
     Patch,
     /// Sets `spec.replicas` through the subresource `scale`.
     Scale,

@@ -14,7 +14,7 @@ use crate::field_path::text;
 pub struct Selector {
     pub(crate) api_version: String,
     pub(crate) kind: String,
-    /// Empty: the namespace of the test. A cluster-scoped kind ignores it.
+    /// The namespace. An empty value means the namespace of the test. It is ignored for a cluster-scoped kind.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) namespace: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -54,7 +54,7 @@ impl Selector {
         }
     }
 
-    /// Returns the selector without a namespace if it names this one, so that equal objects have equal selectors.
+    /// Removes the selector's namespace if it equals `namespace`, so that equal objects have equal selectors.
     pub(crate) fn relative_to(mut self, namespace: &str) -> Self {
         if self.namespace == namespace {
             self.namespace.clear();
@@ -84,7 +84,7 @@ impl Selector {
         self.label_selector.as_ref().map(query)
     }
 
-    /// Returns whether an object has the annotations. The API cannot select by them.
+    /// Returns whether an object has the selector's annotations. The API cannot select by annotation.
     pub(crate) fn has_annotations_of(&self, object: &Value) -> bool {
         let mut required = self.annotation_selector.iter().flatten();
         required.all(|(name, value)| object["metadata"]["annotations"][name] == **value)

@@ -24,7 +24,7 @@ pub enum Order {
     Sequential,
     /// All steps act before any is checked.
     Parallel,
-    /// Each step starts after the one before has finished, even if that failed.
+    /// Each step starts after the one before has finished, even if that step failed.
     #[serde(skip)]
     Regardless,
 }
@@ -32,9 +32,9 @@ pub enum Order {
 /// The first step that failed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Failure {
-    /// Its name.
+    /// The name of the step.
     pub step: String,
-    /// Its conclusion. The message names the step.
+    /// The conclusion of the step. The message names the step.
     pub conclusion: Conclusion,
 }
 
@@ -49,7 +49,8 @@ impl Failure {
     }
 }
 
-/// The states of a list of steps. Each call stores the sequence, so it omits steps that passed long ago and steps that have not started.
+/// The states of a list of steps. Each call stores the sequence. To stay small, the sequence omits steps that passed long ago and steps
+/// that have not started.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Sequence {
     /// The number of steps before `runs`. They have passed.
@@ -62,7 +63,7 @@ pub struct Sequence {
 impl Sequence {
     /// Advances the steps, and publishes their Events. Returns the first failure, or `None`, once they have finished.
     ///
-    /// `field` is the field of the status that shows them.
+    /// `field` is the field of the status that shows the steps.
     pub fn advance(
         &mut self,
         field: &str,

@@ -20,7 +20,7 @@ const DEFAULT_TIMEOUT: u32 = 600;
 pub struct Step {
     /// The name in the status and in variables.
     pub name: String,
-    /// The objects that it writes or reads.
+    /// The objects that the step writes or reads.
     pub resource: Option<Resource>,
     /// An HTTP request in place of a resource.
     pub http: Option<HttpCall>,
@@ -38,7 +38,7 @@ pub struct Step {
     pub expectations: Expectations,
     /// The paths of the fields that become variables, by name.
     pub outputs: BTreeMap<String, String>,
-    /// The time for all stages. Default: 600.
+    /// The timeout for all stages of one attempt, in seconds. Default: 600.
     pub timeout_seconds: Option<u32>,
     /// The number of further attempts after a failure.
     pub retries: u32,
@@ -67,12 +67,12 @@ pub struct ExpectedError {
 }
 
 impl Step {
-    /// Returns the time for one attempt, in seconds.
+    /// Returns the timeout of one attempt, in seconds.
     pub(crate) fn timeout(&self) -> u32 {
         self.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT)
     }
 
-    /// Returns the objects that its expectations look at by default.
+    /// Returns the objects that the step's expectations look at by default.
     pub(crate) fn default_subjects(&self) -> Vec<Selector> {
         match &self.resource {
             Some(resource) if self.subjects.is_empty() => resource.subjects(),

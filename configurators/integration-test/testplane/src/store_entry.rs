@@ -12,7 +12,7 @@ const API_VERSION: &str = "infra.testplane.io/v1alpha1";
 const CONFIG: &str = "ConfigEntry";
 const SECRET: &str = "SecretEntry";
 
-/// Returns the read of the key that a selector names. `None` for a selector of another kind.
+/// Returns the operation that reads the key that a selector names. Returns `None` for a selector of another kind.
 pub(crate) fn read(selector: &Selector) -> Option<Result<Operation, String>> {
     let key = &selector.name;
     match (&*selector.api_version, &*selector.kind) {
@@ -38,7 +38,7 @@ pub(crate) fn read(selector: &Selector) -> Option<Result<Operation, String>> {
     Some(Ok(read.into()))
 }
 
-/// Converts the response of a store. A secret shows only its version. A value of the config store that is JSON becomes a structure.
+/// Converts the response of a store. A secret shows only its version. A config store value is parsed if it is valid JSON.
 pub(crate) fn object(selector: &Selector, entry: &Value) -> Value {
     if selector.kind == SECRET {
         return json!({"apiVersion": API_VERSION, "kind": SECRET, "metadata": {"name": selector.name}, "version": entry["version"]});

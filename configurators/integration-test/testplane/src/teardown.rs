@@ -79,7 +79,7 @@ impl Teardown {
         };
         let leak = ready!(self.cleanup.advance("cleanup", &step, context));
         let leaks = leak.as_ref().map(|_| match self.cleanup.remaining() {
-            // A deletion was refused, so the cleanup has confirmed none.
+            // A deletion was refused, so no object is confirmed as deleted.
             [] => Vec::from_iter(context.shared.created.iter().map(ToString::to_string)),
             remaining => remaining.to_vec(),
         });
@@ -133,7 +133,7 @@ impl Phase for Aborting {
     }
 }
 
-/// Continues from the status, because an interrupted phase passes nothing on. Its unfinished steps become skipped.
+/// Restores the shared state from the status, because an interrupted phase passes nothing on. Marks unfinished steps as skipped.
 fn restore_from_status(context: &mut Context<'_>) {
     let status = context.test.status();
     context.shared.conditions = Vec::deserialize(&status["conditions"]).unwrap_or_default();

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-/// An IntegrationTest or a LoadTest. Its spec and status stay text, because most calls read neither.
+/// An IntegrationTest or a LoadTest. Its spec and status stay unparsed, because most calls read neither.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Test<'a> {

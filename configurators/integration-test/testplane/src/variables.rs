@@ -16,7 +16,7 @@ const SCOPES: [&str; 5] = ["${bindings.", "${load.", "${matrix.", "${steps.", "$
 #[serde(transparent)]
 pub struct Variables {
     values: BTreeMap<String, Value>,
-    /// True if the spec has no reference, so that rendering is a copy.
+    /// True if the spec has no reference, so that rendering only copies the template.
     #[serde(skip)]
     is_unused: bool,
 }

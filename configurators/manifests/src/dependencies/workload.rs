@@ -30,7 +30,7 @@ impl<'a> Workload<'a> {
         })
     }
 
-    /// Returns whether its Pods have all these labels. An empty selector matches none.
+    /// Returns whether its Pods have all these labels. An empty selector matches no Pod.
     pub(super) fn has_labels(&self, labels: &Map<String, Value>) -> bool {
         let has_labels =
             |(name, value)| self.labels.and_then(|labels| labels.get(name)) == Some(value);

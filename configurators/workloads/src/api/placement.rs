@@ -124,7 +124,7 @@ impl Placement {
 }
 
 impl Term {
-    /// An empty term matches no Node.
+    /// Returns whether the Node meets all requirements. An empty term matches no Node.
     fn matches(&self, node: &Node) -> bool {
         !(self.match_expressions.is_empty() && self.match_fields.is_empty())
             && self

@@ -66,7 +66,7 @@ impl Rollout<'_> {
         }
     }
 
-    /// Follows a change of `replicas` without advancing the rollout. ReplicaSets keep their proportions.
+    /// Applies a change of `replicas` without advancing the rollout. ReplicaSets keep their proportions.
     fn scale(&mut self) {
         let spec = self.spec;
         let total = self.sum(|set| set.spec.replicas);
@@ -113,7 +113,7 @@ pub(super) fn is_empty(set: &ReplicaSet) -> bool {
         && set.status.observed_generation >= set.metadata.generation
 }
 
-/// Returns the available Pods, without those that the ReplicaSet is about to delete.
+/// Returns the number of available Pods, excluding those that the ReplicaSet is about to delete.
 fn available(set: &ReplicaSet) -> i64 {
     set.status.available_replicas.min(set.spec.replicas)
 }

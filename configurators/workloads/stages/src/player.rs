@@ -13,7 +13,7 @@ use crate::Result;
 use crate::action::{Action, Method, Write};
 use crate::expression::field;
 use crate::stage::Stage;
-use crate::template::{Renderer, facts};
+use crate::template::{Renderer, cluster_functions};
 
 const STAGE: Resource = Resource::new("kwok.x-k8s.io", "v1alpha1", "stages", "Stage");
 /// The annotation of an object that waits for a Stage: the name of the Stage, a space, and the time at which it is due.
@@ -127,7 +127,7 @@ impl Player {
     fn play(&self, stage: &Stage, mut output: Output) -> Result<Output> {
         let renderer = Renderer {
             object: &self.object,
-            facts: facts(self.now),
+            cluster_functions: cluster_functions(self.now),
         };
         for (number, action) in stage.actions(&renderer)?.into_iter().enumerate() {
             let operation = match action {

@@ -11,7 +11,7 @@ use crate::Result;
 use crate::expression::text_of;
 
 /// The functions whose results depend on the cluster or the time.
-const FACTS: [&str; 11] = [
+const CLUSTER_FUNCTIONS: [&str; 11] = [
     "Now",
     "StartTime",
     "Version",
@@ -63,17 +63,17 @@ pub type Functions = Arc<dyn Fn(&str, &[Value]) -> Value + Send + Sync>;
 
 pub struct Renderer<'a> {
     pub object: &'a Value,
-    /// Implements [`FACTS`].
-    pub facts: Functions,
+    /// Implements [`CLUSTER_FUNCTIONS`].
+    pub cluster_functions: Functions,
 }
 
 impl Renderer<'_> {
     /// Renders a template, and parses the result as YAML.
     pub fn render(&self, source: &str) -> Result<Value> {
         let mut template = Template::new("stage");
-        for name in FACTS.into_iter().chain(FUNCTIONS) {
-            let functions = if FACTS.contains(&name) {
-                self.facts.clone()
+        for name in CLUSTER_FUNCTIONS.into_iter().chain(FUNCTIONS) {
+            let functions = if CLUSTER_FUNCTIONS.contains(&name) {
+                self.cluster_functions.clone()
             } else {
                 Arc::new(call)
             };
@@ -91,8 +91,8 @@ impl Renderer<'_> {
     }
 }
 
-/// Returns the [`FACTS`] functions for the simulated cluster. IP addresses are derived from a hash of the arguments.
-pub fn facts(now: Timestamp) -> Functions {
+/// Returns the implementation of [`CLUSTER_FUNCTIONS`] for the simulated cluster. IP addresses are derived from a hash of the arguments.
+pub fn cluster_functions(now: Timestamp) -> Functions {
     Arc::new(move |name, arguments| {
         let mut hasher = DefaultHasher::new();
         arguments.hash(&mut hasher);

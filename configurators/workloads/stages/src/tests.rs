@@ -93,7 +93,7 @@ fn play(resource: &Value, object: &Value) -> Option<Value> {
     }
     let stage = Stage::deserialize(&resource["spec"]).unwrap();
     stage.matches(object).unwrap().then(|| {
-        let actions = stage.actions(&Renderer { object, facts: Arc::new(placeholder) }).unwrap();
+        let actions = stage.actions(&Renderer { object, cluster_functions: Arc::new(placeholder) }).unwrap();
         let next = Vec::from_iter(actions.into_iter().map(to_kwok_output));
         let mut output = json!({"stage": resource["metadata"]["name"], "weight": stage.weight(object).unwrap(), "next": next});
         if resource["spec"].get("delay").is_some() {

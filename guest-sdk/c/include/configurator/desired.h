@@ -65,11 +65,11 @@ typedef struct cfgr_desired_entry {
     cfgr_content content;
     /* Names of entries that must be ready first. */
     cfgr_names depends_on;
-    /* When the entry is ready. Default: healthy for a Kubernetes object, exists for anything else. */
+    /* The condition under which the entry is ready. Default: healthy for a Kubernetes object, exists for anything else. */
     cfgr_readiness ready_when;
     /* A CEL expression over `object`, or NULL. The entry has failed while it is true. */
     const char *failed_when;
-    /* How long the entry may take to become ready, counted from its write or from the last time it was ready. 0 means no limit. */
+    /* The time that the entry may take to become ready, counted from its write or from the last time it was ready. 0 means no limit. */
     uint64_t timeout_ms;
     cfgr_on_existing on_existing;
     cfgr_on_conflict on_conflict;

@@ -10,7 +10,7 @@
 /* A handler. It fills the output and returns NULL, or it returns an error. On an error, the output is discarded. */
 typedef const cfgr_error *cfgr_handle(const cfgr_input *input, cfgr_output *output);
 
-/* How the handler's progress is displayed. In a chain only `configurator inspect` shows it. */
+/* The display style of the handler's progress. In a chain, only `configurator inspect` shows it. */
 typedef enum cfgr_view {
     CFGR_VIEW_NONE,
     CFGR_VIEW_CHECK_LIST,

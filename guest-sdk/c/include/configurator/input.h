@@ -9,7 +9,7 @@
 #include "plan.h"
 #include "result.h"
 
-/* Why an object is in the run. Several changes since the last run count as one `modified`. */
+/* The reason why an object is in the run. Several changes since the last run count as one `modified`. */
 typedef enum cfgr_watch_event {
     CFGR_ADDED,
     CFGR_MODIFIED,

@@ -78,7 +78,7 @@ typedef enum cfgr_outcome_kind {
     CFGR_STOP,
 } cfgr_outcome_kind;
 
-/* How the call ends. */
+/* The outcome of the call. */
 typedef struct cfgr_outcome {
     cfgr_outcome_kind kind;
     /* The delay for CFGR_AGAIN. 0 means immediately. */

@@ -102,7 +102,7 @@ typedef struct cfgr_request {
     cfgr_on_error on_error;
     /* Names of requests that must be ready first. Allowed only with the strategy `graph`, and in cfgr_output_pre_terminate. */
     cfgr_names depends_on;
-    /* When dependent requests may proceed. Allowed only where `depends_on` is. */
+    /* The condition under which dependent requests may proceed. Allowed only on requests that support `depends_on`. */
     cfgr_readiness ready_when;
     /* The timeout of one attempt. 0 selects the sink's timeout, which is 30 s. */
     uint64_t timeout_ms;
@@ -139,7 +139,7 @@ typedef enum cfgr_execute_strategy {
     CFGR_GRAPH,
 } cfgr_execute_strategy;
 
-/* How the host handles a failed request that has a `group_by` and no `on_error`. */
+/* The action to take on a failed request that has a `group_by` and no `on_error`. */
 typedef enum cfgr_batch_error_strategy {
     /* Same as CFGR_BATCH_CATCH_ERROR. */
     CFGR_BATCH_UNSET,

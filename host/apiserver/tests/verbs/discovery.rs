@@ -6,7 +6,7 @@ use super::PODS;
 use crate::support::{Api, pod};
 
 #[tokio::test]
-async fn tables_and_metadata_are_given_on_request() {
+async fn the_accept_header_selects_tables_or_metadata() {
     let api = Api::new().await;
     api.post(PODS, pod("a")).await.ok();
     let accept = [(

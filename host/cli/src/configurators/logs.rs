@@ -45,7 +45,7 @@ pub struct LogsArgs {
 /// One line of a host's log in the `json` format.
 #[derive(Serialize, Deserialize)]
 struct Line {
-    /// RFC 3339 in UTC with a fixed precision, so that it sorts as text.
+    /// The time in RFC 3339 format. It is in UTC and has a fixed precision, so that it sorts as text.
     timestamp: String,
     #[serde(default)]
     pod: String,

@@ -17,7 +17,7 @@ use crate::terminal::{FAINT, NAME};
 pub struct RollbackArgs {
     #[command(flatten)]
     configurator: ConfiguratorArgs,
-    /// Digest of the module to pin. Default: the previous module or, during a canary, the module that most objects use.
+    /// Digest of the module to pin. Default: the previous module or, during a canary, the stable module.
     #[arg(long, value_name = "DIGEST")]
     to: Option<String>,
 }

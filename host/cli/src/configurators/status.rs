@@ -76,7 +76,7 @@ fn describe(configurator: &Configurator) -> String {
     text
 }
 
-/// Returns a label and a value for each fact that the status has.
+/// Returns a label and a value for each summary field that is set.
 fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     let counts = status.counts.map(|counts| {
         format!(
@@ -93,7 +93,7 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     let rolled_back = (status.rolled_back.as_ref())
         .map(|canary| format!("{}: {}", canary.digest, canary.message));
     let hosts = Vec::from_iter(status.hosts.iter().map(|host| host.name.as_str()));
-    let facts = [
+    let fields = [
         ("Objects:", counts),
         ("Module:", status.module_digest.clone()),
         ("Previous module:", status.previous_module_digest.clone()),
@@ -102,7 +102,7 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
         ("Hosts:", (!hosts.is_empty()).then(|| hosts.join(", "))),
     ];
     let known = |(label, value): (&str, Option<String>)| Some([label.to_owned(), value?]);
-    facts.into_iter().filter_map(known).collect()
+    fields.into_iter().filter_map(known).collect()
 }
 
 /// Returns a table after a blank line, or nothing for an empty list.

@@ -73,7 +73,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
         PhaseKind::Terminal => {
             let _ = writeln!(
                 text,
-                "{NAME}{}{NAME:#}, the end{current_marker}",
+                "{NAME}{}{NAME:#} (terminal){current_marker}",
                 phase.name
             );
         }
@@ -114,9 +114,9 @@ fn draw_node(
         let _ = write!(text, " {FAINT}{}{FAINT:#}", node.description);
     }
     if let Some(state) = state {
-        let facts = facts(node, state, now);
-        if !facts.is_empty() {
-            let _ = write!(text, "  {}", facts.join(" · "));
+        let parts = summary_parts(node, state, now);
+        if !parts.is_empty() {
+            let _ = write!(text, "  {}", parts.join(" · "));
         }
         text.push('\n');
         draw_details(machine, node, state, &indent, text);
@@ -144,23 +144,23 @@ fn mark_of(state: Option<&NodeState>) -> (anstyle::Style, &'static str) {
 }
 
 /// Returns the duration and the attempts of a node, and the events that it waits for.
-fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
-    let mut facts = Vec::new();
+fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
+    let mut parts = Vec::new();
     if let Some(start) = state.start_time {
         let end = state.end_time.unwrap_or(now);
-        facts.push(format_duration(end.since(start)));
+        parts.push(format_duration(end.since(start)));
     }
     if node.is_leaf() {
         let entry = state.leaf.entry;
         if entry > 1 {
-            facts.push(format!("entry {entry}"));
+            parts.push(format!("entry {entry}"));
         }
         if state.leaf.failures > 0 {
-            facts.push(format!("failed {} in a row", state.leaf.failures));
+            parts.push(format!("consecutive failures: {}", state.leaf.failures));
         }
         match &state.leaf.turn {
             Turn::Due { at, .. } => {
-                facts.push(format!("again in {}", format_duration(at.since(now))))
+                parts.push(format!("again in {}", format_duration(at.since(now))))
             }
             Turn::Waiting {
                 until,
@@ -173,15 +173,15 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
                     .map(|key| format!("{} {}/{}", key.plural, key.namespace, key.name));
                 let until = until.map(|until| format_duration(until.since(now)));
                 let awaited: Vec<String> = signals.chain(objects).chain(until).collect();
-                facts.push(format!("waits for {}", awaited.join(" or ")));
+                parts.push(format!("waits for {}", awaited.join(" or ")));
             }
             Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => {}
         }
         if let Some(remedy) = &state.leaf.remedy {
-            facts.push(format!("{} is being remedied", remedy.code));
+            parts.push(format!("{} is being remedied", remedy.code));
         }
     }
-    facts
+    parts
 }
 
 /// Writes the extra lines below a leaf: progress, errors, guidance and details.

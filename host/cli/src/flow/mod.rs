@@ -101,7 +101,7 @@ enum FlowCommand {
     Resume {
         #[command(flatten)]
         object: Object,
-        /// Where to resume a flow. Default: the resume point that the flow declares.
+        /// Step at which to resume a flow. Default: the resume point that the flow declares.
         #[arg(long, value_enum)]
         from: Option<From>,
         #[command(flatten)]

@@ -31,8 +31,8 @@ pub(super) struct Target {
 }
 
 impl Target {
-    /// Returns the named Configurator. Without a name, returns the ClusterConfigurators that have a machine, and such Configurators in a
-    /// namespace. An empty namespace selects all namespaces.
+    /// Returns the named Configurator. Without a name, returns every ClusterConfigurator, and every Configurator in `namespace`, that has a
+    /// machine. An empty namespace selects all namespaces.
     pub(super) async fn all(
         client: &Client,
         name: Option<&str>,
@@ -127,7 +127,7 @@ impl Target {
         found.with_context(|| format!("there is no {} {key}", self.resource.kind))
     }
 
-    /// Lists the objects of a namespace, or of all namespaces if it is empty. Ignores the namespace for a cluster-scoped kind.
+    /// Lists the objects in `namespace`. An empty namespace selects all namespaces. Ignores the namespace for a cluster-scoped kind.
     pub(super) async fn list(&self, namespace: &str) -> anyhow::Result<Vec<DynamicObject>> {
         let api = self.api(if self.is_namespaced { namespace } else { "" });
         let list = api.list(&ListParams::default()).await;
@@ -163,7 +163,7 @@ impl Target {
     }
 }
 
-/// Returns the Flows of a namespace, and the ClusterFlows. Returns none if the cluster does not serve the kinds.
+/// Returns the Flows of a namespace, and the ClusterFlows. The result is empty if the cluster does not serve these kinds.
 async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
     match list_with_counterparts::<Flow, ClusterFlow>(client, namespace).await {
         Ok(flows) => Ok(flows.into_iter().collect()),
@@ -172,7 +172,7 @@ async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
     }
 }
 
-/// Lists the objects of kind `K` in a namespace, or in all namespaces if it is empty, after those of the cluster-scoped kind `C`.
+/// Lists the objects of the cluster-scoped kind `C`, and then the objects of kind `K` in `namespace`. An empty namespace selects all.
 /// Only warns if the user may not list `C`, because a tenant often has rights in one namespace only.
 async fn list_with_counterparts<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
 where

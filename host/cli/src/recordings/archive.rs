@@ -10,7 +10,7 @@ use configurator_host::recording::{INDEX, IndexEntry, create_folder, module_path
 use tar::{Archive, Builder, Header};
 use tempfile::NamedTempFile;
 
-/// Writes the archive of these entries of a folder. Skips files that the host removes meanwhile.
+/// Writes an archive with the recordings in `folder` that `entries` list. Skips files that the host removes meanwhile.
 pub fn pack(folder: &Path, entries: &[IndexEntry], output: impl Write) -> Result<()> {
     let mut archive = Builder::new(output);
     archive.sparse(false);
@@ -40,8 +40,8 @@ pub fn pack(folder: &Path, entries: &[IndexEntry], output: impl Write) -> Result
     Ok(archive.into_inner()?.flush()?)
 }
 
-/// Unpacks an untrusted archive, and returns the number of its recordings. Writes only complete regular files inside `folder`, which only
-/// their owner can read.
+/// Unpacks an untrusted archive, and returns the number of its recordings. Writes only complete regular files inside `folder`. Only the
+/// owner of the files can read them.
 pub fn unpack(input: impl Read, folder: &Path) -> Result<usize> {
     let (mut recordings, mut has_index) = (0, false);
     for entry in Archive::new(input).entries()? {

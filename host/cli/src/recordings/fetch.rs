@@ -1,7 +1,7 @@
 //! `configurator recordings fetch`.
 //!
-//! The image has no `tar` for `kubectl cp`, so this command runs `recordings export` in each Pod. The API server authorizes and audits that
-//! as `pods/exec`, and the host needs no further port.
+//! The image has no `tar` for `kubectl cp`, so this command runs `recordings export` in each Pod. The API server authorizes and audits the
+//! call as `pods/exec`, so the host needs no additional port.
 
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -69,7 +69,7 @@ pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
 impl FetchArgs {
     /// Copies the recordings of one Pod, and returns their number.
     fn copy(&self, pod: &str, folder: &Path) -> Result<usize> {
-        // The name becomes a path and an argument.
+        // Validate the name, because it becomes part of a path and an argument of kubectl.
         ensure!(
             pod.starts_with(char::is_alphanumeric) && !pod.contains('/'),
             "the name of the Pod is invalid"

@@ -12,7 +12,7 @@ pub struct FilterArgs {
 }
 
 impl FilterArgs {
-    /// Returns whether the entry contains every text.
+    /// Returns whether the entry contains the text of every filter.
     pub fn matches(&self, entry: &IndexEntry) -> bool {
         let configurator = entry.configurator.to_string();
         let fields = [&configurator, &entry.outcome]

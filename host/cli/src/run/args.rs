@@ -25,7 +25,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
     #[serde(skip)]
     config: Option<PathBuf>,
-    /// Stop when every object has settled.
+    /// Stop when no run is in progress, queued or waiting for a retry.
     #[arg(long)]
     #[serde(skip)]
     pub(super) until_settled: bool,
@@ -111,7 +111,7 @@ pub struct RunArgs {
     /// The interval at which modules are polled for changes.
     #[arg(skip)]
     #[serde(skip)]
-    pub(super) look: Option<Duration>,
+    pub(super) poll_interval: Option<Duration>,
     /// Already compiled module functions that the host can reuse.
     #[arg(skip)]
     #[serde(skip)]
@@ -119,7 +119,7 @@ pub struct RunArgs {
     /// A manifest to reapply whenever it changes.
     #[arg(skip)]
     #[serde(skip)]
-    pub(super) renewed: Option<WatchedManifest>,
+    pub(super) watched_manifest: Option<WatchedManifest>,
     /// Send traces to this URL, using OTLP over HTTP.
     #[arg(long, value_name = "URL")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -145,8 +145,8 @@ impl RunArgs {
         functions: CompiledFunctions,
     ) {
         self.files.push(declaration.file.clone());
-        self.renewed = Some(declaration);
-        self.look = Some(poll_interval);
+        self.watched_manifest = Some(declaration);
+        self.poll_interval = Some(poll_interval);
         self.functions = Some(functions);
     }
 

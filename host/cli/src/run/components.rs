@@ -12,7 +12,7 @@ use configurator_guest::options::GuestOptions;
 use configurator_host::clock::SystemClock;
 use configurator_host::cluster::Cluster;
 use configurator_host::host::{Host, HostBuilder};
-use configurator_host::modules::oci::{Authority, Registries, RegistryOptions};
+use configurator_host::modules::oci::{CaCertificates, Registries, RegistryOptions};
 use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModulePolicy, ModuleSources,
 };
@@ -148,7 +148,7 @@ pub(super) fn module_sources(
     let ca = ca.iter().map(|file| {
         let describe = || format!("cannot use registries.ca {}", file.display());
         let pem = std::fs::read(file).with_context(describe)?;
-        Authority::from_pem(&pem).with_context(describe)
+        CaCertificates::from_pem(&pem).with_context(describe)
     });
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,

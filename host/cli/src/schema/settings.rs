@@ -1,4 +1,4 @@
-//! Schemas of the settings whose types cannot derive one.
+//! Handwritten schemas for the settings whose types cannot derive `JsonSchema`.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
@@ -74,7 +74,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the names that the deserializer offers when it rejects the name `?` in this document.
+    /// Returns the valid names that the deserializer lists when it rejects the name `?` in this document.
     fn expected_names<T: DeserializeOwned>(document: Value) -> BTreeSet<String> {
         let error = serde_json::from_value::<T>(document).err().unwrap();
         let message = error.to_string();

@@ -20,7 +20,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     for member in &status.members {
         unready.insert(&member.object, member);
     }
-    // A full status list may be truncated, so unlisted members are not necessarily ready.
+    // If the status lists the maximum number of members, it may be truncated, so unlisted members are not necessarily ready.
     let is_full = status.members.len() >= MAX_LISTED_MEMBERS;
     let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
     // Members are deleted in reverse creation order. Members without a wave are deleted last.

@@ -89,7 +89,7 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Returns the sets of a namespace, or of all namespaces if it is empty. Each has the members from all pages of its inventory.
+/// Returns the sets in `namespace`, each with the members from all pages of its inventory. An empty namespace selects all namespaces.
 async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
         "" => Api::all(client.clone()),
@@ -113,7 +113,7 @@ async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<Object
     Ok(sets)
 }
 
-/// Identifies the inventory of a page, by the uids of the owner and the Configurator.
+/// Returns the uids of the owner and the Configurator, which identify the inventory that a page belongs to.
 fn inventory_of(page: &ObjectSet) -> (String, String) {
     let ObjectSetSpec {
         owner,

@@ -9,7 +9,7 @@ use super::Settings;
 
 /// The prefix of the environment variables for settings.
 pub const PREFIX: &str = "CONFIGURATOR_";
-/// Variables of the program that are not settings: the path of the settings file, and the tools of `configurator build`.
+/// Environment variables that are not settings: the path of the settings file, and the tool locations for `configurator build`.
 const NON_SETTINGS: [&str; 3] = ["config", "node_modules", "python_venv"];
 /// Prefixes of the variables that Kubernetes injects into Pods if their namespace has a Service named `configurator`.
 const FROM_SERVICES: [&str; 2] = ["service_", "port"];
@@ -37,10 +37,10 @@ const FLAGS: [(&str, &str); 2] = [
 const NEAR_MISS_THRESHOLD: f64 = 0.6;
 /// The similarity bonus for a name that contains all words of a setting or starts with the setting's table.
 const SHARED_WORDS: f64 = 0.5;
-/// A name that no setting has.
+/// An invalid setting name, which makes the deserializer list the valid names.
 const PROBE: &str = "?";
 
-/// Returns whether [`Settings`] reads the variable with this name, which is in lower case and without the prefix.
+/// Returns whether [`Settings`] reads the variable with this name. `name` is lowercase and has no prefix.
 pub fn is_for_settings(name: &str) -> bool {
     !NON_SETTINGS.contains(&name) && !FROM_SERVICES.iter().any(|start| name.starts_with(start))
 }

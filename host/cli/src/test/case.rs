@@ -52,7 +52,7 @@ impl Case {
             .any(|step| step.get("fault").is_some())
     }
 
-    /// Returns whether the test names the function `CEL`, in an expectation or in a binding.
+    /// Returns whether the test uses the function `CEL` in an expectation or in a binding.
     pub fn uses_cel(&self) -> bool {
         self.manifest.object.to_string().contains(r#""CEL""#)
     }
@@ -172,7 +172,7 @@ struct TestWatch {
     events: BoxStream<'static, watcher::Result<watcher::Event<DynamicObject>>>,
     /// The latest state of the test, or `None` if it is deleted.
     test: Option<Value>,
-    /// False until a listing is complete.
+    /// True once the watcher has completed its initial list.
     is_known: bool,
 }
 

@@ -26,7 +26,7 @@ use crate::terminal::FAINT;
 
 /// The maximum folder depth to search. The limit also breaks symlink cycles.
 const MAX_DEPTH: usize = 16;
-/// The maximum length of a test name. It leaves room for the longer names derived from it: the namespace and the name on a cluster.
+/// The maximum length of a test name. It leaves room for two longer derived names: the namespace, and the generated name on a cluster.
 const MAX_NAME: usize = 48;
 
 /// Convert tests.

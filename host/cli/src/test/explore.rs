@@ -21,14 +21,14 @@ use super::sandbox::{Attempt, Requests};
 use super::suite::Suite;
 use crate::terminal::{BAD, GOOD, WAITING};
 
-/// The number of runs that must fail before faults are reported.
+/// The number of replays that must fail before the search reports a combination of faults.
 const REPLAYS: usize = 3;
 /// The maximum number of faults in one attempt.
 const MAX_FAULTS: usize = 6;
 /// The maximum number of requests per class that are tried individually.
 const MAX_OCCURRENCES: u64 = 20;
 
-/// One effect on one request.
+/// A fault to inject: one effect on one request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Fault {
     configurator: String,
@@ -118,12 +118,12 @@ impl Search<'_> {
             without_verdict += usize::from(outcome.verdict != Verdict::Passed);
         }
         if survived == 0 || runner.cancel.is_cancelled() {
-            let reason = "no verdict: the search was cancelled, or no fault has hit a request of a Configurator in these files";
+            let reason = "no verdict: the search was cancelled, or no fault affected a request from a Configurator in these files";
             runner.print(&format!("{WAITING}?{WAITING:#} {name}\n  {reason}"));
             return Ok(Verdict::Inconclusive);
         }
         runner.print(&format!(
-            "{GOOD}✓{GOOD:#} {name} survives {survived} lists of faults; {without_verdict} more gave no verdict (seed {seed})"
+            "{GOOD}✓{GOOD:#} {name} survives {survived} fault combinations; {without_verdict} more gave no verdict (seed {seed})"
         ));
         Ok(Verdict::Passed)
     }
@@ -207,7 +207,7 @@ impl Search<'_> {
             })
             .with_context(|| format!("cannot write {}", file.display()))?;
         let mut lines = vec![format!(
-            "{BAD}✗{BAD:#} {name} fails in {REPLAYS} of {REPLAYS} replays with these faults, and passes without any one of them"
+            "{BAD}✗{BAD:#} {name} fails in {REPLAYS} of {REPLAYS} replays with these faults, and passes if any one of them is removed"
         )];
         lines.extend(faults.iter().map(|fault| format!("  {fault}")));
         lines.push(format!(

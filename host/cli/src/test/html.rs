@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::report::{Outcome, Verdict, summary};
 
 const STYLE: &str = include_str!("html.css");
-/// The plots: the field of a point, the title, and the unit of the field.
+/// The plots. Each has the field to read from a point, a title, and the divisor that converts the field to the displayed unit.
 const PLOTS: [(&str, &str, f64); 5] = [
     ("throughput", "Settled objects per second", 1.0),
     ("latencyMillis", "Highest latency, ms", 1.0),
@@ -85,7 +85,7 @@ fn test(outcome: &Outcome) -> anyhow::Result<Markup> {
     })
 }
 
-/// Shows each step with a bar for its time, and with the differences of its unmet expectations.
+/// Renders each step with a bar for its duration, and with the diffs of its unmet expectations.
 fn timeline(status: &Value) -> Markup {
     let second = |value: &Value, pointer| {
         text(value, pointer)
@@ -175,7 +175,7 @@ fn measurements(measurements: &Value) -> anyhow::Result<Markup> {
     })
 }
 
-/// Draws values over seconds as SVG. It contains only numbers, so it needs no escaping.
+/// Draws a time series as SVG. The SVG contains only numbers, so it needs no escaping.
 fn plot(points: &[(f64, f64)]) -> anyhow::Result<String> {
     let (right, top) = points
         .iter()

@@ -33,7 +33,7 @@ const USAGE: u8 = 2;
 #[command(
     args_conflicts_with_subcommands = true,
     subcommand_negates_reqs = true,
-    after_help = "Exit codes: 0 passed, 1 failed, 2 wrong usage, 3 a test could not run, 4 inconclusive or over a threshold."
+    after_help = "Exit codes: 0 passed, 1 failed, 2 usage error, 3 a test could not run, 4 inconclusive or over a threshold."
 )]
 pub struct TestArgs {
     #[command(subcommand)]

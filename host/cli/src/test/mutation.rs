@@ -158,7 +158,7 @@ impl Mutator {
     }
 }
 
-/// Returns each valid change of one value in the address or the content of an item, with its JSON pointer.
+/// Returns each valid variant of an item that differs in one value of its operation or content, with the JSON pointer of that value.
 fn alterations(item: &Value) -> Vec<(String, String)> {
     let mut rest = Vec::from_iter(["/operation", "/content"].map(str::to_owned));
     let mut altered = Vec::new();

@@ -14,7 +14,7 @@ pub const DEFAULT_NODES: u16 = 3;
 
 #[derive(Args)]
 pub struct Options {
-    /// Where the tests run.
+    /// Environment in which the tests run.
     #[arg(long, value_name = "PLACE", default_value = "virtual")]
     pub on: Environment,
     /// Only tests whose name contains this text.
@@ -29,10 +29,10 @@ pub struct Options {
     /// Run each test this many times. Default: once, or without limit with --until-failure.
     #[arg(long, value_name = "N")]
     pub repeat: Option<NonZeroUsize>,
-    /// Repeat the tests, and start no new test after one does not pass.
+    /// Repeat the tests until one does not pass.
     #[arg(long)]
     pub until_failure: bool,
-    /// Start no new test after one does not pass.
+    /// Stop starting tests as soon as one does not pass.
     #[arg(long)]
     pub fail_fast: bool,
     /// Cancel a test after this many seconds. With --on virtual, these are virtual seconds.
@@ -91,11 +91,11 @@ pub struct Options {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Environment {
-    /// Each test on its own embedded API, in virtual time.
+    /// Run each test on its own embedded API, in virtual time.
     Virtual,
-    /// Each test on its own embedded API, in real time.
+    /// Run each test on its own embedded API, in real time.
     Embedded,
-    /// On a cluster whose host runs the controllers of the tests.
+    /// Run the tests on a cluster whose host runs the test controllers.
     Cluster,
 }
 
@@ -115,7 +115,7 @@ impl Options {
         )
     }
 
-    /// Rejects options that need a local host if the tests run on a cluster.
+    /// Rejects options that need an embedded host when the tests run on a cluster.
     pub fn check(&self) -> anyhow::Result<()> {
         ensure!(
             self.on != Environment::Cluster || (self.record.is_none() && self.secret.is_empty()),

@@ -50,7 +50,7 @@ pub struct Outcome {
     pub seconds: f64,
     /// The seed, if the test ran in virtual time.
     pub seed: Option<u64>,
-    /// The folder of its recordings.
+    /// The folder with the recordings of the test.
     pub recording: Option<PathBuf>,
     /// The last status of the test, or null if the test could not be run.
     pub status: Value,
@@ -151,7 +151,7 @@ impl Outcome {
             recording
                 .map(|folder| format!("replay it with: configurator replay {}", folder.display())),
         );
-        // A message may quote what a server or a test has written.
+        // Replace control characters, because a message may quote text from a server or a test.
         let printable = |line: String| line.replace(char::is_control, " ");
         lines.into_iter().map(printable).collect()
     }
@@ -214,7 +214,7 @@ pub fn finish(outcomes: &[Outcome], options: &Options) -> anyhow::Result<u8> {
     Ok(worst.unwrap_or(Verdict::Inconclusive).exit_code())
 }
 
-/// Returns the number of each verdict, as in `3 passed, 1 failed`.
+/// Returns the number of tests with each verdict, as in `3 passed, 1 failed`.
 pub fn summary(outcomes: &[Outcome]) -> String {
     let mut counts = BTreeMap::from([(Verdict::Passed, 0)]);
     for outcome in outcomes {

@@ -43,7 +43,7 @@ use crate::settings::user_folder;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
-/// The seed for the uids in a template. A test that used the same seed would generate duplicate uids.
+/// The seed for the uids in a template. It must differ from a test's seed, or the test would generate duplicate uids.
 const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
 
 /// The configuration and resources that all test sandboxes share.
@@ -69,7 +69,7 @@ pub struct Attempt {
     pub mutator: Option<Arc<Mutator>>,
 }
 
-/// The condition and the folder for recording a run. The new recording replaces those already in the folder.
+/// The recording mode of a run, with the target folder. The new recording replaces those already in the folder.
 pub enum Recordings {
     Never,
     OnFailure(PathBuf),
@@ -85,7 +85,7 @@ pub struct TestRunResult {
     pub status: anyhow::Result<Value>,
     /// The requests since the test was created.
     pub requests: Requests,
-    /// The folder of its recordings.
+    /// The folder with the recordings of the run.
     pub recording: Option<PathBuf>,
 }
 

@@ -50,12 +50,12 @@ impl Suite {
         Ok(Self { cases, setup })
     }
 
-    /// Returns the namespaces that objects of the setup are in.
+    /// Returns the namespaces that contain setup objects.
     pub fn namespaces(&self) -> BTreeSet<&str> {
         namespaces_of(&self.setup)
     }
 
-    /// Returns the Configurators under test, as steps name them.
+    /// Returns the names of the Configurators under test, in the form that steps use.
     pub fn configurators(&self) -> Vec<String> {
         let manifests = self
             .setup
@@ -76,7 +76,7 @@ fn namespaces_of(manifests: &[Manifest]) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Moves each Namespace that only the tests in its file use from the setup to those tests. This keeps a sandbox from growing with the suite.
+/// Moves a Namespace from the setup to the tests in its file, if nothing else uses it. This keeps a sandbox from growing with the suite.
 fn take_namespaces(cases: &mut [Case], setup: &mut Vec<Manifest>) {
     let shared = BTreeSet::from_iter(namespaces_of(setup).into_iter().map(str::to_owned));
     let mut users: HashMap<String, Vec<&mut Case>> = HashMap::new();

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
-/// The maximum number of combinations in one rule. A module that declares more must rewrite the rule.
+/// The maximum number of combinations in one rule. A module must split a larger rule.
 const MAX_COMBINATIONS: usize = 10_000;
 
 impl Capabilities {

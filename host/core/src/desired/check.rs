@@ -37,7 +37,7 @@ pub struct Owner<'a> {
 /// The defaults for names that entries and requests omit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Defaults<'a> {
-    /// The namespace of the owner; empty if it has none.
+    /// The namespace of the owner. Empty for a cluster-scoped owner.
     pub namespace: &'a str,
     /// The namespace of the default store partition. Empty for the partition of cluster-scoped Configurators.
     pub partition: &'a str,
@@ -165,7 +165,7 @@ impl DesiredSet {
             let has_leaf_options = request.once || request.bootstrap_dep;
             if request.is_declarative || has_output_options || has_leaf_options {
                 return Err(invalid(format!(
-                    "the request {:?} of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`",
+                    "the request {:?} of `pre-terminate` must not be declarative, and must not set `group-by`, `of`, `once` or `bootstrap-dep`",
                     request.name
                 )));
             }
@@ -337,7 +337,7 @@ fn check_path(field: &str, path: &str) -> Result<(), Fault> {
 }
 
 impl Owner<'_> {
-    /// Rejects a member that the owner or the inventory needs in order to exist. Their deletions would wait for each other.
+    /// Rejects a member that the owner or the inventory needs in order to exist. Deleting such a set would deadlock.
     fn check_member(&self, key: &MemberKey, provides: Option<&Provides>) -> Result<(), Fault> {
         let MemberKey::Kubernetes {
             group,

@@ -24,9 +24,9 @@ pub struct UndoOptions {
 /// A request to undo, written as `FROM` or `FROM:TO`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Undo {
-    /// The revision to undo. The request is void unless this is the latest one.
+    /// The revision to undo. The request is ignored unless this is the latest revision.
     pub from: u64,
-    /// The revision to restore. `None`: the newest earlier one.
+    /// The revision to restore. Defaults to the newest earlier revision.
     pub to: Option<u64>,
 }
 
@@ -55,19 +55,21 @@ impl fmt::Display for Undo {
 /// A set that a handler returned, with the context of its run.
 #[derive(Debug, Clone, Copy)]
 pub struct ReturnedSet<'a> {
-    /// `None`: a pipeline stopped early, so the set is incomplete.
+    /// The set, or `None` if it is incomplete because a pipeline stopped early.
     pub set: Option<&'a DesiredSet>,
     /// The mutating requests that the run has sent.
     pub requests: &'a BTreeSet<String>,
     /// The texts that the run redacts.
     pub secrets: &'a BTreeSet<String>,
-    /// A digest of the owner's content, the parameters and the modules. A hold ends when it changes.
+    /// A digest of the owner's content, the parameters and the modules. A hold ends when this digest changes.
     pub inputs: &'a str,
     /// The undo request from the owner's annotation. The caller must authenticate it.
     pub undo: Option<Undo>,
 }
 
-/// The revisions of one set. They count from 1. A revision that never became ready is dropped when the next one arrives.
+/// The revisions of one set, numbered from 1. A revision that never became ready is dropped when the next one arrives.
+///
+/// An undo starts a *hold*, during which an earlier revision replaces the set that the handler returns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct History {
     earlier: Vec<Revision>,
@@ -82,7 +84,7 @@ struct Revision {
     /// The set. `None` if it exceeded the size limit.
     set: Option<DesiredSet>,
     was_ready: bool,
-    /// The requests since the revision before it in the history.
+    /// The requests that were sent since the previous revision in the history.
     requests: BTreeSet<String>,
     /// The secrets in the set. A later run may no longer know them.
     secrets: BTreeSet<String>,
@@ -133,7 +135,7 @@ impl History {
 
     /// Starts, continues or ends a hold. Without a hold, adds a revision if the set has changed.
     pub fn advance(&mut self, returned: ReturnedSet<'_>, options: UndoOptions) {
-        // An annotation can outlive its history. It must not match a revision of the new one.
+        // An annotation can outlive its history. Skip its revision number, so that it cannot match a revision of the new history.
         if let Some(stale) = returned.undo.filter(|_| self.latest.number == 0) {
             self.latest.number = stale.from.min(u32::MAX.into());
         }
@@ -154,7 +156,7 @@ impl History {
             });
             return;
         }
-        // The restored set becomes a revision of its own. That also voids the annotation permanently.
+        // The restored set becomes a revision of its own. This also invalidates the annotation permanently.
         if let Some(restored) = self
             .hold
             .take()
@@ -180,7 +182,7 @@ impl History {
         self.latest.was_ready |= self.hold.is_none();
     }
 
-    /// Describes the effects of the revisions after the held one that restoring it does not reverse.
+    /// Describes the effects of later revisions that remain after the held revision is restored.
     #[must_use]
     pub fn irreversible(&self) -> BTreeSet<String> {
         let Some((number, held)) = self.held() else {
@@ -245,7 +247,7 @@ impl Revision {
             ..set.clone()
         };
         let text = json(&set);
-        // A larger set would push out the revision that undoes it.
+        // A larger set would evict the earlier revision that an undo needs.
         let fits = text.len() <= options.max_bytes / 2;
         Self {
             digest: digest_of([text.as_bytes()]),
@@ -274,7 +276,8 @@ mod tests {
     use crate::desired::{Content, DesiredEntry};
     use crate::document::Document;
 
-    /// A run is `SET` or `SET@UNDO`. The first letter of the set stands for the inputs. A set with a `!` never becomes ready.
+    /// Applies runs to a history and checks the result. A run is `SET` or `SET@UNDO`. The first letter of the set stands for the inputs. A
+    /// set with a `!` never becomes ready.
     fn check(runs: &str, expected: Expect) {
         let mut history = History::default();
         for run in runs.split(' ') {

@@ -1,4 +1,4 @@
-//! The marks that the host puts on Kubernetes objects which are members of a set.
+//! The marks that the host puts on Kubernetes objects that are members of a set.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -45,7 +45,7 @@ pub fn check_writes(
     Ok(())
 }
 
-/// Returns the possible member keys of an entry. An object without a namespace has two, because this code does not know whether its kind is
+/// Returns the possible member keys of an entry. An object without a namespace has two keys, because its kind may or may not be
 /// namespaced. The result is empty for an invalid entry, which the set's own check reports.
 fn members_of(entry: &DesiredEntry, defaults: Defaults<'_>) -> Vec<MemberKey> {
     let in_store = match &entry.content {

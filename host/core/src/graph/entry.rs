@@ -21,7 +21,7 @@ pub struct Entry {
     pub on_immutable: OnImmutable,
     /// The policy for the member when its owner is deleted.
     pub on_delete: OnDelete,
-    /// The longest time from a write, or from the loss of readiness, until the entry counts as failed. `None`: no limit.
+    /// The maximum time for the entry to become ready after a write or a loss of readiness. If `None`, there is no limit.
     pub timeout: Option<Duration>,
     /// The kind or the namespace that other entries can use once this one is ready.
     pub provides: Option<Provides>,
@@ -55,12 +55,13 @@ pub enum OnImmutable {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnDelete {
-    /// The host deletes it.
+    /// The host deletes the member.
     #[default]
     WithOwner,
-    /// The host releases it. The member remains but no longer belongs to a set.
+    /// The host releases the member, which remains but no longer belongs to a set.
     Retain,
-    /// The host deletes it under [`TerminationPolicy::WipeOut`](super::deletion::TerminationPolicy::WipeOut) and releases it otherwise.
+    /// The host deletes the member under [`TerminationPolicy::WipeOut`](super::deletion::TerminationPolicy::WipeOut), and otherwise
+    /// releases it.
     OnlyUnderWipeOut,
 }
 

@@ -121,7 +121,7 @@ fn by_condition(object: &Value, kind: &str) -> Health {
     match condition(object, kind) {
         Some(condition) if condition.is("True") => Health::Ready,
         Some(condition) => Health::Waiting(condition.message()),
-        None => Health::Waiting(format!("it has no condition {kind} yet")),
+        None => Health::Waiting(format!("it has no {kind} condition yet")),
     }
 }
 
@@ -271,7 +271,7 @@ fn job(object: &Value) -> Health {
         (None, None) => {
             let desired = number(object, "/spec/completions").unwrap_or(1);
             let reached = status(object, "succeeded");
-            Health::Waiting(format!("{reached} of {desired} completions are reached"))
+            Health::Waiting(format!("{reached} of {desired} Pods have succeeded"))
         }
     }
 }

@@ -116,7 +116,7 @@ impl fmt::Display for MemberKey {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Member {
-    /// The facts that pruning and deletion need when the member's entry is gone.
+    /// The entry's properties that pruning and deletion need after the entry is gone.
     pub facts: MemberFacts,
     /// The version of the set that removed the member's entry. `None` while the entry exists.
     pub removed_in: Option<u64>,
@@ -127,13 +127,13 @@ pub struct Member {
     pub uid: Option<String>,
 }
 
-/// The facts that the set declares about a member.
+/// The properties of a member that the inventory copies from its entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct MemberFacts {
     /// The name of the entry that last described the member.
     pub entry: String,
-    /// The wave in which the member is deleted, starting at 0. `None` occurs in a rebuilt inventory and sorts last.
+    /// The wave in which the member is deleted, starting at 0. It is `None` in a rebuilt inventory, and such members are deleted last.
     pub wave: Option<u32>,
     /// The policy for the member when its owner or its entry is deleted.
     pub on_delete: OnDelete,

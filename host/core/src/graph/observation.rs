@@ -22,21 +22,21 @@ pub struct Observation {
 /// The state of a member at its server.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Found {
-    /// The host has not read it yet.
+    /// The host has not read the member yet.
     #[default]
     Unknown,
-    /// The API server does not serve its kind.
+    /// The API server does not serve the member's kind.
     NoKind,
-    /// It does not exist.
+    /// The member does not exist.
     Absent,
-    /// It exists.
+    /// The member exists.
     Present(Box<Present>),
 }
 
 /// A member that exists.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Present {
-    /// The server's uid.
+    /// The uid that the server assigned to the member.
     pub uid: String,
     /// The set that the member belongs to, according to its labels and annotations.
     pub owner: MemberOwner,
@@ -48,21 +48,21 @@ pub struct Present {
     pub differs: bool,
     /// The health, which decides whether dependents may proceed. After this plan writes a member, only a status newer than the write counts.
     pub health: Health,
-    /// The time of the last write or, if later, the time at which it lost its readiness.
+    /// The time of the last write or, if later, the time at which the member lost its readiness.
     pub unready_since: Timestamp,
 }
 
 /// The set that a member belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberOwner {
-    /// It belongs to no set.
+    /// The member belongs to no set.
     Unowned,
-    /// It belongs to this set and carries a nonce.
+    /// The member belongs to this set and carries a nonce.
     ThisSet {
         /// The nonce.
         nonce: String,
     },
-    /// It belongs to another set or is managed by another controller.
+    /// The member belongs to another set or is managed by another controller.
     Other(String),
 }
 

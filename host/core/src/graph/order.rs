@@ -309,7 +309,7 @@ fn find_cycle(dependencies: &AdjacencyList, sorted: &[usize]) -> Vec<usize> {
     path
 }
 
-/// Returns the earliest layer of each node that follows the layers of all its `before` nodes. `sorted` must list those nodes first.
+/// Assigns each node the earliest layer after the layers of all its `before` nodes. `sorted` must list those nodes first.
 fn layers(sorted: impl Iterator<Item = usize>, before: &AdjacencyList) -> Vec<u32> {
     let mut layer_of = vec![0; before.len()];
     for index in sorted {

@@ -36,9 +36,9 @@ pub struct PlanInput<'a> {
 pub enum Pruning {
     /// Prunes up to a percentage of the members. The limit applies only if at least `threshold` members would be pruned.
     UpTo {
-        /// The percentage of the members in the inventory.
+        /// The maximum share of the inventory's members to prune, in percent.
         percent: u8,
-        /// The number of pruned members from which the limit applies. Pruning fewer is always allowed.
+        /// The minimum number of pruned members for the limit to apply. Pruning fewer is always allowed.
         threshold: usize,
     },
     /// No limit, because a person confirmed the prune.
@@ -53,7 +53,7 @@ pub enum Pruning {
 pub enum Action {
     /// Read the member, and watch it.
     Observe(MemberKey),
-    /// Write facts to the inventory and clear `removed_in`. A new member gets a nonce.
+    /// Write the entry's properties to the inventory and clear `removed_in`. A new member gets a nonce.
     Record(MemberKey, MemberFacts),
     /// Write the member's uid to the inventory.
     Confirm(MemberKey, String),
@@ -65,7 +65,7 @@ pub enum Action {
     Apply {
         /// The entry's index.
         entry: usize,
-        /// The uid of the member to change. `None`: the member must be absent.
+        /// The uid of the member to change. If `None`, the member must be absent.
         uid: Option<String>,
     },
     /// Mark the member with this uid as about to be pruned.
@@ -118,9 +118,9 @@ pub enum SetState {
     Failed,
     /// All entries are ready. More members would be pruned than [`Pruning::UpTo`] allows.
     Unconfirmed {
-        /// The members that would be pruned.
+        /// The number of members that would be pruned.
         pruned: usize,
-        /// The members in the inventory.
+        /// The number of members in the inventory.
         members: usize,
     },
 }
@@ -282,10 +282,9 @@ impl Pruning {
         match self {
             Self::Confirmed => true,
             Self::Suspended => pruned == 0,
-            Self::UpTo {
-                percent,
-                threshold: from,
-            } => pruned < from || pruned * 100 <= members * usize::from(percent),
+            Self::UpTo { percent, threshold } => {
+                pruned < threshold || pruned * 100 <= members * usize::from(percent)
+            }
         }
     }
 }
@@ -352,7 +351,7 @@ impl Step {
 
 /// The ownership of an existing member, relative to this set.
 enum Ownership {
-    /// The member belongs to this set. `is_labelled` is true if it also carries the set's labels.
+    /// The member belongs to this set. `is_labeled` is true if it also carries the set's labels.
     Ours {
         is_labeled: bool,
     },
@@ -454,9 +453,7 @@ fn step(
     }
     let is_labeled = match ownership(entry, member, present) {
         Ownership::Foreign(reason) => return Step::Failed(reason),
-        Ownership::Ours {
-            is_labeled: is_labelled,
-        } => is_labelled,
+        Ownership::Ours { is_labeled } => is_labeled,
         Ownership::Unowned => match (entry.on_existing, member) {
             (OnExisting::CreateOnly, _) => return health(entry, present, input.now, wake),
             (OnExisting::Refuse, _) => {

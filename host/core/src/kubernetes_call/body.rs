@@ -1,4 +1,4 @@
-//! The body of a whole object: for `create`, `replace` and `apply`.
+//! The body of a `create`, `replace` or `apply`, which is a whole object.
 
 use std::sync::Arc;
 
@@ -94,7 +94,7 @@ pub(super) fn mismatch_message(field: &str, text: &str, expected: &str) -> Strin
     )
 }
 
-/// Checks that the name could have been generated from `generateName`: servers append to it.
+/// Checks that the name could have been generated from `generateName`, which servers use as a prefix.
 fn check_generate_name(metadata: &Fields<'_>, request: &KubernetesRequest) -> Result<(), String> {
     let Some(text) = metadata.get("generateName") else {
         return Ok(());

@@ -171,7 +171,7 @@ fn each_verb_needs_the_fields_that_it_uses() {
 }
 
 #[test]
-fn a_message_stays_short_whatever_a_handler_writes() {
+fn error_messages_stay_short_for_very_long_inputs() {
     let long = "x".repeat(100_000);
     let long_name = format!(r#"{{"metadata": {{"name": "{long}"}}}}"#);
     let long_pointer = format!(r#"[{{"op": "remove", "path": "{long}"}}]"#);

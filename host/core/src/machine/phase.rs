@@ -98,7 +98,7 @@ pub enum Remedy {
     Handler {
         /// The name of the handler in the module.
         handler: String,
-        /// The maximum total number of runs for one leaf. After that, the failure is fatal.
+        /// The maximum number of times that the remedy runs for one leaf. After that, the failure is fatal.
         attempts: u32,
     },
 }

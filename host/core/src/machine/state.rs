@@ -34,7 +34,7 @@ pub struct State {
     /// The phase that was interrupted or has failed, and can be resumed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<String>,
-    /// The phase that waits for [`unfinished`](Self::unfinished) to be done.
+    /// The phase to enter after the [`unfinished`](Self::unfinished) phase completes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub then: Option<String>,
     /// True if the phase has ended and no phase follows.
@@ -58,7 +58,7 @@ pub struct State {
     /// The uids of the Commands that were processed, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<String>,
-    /// Executions of flows, the newest last.
+    /// The finished executions of flows, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub history: Vec<Execution>,
     /// The token and index of the check in progress.

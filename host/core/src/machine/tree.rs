@@ -20,7 +20,7 @@ pub struct Node {
     pub name: String,
     /// The human-readable description.
     pub description: String,
-    /// The way in which the node is displayed.
+    /// The view that displays the node.
     pub view: View,
     /// The parameters, which override those of the parent node.
     pub parameters: Option<Document>,
@@ -126,7 +126,7 @@ impl Node {
         }
     }
 
-    /// Returns the digest of the tree and its stored form. See [`digest_of`].
+    /// Returns the tree's digest, together with the tree's stored form. See [`digest_of`].
     ///
     /// # Errors
     /// Fails if the tree is nested too deeply for a document.
@@ -156,7 +156,7 @@ impl Node {
         )
     }
 
-    /// Returns the children in order. A leaf has none.
+    /// Returns the children in order. A leaf has no children.
     #[must_use]
     pub fn children(&self) -> &[Self] {
         match &self.kind {

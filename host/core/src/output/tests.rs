@@ -118,7 +118,7 @@ fn basic(verb: ConfigVerb, value: Option<&str>) -> ConfigOperation {
 }
 
 #[test]
-fn an_output_of_every_sink_is_valid() {
+fn an_output_with_requests_to_every_sink_is_valid() {
     let output = HandlerOutput {
         pass_through_args: vec![
             ("a".into(), Document::null()),
@@ -193,7 +193,7 @@ fn messages_stay_short_for_long_module_output() {
 }
 
 #[test]
-fn the_outcome_is_done_or_failed_without_requests() {
+fn a_chain_handler_may_only_succeed_or_fail_without_requests() {
     let with_outcome = |outcome| HandlerOutput {
         outcome,
         ..HandlerOutput::default()
@@ -262,7 +262,7 @@ fn the_outcome_is_done_or_failed_without_requests() {
 }
 
 #[test]
-fn options_of_other_modes_are_rejected() {
+fn once_and_graph_options_are_rejected_where_they_do_not_apply() {
     check_table(
         [
             (

@@ -13,7 +13,7 @@ enum Event {
     /// The server refuses a request. The fields are the object's namespace and name, the status, and `Retry-After` in seconds.
     Refused(&'static str, &'static str, Option<u16>, Option<u64>),
     Succeeded,
-    /// The due probe succeeds, or fails with this requested delay.
+    /// The probe that is due runs. An `Err` holds the delay that the server requested, if any.
     Probed(Result<(), Option<Duration>>),
 }
 

@@ -25,12 +25,12 @@ impl Draft {
         }
     }
 
-    /// Adds the arguments that the steps have passed to `args`. They replace those of the same name.
+    /// Adds the steps' pass-through arguments to `args`, replacing any argument with the same name.
     pub(crate) fn pass_to(&self, args: &mut Vec<(String, Document)>) {
         upsert(args, self.output.pass_through_args.clone(), |arg| &arg.0);
     }
 
-    /// Returns whether no step has returned anything but reads.
+    /// Returns whether the steps have returned only reads so far.
     pub(crate) fn is_empty(&self) -> bool {
         self.output == HandlerOutput::default()
     }

@@ -17,7 +17,7 @@ pub enum StepEnd {
     Unready {
         /// The result of the request.
         result: RequestResult,
-        /// As in [`AwaitedStep::written_status`].
+        /// A hash of the object's status at the time of the write. See [`AwaitedStep::written_status`].
         written_status: Option<u64>,
         /// The reason why the object is not ready.
         reason: String,
@@ -102,7 +102,7 @@ impl<'a> Attempt<'a> {
         self.steps.iter().zip(ended).map(result).collect()
     }
 
-    /// Returns the result of each step that has one.
+    /// Returns the result of each step, or `None` for a step that has no result yet.
     fn ended(&self, now: Timestamp) -> Vec<Option<RequestResult>> {
         let states = self.dispatch.states().iter();
         let steps = self.steps.iter().zip(&self.ends).zip(states);
@@ -151,7 +151,7 @@ impl<'a> Attempt<'a> {
 }
 
 impl StepEnd {
-    /// Returns the reason why the step's dependents must wait, if they must.
+    /// Returns the reason why the step's dependents must wait, or `None` if they need not wait.
     fn reason(&self) -> Option<&str> {
         match self {
             Self::Unready { reason, .. } | Self::Absent(reason) => Some(reason),

@@ -12,7 +12,7 @@ pub enum StepState {
     Unsent,
     /// The step succeeded, and its dependents may be sent.
     Ready,
-    /// The step succeeded or waits for its object to exist. Its dependents may not be sent yet.
+    /// The step's object is not ready or does not exist, so its dependents must wait.
     Unready,
     /// The step failed.
     Failed,

@@ -97,7 +97,7 @@ fn failure_text(failure: &Failure) -> String {
     )
 }
 
-/// Renders a conclusion with one fact per line.
+/// Renders a conclusion with one result or failure per line.
 fn describe(conclusion: &Conclusion) -> String {
     let describe_result = |result: &RequestResult| match &result.error {
         None => result.request_name.clone(),

@@ -63,7 +63,7 @@ impl<R> Queue<R> {
         Some(counts)
     }
 
-    /// Returns whether the canary handles the object whose run is next.
+    /// Returns whether the canary handles the object that runs next under this name.
     pub(super) fn is_canary(&self, key: &ObjectRef) -> bool {
         let uid = self.next_uid(key).zip(self.canary);
         uid.is_some_and(|(uid, canary)| canary.contains(uid))

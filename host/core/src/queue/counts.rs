@@ -9,17 +9,17 @@ use crate::time::Timestamp;
 /// Object counts for status and metrics.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Objects that exist.
+    /// The number of objects that exist.
     pub objects: usize,
-    /// Objects in a run.
+    /// The number of objects in a run.
     pub running: usize,
-    /// Objects that are queued for a run.
+    /// The number of objects that are queued for a run.
     pub queued: usize,
-    /// Objects that wait for a retry.
+    /// The number of objects that wait for a retry.
     pub waiting: usize,
-    /// Objects that failed permanently.
+    /// The number of objects that failed permanently.
     pub failed: usize,
-    /// Objects that a server has refused temporarily. They are waiting or being retried.
+    /// The number of objects that a server has refused temporarily. They are waiting or being retried.
     pub delayed: usize,
 }
 

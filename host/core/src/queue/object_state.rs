@@ -19,11 +19,11 @@ pub(super) struct ObjectState {
     pub(super) deleted: VecDeque<DeletedObject>,
     pub(super) work: Work,
     pub(super) is_failed: bool,
-    /// The time before which the host sends nothing for the object, at a server's request. It applies even if the object changes.
+    /// The end of the delay that a server requested. The host sends nothing for the object before then, even if the object changes.
     pub(super) not_before: Option<Timestamp>,
-    /// True if the last run failed, for this content or an earlier one. The object then shares batches only with other failed objects.
+    /// True if the last run failed, even if the object has changed since. The object then shares batches only with other failed objects.
     pub(super) has_failed: bool,
-    /// True if a server that is not down refused the last run, for this content or an earlier one.
+    /// True if a server that is not down refused the last run, even if the object has changed since.
     pub(super) was_refused: bool,
     /// True if the last run held its slot for at least [`SUSPECT_THRESHOLD`].
     pub(super) was_slow: bool,
@@ -84,7 +84,7 @@ pub(super) struct Refused {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Work {
     Idle,
-    /// In a unit, or in the open batch of this chain.
+    /// The object waits for a run of this chain, in a `RunUnit` or in an open batch.
     Queued(Chain),
     Running(Ticket),
     Delayed(TimerKey),

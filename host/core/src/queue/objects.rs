@@ -105,7 +105,7 @@ impl<R> Queue<R> {
                 .live_mut(&key)
                 .is_some_and(|live| !std::mem::replace(&mut live.is_deleting, true))
         {
-            // The members of a set are not abandoned, however long their deletion takes.
+            // With sets, the deletion has no timeout, because the host never abandons the members of a set.
             if self.configurator.sets.is_none() {
                 let at = since.after(self.configurator.deletion.timeout);
                 self.timer(at, Timer::Overdue(key.clone()));

@@ -307,8 +307,8 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Records a successful run of an object. `after` is the delay after which the object requests another run, if that is before its
-    /// resync.
+    /// Records a successful run of an object. `after` is the delay before the next run that the object requests. It applies only if it is
+    /// shorter than the resync period.
     pub(super) fn succeed(
         &mut self,
         chain: Chain,

@@ -10,7 +10,7 @@ use crate::time::Timestamp;
 
 impl<R> Queue<R> {
     /// Replaces the set of unavailable servers. A run that waits for one of them is held until that server recovers. If a sink's main
-    /// server is down and has already failed a run of this queue, all new runs are held too.
+    /// server is down and has already refused a run of this queue, all new runs are held too.
     pub fn set_unavailable(
         &mut self,
         servers: BTreeMap<Server, Unavailable>,

@@ -37,7 +37,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Returns whether suspects may take a slot, or `None` if none is free.
+    /// Returns whether suspects may take a slot, or `None` if no slot is free.
     fn free_slot(&self, now: Timestamp) -> Option<bool> {
         let concurrency = self.configurator.concurrency;
         let is_recent = |started_at: Timestamp| now.since(started_at) < RESERVATION_PERIOD;
@@ -118,7 +118,7 @@ impl<R> Queue<R> {
                 if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {
                     live.pending = None;
                     live.needs_rerun = false;
-                    // Forget the completion of other content, so that the object runs again if it returns to that content.
+                    // Forget the content that an earlier run completed, so that the object runs again if it reverts to that content.
                     live.completed = live.completed.filter(|done| *done == member.content);
                     live.guard.on_start(now);
                 }

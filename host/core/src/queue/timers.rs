@@ -119,7 +119,7 @@ impl<R> Queue<R> {
                     }
                 }
             }
-            // Nothing to do, because every call ends by starting runs.
+            // Nothing to do, because `tick` starts the waiting runs before it returns.
             Timer::ReservedStart => {}
             Timer::Close(lane) => {
                 if self

@@ -144,7 +144,7 @@ struct RunSlot {
     is_lent: bool,
     /// The time at which the run started or last took its slot back.
     acquired_at: Timestamp,
-    /// The total time that the run had held a slot when it last lent it.
+    /// The total time for which the run held a slot before it last lent the slot.
     held_before: Duration,
 }
 
@@ -176,14 +176,14 @@ impl Running {
         Some((slot.chain, slot.held_for(now)))
     }
 
-    /// Returns whether suspects may take a slot, or `None` if none is free.
+    /// Returns whether suspects may take a slot, or `None` if no slot is free.
     pub(super) fn free_slot(&self, concurrency: usize, suspect_limit: usize) -> Option<bool> {
         let taken = || self.runs.values().filter(|slot| !slot.is_lent);
         let taken_by_suspects = taken().filter(|slot| slot.is_suspect).count();
         (taken().count() < concurrency).then_some(taken_by_suspects < suspect_limit)
     }
 
-    /// Lends the slot of a run to others, unless too many are lent.
+    /// Lends the slot of a run to others, unless too many slots are lent already.
     pub(super) fn lend(&mut self, ticket: Ticket, concurrency: usize, now: Timestamp) {
         let lent = self.runs.values().filter(|slot| slot.is_lent).count();
         if lent < concurrency.saturating_mul(MAX_LENT_FACTOR)

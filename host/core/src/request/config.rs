@@ -25,7 +25,7 @@ pub enum ConfigOperation {
     AppConf(ConfigAppConf),
     /// One plain key.
     Basic(ConfigBasic),
-    /// A leaf under two levels.
+    /// An entry with a two-level key: a group and a leaf within it.
     TwoLayers(ConfigTwoLayers),
 }
 
@@ -120,11 +120,11 @@ pub struct ConfigResource {
     /// The resource's uid. A write replaces an entry with a different uid, including its dependent keys. A `get` finds only an entry with
     /// this uid.
     pub uid: Option<String>,
-    /// For pods and workloads.
+    /// The namespace of a pod or a workload.
     pub namespace: Option<String>,
-    /// For workloads.
+    /// The kind of a workload.
     pub workload_kind: Option<String>,
-    /// For `create` and `update`.
+    /// The value to write, for `create` and `update`.
     pub value: Option<String>,
 }
 
@@ -140,7 +140,7 @@ pub struct ConfigAppConf {
     pub namespace: Option<String>,
     /// The key.
     pub key: String,
-    /// For `create` and `update`.
+    /// The value to write, for `create` and `update`.
     pub value: Option<String>,
 }
 
@@ -152,21 +152,21 @@ pub struct ConfigBasic {
     pub verb: ConfigVerb,
     /// The key.
     pub key: String,
-    /// For `put`.
+    /// The value to write, for `put`.
     pub value: Option<String>,
 }
 
-/// A leaf under two levels.
+/// An entry with a two-level key: a group and a leaf within it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigTwoLayers {
     /// The operation to perform.
     pub verb: ConfigVerb,
-    /// The upper level.
+    /// The first level of the key, which groups leaves.
     pub second_path: String,
-    /// The leaf.
+    /// The second level of the key, which names the leaf.
     pub third_path: String,
-    /// For `create` and `update`.
+    /// The value to write, for `create` and `update`.
     pub value: Option<String>,
 }
 

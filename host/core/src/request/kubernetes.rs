@@ -67,10 +67,10 @@ impl KubernetesVerb {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum PatchType {
-    /// RFC 7396.
+    /// A JSON merge patch (RFC 7396).
     #[default]
     Merge,
-    /// RFC 6902.
+    /// A JSON patch (RFC 6902).
     Json,
     /// Kubernetes' strategic merge patch.
     Strategic,
@@ -103,39 +103,39 @@ pub struct Precondition {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct KubernetesRequest {
-    /// Empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: String,
     /// The version.
     pub version: String,
-    /// The resource's plural name, lower case.
+    /// The resource's plural name, in lower case.
     pub plural: String,
     /// The kind.
     pub kind: String,
-    /// Empty for a cluster-scoped resource, or to list all namespaces.
+    /// The namespace. Empty for a cluster-scoped resource, or to list all namespaces.
     pub namespace: String,
-    /// Empty for `list`.
+    /// The object's name. Empty for `list`.
     pub name: String,
     /// The operation to perform.
     pub verb: KubernetesVerb,
     /// The subresource, such as `status` or `scale`.
     pub subresource: Option<String>,
-    /// For `list`.
+    /// The field selector of a `list`.
     pub field_selector: Option<String>,
-    /// For `list`.
+    /// The label selector of a `list`.
     pub label_selector: Option<String>,
-    /// For `patch`, `create`, `replace` and `apply`.
+    /// The body of a `patch`, `create`, `replace` or `apply`.
     pub body: Option<Document>,
-    /// For `patch`.
+    /// The format of the body of a `patch`.
     pub patch_type: PatchType,
-    /// For `create`: if the object already exists, succeed and return it.
+    /// True if a `create` of an existing object succeeds and returns that object.
     pub precheck_exist: bool,
-    /// For `apply`: take fields from other managers.
+    /// True if an `apply` takes fields from other managers.
     pub force: bool,
-    /// For `get` and `list`: allow a response from the host's watch cache.
+    /// True if the host may answer a `get` or `list` from its watch cache.
     pub cached: bool,
-    /// For `delete`.
+    /// The propagation policy of a `delete`.
     pub propagation_policy: PropagationPolicy,
-    /// For `patch`, `replace`, `apply` and `delete`.
+    /// The precondition of a `patch`, `replace`, `apply` or `delete`.
     pub precondition: Option<Precondition>,
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The identity and purpose of a lease.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LeaseId {
-    /// The lease that shows that this host is alive.
+    /// The lease that shows that the named host is alive.
     Host(String),
     /// The lease that names the holder of this shard.
     Shard(u16),

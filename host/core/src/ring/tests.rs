@@ -105,8 +105,8 @@ struct Host {
     paused_until: u64,
     /// The shards that the host has started and not yet stopped.
     started: BTreeSet<u16>,
-    /// The shards in which another host may still act. Each has the deadline for that host, and a flag. The flag is true if this host was
-    /// asked to stop the shard in the meantime.
+    /// The shards in which another host may still act. Each entry holds the time until which that host may act, and a flag. The flag is
+    /// true if this host was asked to stop the shard in the meantime.
     unsettled: BTreeMap<u16, (u64, bool)>,
 }
 
@@ -428,7 +428,7 @@ fn a_second_host_gets_its_share_and_gives_it_back() {
 }
 
 #[test]
-fn a_host_that_is_paused_loses_its_shards_before_another_has_them() {
+fn a_paused_host_loses_its_shards_before_another_host_starts_them() {
     let mut world = World::new(&["one", "two"], 2, 0, 1);
     world.run_until(5_000);
     world.text.clear();
@@ -485,7 +485,7 @@ proptest! {
     }
 }
 
-/// Creates two hosts whose server is restored to a time when only one host existed.
+/// Creates two hosts, and restores their server from a backup that was taken when only one host existed.
 fn restored(is_listed: bool) -> World {
     let mut world = World::new(&["one"], 4, 0, 1);
     world.run_until(3_000);

@@ -47,7 +47,7 @@ impl Run {
         Plan::of(requests, &EarlierSuccesses::default(), rules)
     }
 
-    /// Returns the step with another operation, authorized like any other.
+    /// Returns a copy of the step with a different operation. The new operation is authorized like any other request.
     #[must_use]
     pub fn with_operation(&self, step: &PlannedStep, operation: Operation) -> PlannedStep {
         let rules = self.plan_rules();

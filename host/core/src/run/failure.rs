@@ -21,7 +21,7 @@ impl Run {
         }
     }
 
-    /// Restarts a run after all its phases succeeded, because the host failed to write the handlers' output to the objects.
+    /// Restarts a run because the host's own work failed, such as writing the handlers' output to the objects after the last phase.
     pub fn restart(&mut self, failure: Failure) -> Finish {
         if self.leaf.is_some() {
             return match self.fail_leaf(failure) {
@@ -71,7 +71,7 @@ impl Run {
                 attempts,
             } => (after, failure, attempts),
             Pause::Members { .. } | Pause::Unready { .. } => {
-                let message = "the run cannot wait for objects to become ready, because the host has no memory for its results; raise the setting response_memory";
+                let message = "the run cannot wait for objects to become ready, because the host has no memory to keep the run's results; raise the host's response_memory";
                 let fault = Fault::new(FaultKind::ResourceGeneric, message);
                 return self.restart(host_failure(fault, Reaction::Restart));
             }

@@ -87,7 +87,7 @@ impl Run {
         (run, step)
     }
 
-    /// Takes the result of the entry, and the results for the next leaf. Returns `None` in a chain, and before the run has finished.
+    /// Takes the result of the entry, and the results for the next leaf. Returns `None` if the run belongs to a chain or has not finished.
     pub fn take_entry_result(&mut self) -> Option<(EntryResult, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
         let end = match (leaf.output.take(), leaf.failure.take()) {
@@ -139,7 +139,7 @@ impl Run {
         self.react(failure)
     }
 
-    /// Returns whether the entry has succeeded, and its handler asks for the next one without a delay.
+    /// Returns whether the entry has succeeded, and its handler asks for the next entry without a delay.
     #[must_use]
     pub fn continues_immediately(&self) -> bool {
         self.leaf.as_ref().is_some_and(|leaf| {
@@ -160,7 +160,7 @@ impl Run {
         self.leaf.is_some()
     }
 
-    /// Returns the phase that a machine's object is in; empty in a chain.
+    /// Returns the machine phase that the object is in. The result is empty in a chain.
     #[must_use]
     pub fn visited_phase(&self) -> &str {
         self.leaf.as_ref().map_or("", |leaf| leaf.phase.as_str())

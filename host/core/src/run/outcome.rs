@@ -39,7 +39,7 @@ pub enum Pause {
     Unready {
         /// The delay.
         after: Duration,
-        /// The first request that others wait for, and why its object is not ready.
+        /// A message that names the first request that others wait for, and explains why its object is not ready.
         reason: String,
     },
 }
@@ -138,7 +138,7 @@ pub struct RunOutcome<R> {
     pub members: Vec<Member>,
     /// The objects that left the run, each with its failure.
     pub departed: Vec<Departed>,
-    /// Versions of the host's own writes to the objects of the run.
+    /// The resource versions that the host's own writes gave to the objects of the run.
     pub own_writes: Vec<(ObjectRef, u64)>,
     /// True if the run changed anything on any server.
     pub has_written: bool,

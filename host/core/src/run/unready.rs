@@ -18,7 +18,7 @@ pub const MAX_POLL_INTERVAL: Duration = Duration::from_secs(30);
 pub struct UnreadyPlan {
     /// The plan, in which finished steps keep their results.
     pub plan: Plan,
-    /// The first request that others wait for, and why its object is not ready.
+    /// A message that names the first request that others wait for, and explains why its object is not ready.
     pub reason: String,
     /// True if a request was sent or an object became ready since the last wait.
     pub has_progressed: bool,

@@ -1,4 +1,4 @@
-//! The requests of a run that an undo of its set does not reverse.
+//! Records the mutating requests of a run. Undoing the run's set does not reverse them.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use crate::desired::history::MAX_REQUESTS;
 use crate::plan::Plan;
 
 impl Run {
-    /// Describes the first requests of the run that change something. Empty without `spec.sets.undo`.
+    /// Returns descriptions of the run's first mutating requests. The result is empty unless `spec.sets.undo` is set.
     #[must_use]
     pub const fn writes(&self) -> &BTreeSet<String> {
         &self.writes

@@ -13,7 +13,7 @@ use configurator_core::request as req;
 use super::bindings::configurator::handler::types as wit_types;
 use super::bindings::exports::configurator::handler::handler as wit;
 
-/// The size that each list element counts for in addition to its strings, in bytes.
+/// The number of bytes that each list element adds to the output size, in addition to its strings.
 const ELEMENT_SIZE: u64 = 16;
 
 pub(super) fn handler_output(

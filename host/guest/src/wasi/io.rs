@@ -12,12 +12,12 @@ const PERMIT: u64 = 64 << 10;
 /// The maximum number of pollables in one call of `poll`.
 const MAX_POLLABLES: usize = 1000;
 
-/// Something to wait for.
+/// An event that a guest can wait for.
 #[derive(Debug, Clone, Copy)]
 pub enum Pollable {
-    /// Already ready.
+    /// An event that is always ready.
     Ready,
-    /// Ready at this instant of the monotonic clock.
+    /// An event that becomes ready at this instant of the monotonic clock.
     At(u64),
 }
 

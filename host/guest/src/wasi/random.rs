@@ -6,7 +6,7 @@ use crate::state::CallState;
 /// The maximum number of bytes that one call may request.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A SplitMix64 generator. It is unsuitable for keys. A handler is deterministic, so the host generates keys.
+/// A SplitMix64 generator. It is unsuitable for cryptographic keys. Handlers are deterministic, so the host generates such keys for them.
 pub(super) struct Random(u64);
 
 impl Random {

@@ -1,7 +1,8 @@
 //! `wasi:filesystem` and `wasi:sockets`: stubs that provide no folders and no network.
-//! Language runtimes import these interfaces even if a program opens nothing (Python imports all of both), so they must link. Functions
-//! that could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can never
-//! obtain.
+//!
+//! Language runtimes import these interfaces even if a program opens nothing (Python imports both packages in full), so they must link.
+//! Functions that could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can
+//! never obtain.
 
 use wasmtime::component::types::{ComponentFunc, ComponentItem, Type};
 use wasmtime::component::{Component, Linker, ResourceType, Val};
@@ -82,7 +83,8 @@ fn resource(name: &str) -> ResourceType {
     }
 }
 
-/// Returns the result of a stub: an empty list of folders, or a denial if the function's type has one. `None` means that the stub traps.
+/// Returns the result of a stub: an empty list of folders, or a "permission denied" error if the function can return that error. `None`
+/// means that the stub traps.
 fn stub_result(interface: &str, function: &ComponentFunc) -> Option<Val> {
     match function.results().next()? {
         Type::List(_) if interface == PREOPENS => Some(Val::List(Vec::new())),

@@ -117,7 +117,7 @@ impl Artifact {
         let size = u64::try_from(layer.size).unwrap_or(u64::MAX);
         if size > MAX_MODULE_SIZE {
             return Err(RegistryError::Refused(format!(
-                "the module has {size} bytes; {MAX_MODULE_SIZE} are allowed"
+                "the module has {size} bytes; the limit is {MAX_MODULE_SIZE}"
             )));
         }
         let layer = OciDescriptor {
@@ -161,7 +161,7 @@ impl Artifact {
 /// see.
 pub(super) fn describe_position(error: &serde_json::Error) -> String {
     let (line, column) = (error.line(), error.column());
-    format!("line {line}, column {column} is not as expected")
+    format!("parse error at line {line}, column {column}")
 }
 
 pub(super) fn descriptor(media_type: &str, bytes: &[u8]) -> OciDescriptor {
@@ -228,7 +228,7 @@ mod tests {
             &with_layers(
                 r#"{"mediaType": "application/wasm", "digest": "sha256:1", "size": 1000000000000}"#,
             ),
-            expect!["the module has 1000000000000 bytes; 134217728 are allowed"],
+            expect!["the module has 1000000000000 bytes; the limit is 134217728"],
         );
     }
 
@@ -236,15 +236,11 @@ mod tests {
     fn an_invalid_manifest_is_refused() {
         check(
             "<html>",
-            expect![
-                "the registry returned an invalid manifest: line 1, column 1 is not as expected"
-            ],
+            expect!["the registry returned an invalid manifest: parse error at line 1, column 1"],
         );
         check(
             "{}",
-            expect![
-                "the registry returned an invalid manifest: line 1, column 2 is not as expected"
-            ],
+            expect!["the registry returned an invalid manifest: parse error at line 1, column 2"],
         );
     }
 }

@@ -5,11 +5,11 @@ use rustls::pki_types::pem::PemObject as _;
 
 /// CA certificates that are trusted for registries.
 #[derive(Debug, Clone)]
-pub struct Authority(Vec<CertificateDer<'static>>);
+pub struct CaCertificates(Vec<CertificateDer<'static>>);
 
 /// An error in parsing certificates.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AuthorityError {
+pub enum CaCertificatesError {
     /// The text contains no certificate.
     #[error("no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----")]
     Empty,
@@ -23,15 +23,15 @@ pub enum AuthorityError {
     },
 }
 
-impl Authority {
+impl CaCertificates {
     /// Parses one or more certificates in PEM format.
     ///
     /// # Errors
     /// Fails if the text contains no certificate, or one of them is invalid.
-    pub fn from_pem(pem: &[u8]) -> Result<Self, AuthorityError> {
+    pub fn from_pem(pem: &[u8]) -> Result<Self, CaCertificatesError> {
         let mut found = Vec::new();
         for (index, certificate) in CertificateDer::pem_slice_iter(pem).enumerate() {
-            let invalid = |reason: String| AuthorityError::Invalid {
+            let invalid = |reason: String| CaCertificatesError::Invalid {
                 number: index + 1,
                 reason,
             };
@@ -41,7 +41,7 @@ impl Authority {
             found.push(certificate);
         }
         match found.is_empty() {
-            true => Err(AuthorityError::Empty),
+            true => Err(CaCertificatesError::Empty),
             false => Ok(Self(found)),
         }
     }
@@ -58,8 +58,8 @@ mod tests {
     use super::*;
 
     fn check(pem: &str, expected: Expect) {
-        let actual = match Authority::from_pem(pem.as_bytes()) {
-            Ok(Authority(certificates)) => format!("{} certificates", certificates.len()),
+        let actual = match CaCertificates::from_pem(pem.as_bytes()) {
+            Ok(CaCertificates(certificates)) => format!("{} certificates", certificates.len()),
             Err(error) => error.to_string(),
         };
         expected.assert_eq(&actual);

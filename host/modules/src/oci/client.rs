@@ -19,7 +19,7 @@ use reqwest::header::{ACCEPT, HeaderMap, HeaderValue};
 
 use super::access::Access;
 use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor};
-use super::authority::Authority;
+use super::authority::CaCertificates;
 use super::login::Login;
 use super::signature::{
     ANNOTATION, BUNDLE, MAX_BUNDLE, MAX_PAYLOAD, PAYLOAD, Signature, Signer, SigningKey, is_signed,
@@ -47,7 +47,7 @@ const MAX_SIGNATURES: usize = 32;
 #[derive(Debug, Clone, Default)]
 pub struct RegistryOptions {
     /// Certificate authorities to trust in addition to the system's.
-    pub ca: Vec<Authority>,
+    pub ca: Vec<CaCertificates>,
     /// The permitted addresses of registries, their token servers and their redirect targets. Default: public addresses only.
     pub reach: Reach,
     /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
@@ -253,7 +253,11 @@ impl Registry {
         .await?;
         // Hashing a large blob takes a while.
         let hashed = tokio::task::spawn_blocking(move || ModuleBytes::from(bytes)).await;
-        let bytes = hashed.map_err(|_| malformed("sent an incomplete response".to_owned()))?;
+        let bytes = hashed.map_err(|_| {
+            RegistryError::Malformed(
+                "cannot verify the download: the local hashing task failed".to_owned(),
+            )
+        })?;
         let found = bytes.digest();
         if found.to_string() != *expected {
             return Err(malformed(format!(
@@ -408,7 +412,7 @@ impl Registry {
         };
         let manifest = serde_json::from_slice(&text).map_err(|error| {
             let position = describe_position(&error);
-            RegistryError::Malformed(format!("the signatures have no manifest: {position}"))
+            RegistryError::Malformed(format!("the signature manifest is invalid: {position}"))
         })?;
         Ok(Some(manifest))
     }
@@ -437,13 +441,16 @@ impl Registry {
         let kind = HeaderValue::from_static("application/octet-stream");
         with_timeout(timeout, async {
             let (post, empty) = (Method::POST, bytes::Bytes::new());
-            let started = self.transport.put(post, url, empty, kind.clone()).await?;
+            let started = self
+                .transport
+                .upload(post, url, empty, kind.clone())
+                .await?;
             let mut location = Transport::location(&started)?;
             location.query_pairs_mut().append_pair("digest", &digest);
-            let put = self
+            let upload = self
                 .transport
-                .put(Method::PUT, location, bytes.into(), kind);
-            put.await.map(drop)
+                .upload(Method::PUT, location, bytes.into(), kind);
+            upload.await.map(drop)
         })
         .await
     }
@@ -455,8 +462,8 @@ impl Registry {
     ) -> Result<(), RegistryError> {
         let url = self.transport.url(&manifest_path(reference))?;
         let kind = HeaderValue::from_static(OCI_IMAGE_MEDIA_TYPE);
-        let put = self.transport.put(Method::PUT, url, text.into(), kind);
-        with_timeout(RESPONSE_TIMEOUT, put).await.map(drop)
+        let upload = self.transport.upload(Method::PUT, url, text.into(), kind);
+        with_timeout(RESPONSE_TIMEOUT, upload).await.map(drop)
     }
 
     /// Signs a pushed manifest, and adds the signature to its existing signatures.

@@ -31,11 +31,11 @@ pub(super) enum Credentials {
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
     /// The configuration is malformed.
-    #[error("it is not a login configuration as `docker login` writes it: {0}")]
+    #[error("it is not a valid Docker login configuration: {0}")]
     Malformed(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
-        "the login at {registry} is kept by the program docker-credential-{program}, which is unsupported"
+        "the login for {registry} is stored in the credential helper docker-credential-{program}, which is unsupported"
     )]
     CredentialHelper {
         /// The registry.
@@ -79,8 +79,8 @@ impl Login {
     }
 
     /// Finds the login for a registry or repository in a Docker configuration. `docker login` writes this format, and Secrets of type
-    /// `kubernetes.io/dockerconfigjson` hold it. A login is used only for its own registry. If several match, the longest path wins, as in
-    /// the kubelet. Returns `None` if none matches.
+    /// `kubernetes.io/dockerconfigjson` hold it. A login is used only for its own registry. If several logins match, the longest path wins,
+    /// as in the kubelet. Returns `None` if no login matches.
     ///
     /// # Errors
     /// Fails if the configuration is malformed, or delegates the login to a credential helper.
@@ -93,7 +93,7 @@ impl Login {
         let configuration: Configuration =
             serde_json::from_slice(configuration).map_err(|error| {
                 let (line, column) = (error.line(), error.column());
-                LoginError::Malformed(format!("line {line}, column {column} is not as expected"))
+                LoginError::Malformed(format!("unexpected input at line {line}, column {column}"))
             })?;
         let mut best: Option<(usize, &Entry)> = None;
         for (key, entry) in &configuration.auths {
@@ -229,7 +229,7 @@ mod tests {
             text,
             "example.com/a",
             expect![
-                "the login at example.com is kept by the program docker-credential-desktop, which is unsupported"
+                "the login for example.com is stored in the credential helper docker-credential-desktop, which is unsupported"
             ],
         );
         check(text, "other.com/a", expect!["no login"]);
@@ -241,14 +241,14 @@ mod tests {
             r#"{"auths": {"a.com": {"auth": "!secret!"}}}"#,
             "a.com/a",
             expect![
-                "it is not a login configuration as `docker login` writes it: `auth` is not the Base64 of NAME:PASSWORD"
+                "it is not a valid Docker login configuration: `auth` is not the Base64 of NAME:PASSWORD"
             ],
         );
         check(
             r#"{"auths": {"a.com": "dXNlcjpwdw=="}}"#,
             "a.com/a",
             expect![
-                "it is not a login configuration as `docker login` writes it: line 1, column 34 is not as expected"
+                "it is not a valid Docker login configuration: unexpected input at line 1, column 34"
             ],
         );
     }

@@ -13,7 +13,7 @@ mod source;
 mod transport;
 
 pub use self::artifact::{Artifact, ArtifactMetadata};
-pub use self::authority::{Authority, AuthorityError};
+pub use self::authority::{CaCertificates, CaCertificatesError};
 pub use self::client::{Registry, RegistryError, RegistryOptions, repository};
 pub use self::login::{Login, LoginError};
 pub use self::signature::{KeyError, Signature, Signer, SigningKey, is_signed};

@@ -22,7 +22,7 @@ struct ErrorEntry {
     code: String,
 }
 
-/// The codes of the specification. Only these are shown in messages.
+/// The error codes that the OCI distribution specification defines. Only these are shown in messages.
 const CODES: [&str; 15] = [
     "BLOB_UNKNOWN",
     "BLOB_UPLOAD_INVALID",

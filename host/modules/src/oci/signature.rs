@@ -37,7 +37,7 @@ const SIGNATURE_PREDICATE: &str = "https://sigstore.dev/cosign/sign/v1";
 /// A signed payload and its Base64 signature.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
-    /// JSON that names the manifest, byte for byte as it was signed.
+    /// The signed JSON, byte for byte. It names the manifest.
     pub payload: String,
     /// The signature, in Base64.
     pub signature: String,

@@ -66,7 +66,7 @@ impl Registries {
         self
     }
 
-    /// Sets the cluster whose Secrets `spec.module.oci.pullSecret` refers to.
+    /// Sets the client that reads the Secret named in `spec.module.oci.pullSecret`.
     #[must_use]
     pub fn pull_secrets(mut self, client: Client) -> Self {
         self.secrets = Some(client);
@@ -113,7 +113,9 @@ impl Registries {
             SourceError::Refused(format!("the pull secret {namespace}/{name} {problem}"))
         };
         let Some(client) = &self.secrets else {
-            return Err(refused("cannot be read: this host has no cluster for it"));
+            return Err(refused(
+                "cannot be read: this host is not connected to a cluster",
+            ));
         };
         let api: Api<Secret> = Api::namespaced(client.clone(), namespace);
         let found = api.get_opt(name).await.map_err(|error| {
@@ -135,10 +137,10 @@ impl Registries {
         let login = Login::of(&text.0, reference.registry(), reference.repository());
         login
             .map_err(|error| refused(&format!("cannot be used: {error}")))?
-            .ok_or_else(|| refused(&format!("has no login at {}", reference.registry())))
+            .ok_or_else(|| refused(&format!("has no login for {}", reference.registry())))
     }
 
-    /// Checks that these signatures satisfy every policy that requires one.
+    /// Checks that these signatures satisfy every policy that requires a signature.
     fn check_signatures(
         &self,
         policies: &ModulePolicies,

@@ -138,7 +138,7 @@ impl Transport {
     }
 
     /// Sends an upload request, which may take a long time.
-    pub async fn put(
+    pub async fn upload(
         &self,
         method: Method,
         url: Url,
@@ -244,7 +244,7 @@ impl Transport {
                 "refused to connect to a server that a registry names, since it does not use TLS; the setting registries.plain_http can permit it"
             );
             return Err(RegistryError::NotPermitted(
-                "the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"
+                "the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the host's log names it"
                     .to_owned(),
             ));
         }
@@ -430,7 +430,7 @@ pub(super) async fn read(response: Response, limit: usize) -> Result<Vec<u8>, Re
     match receive(response, limit, |_| ()).await? {
         (body, true) => Ok(body),
         (_, false) => Err(RegistryError::Malformed(format!(
-            "the registry returned more than the {limit} bytes that are allowed"
+            "the registry's response is too large; the limit is {limit} bytes"
         ))),
     }
 }
@@ -531,15 +531,15 @@ mod tests {
         transport.last_authorization = Mutex::new(Some((Permission::Push, None)));
         let url = transport.url("blobs/uploads/").unwrap();
         let kind = HeaderValue::from_static("application/octet-stream");
-        let put = transport.put(Method::PUT, url.clone(), "bytes".into(), kind);
+        let upload = transport.upload(Method::PUT, url.clone(), "bytes".into(), kind);
         // The read starts after the upload. The server accepts the upload only after the read has timed out.
         let read_future = async {
             let read_result = transport.request(Method::GET, url, HeaderMap::new()).await;
             proceed.notify_one();
             read_result
         };
-        let (put, read_result) = futures::join!(put, read_future);
+        let (upload, read_result) = futures::join!(upload, read_future);
         assert!(matches!(read_result, Err(RegistryError::Unavailable(_))));
-        assert_eq!(put.unwrap().status(), StatusCode::CREATED);
+        assert_eq!(upload.unwrap().status(), StatusCode::CREATED);
     }
 }

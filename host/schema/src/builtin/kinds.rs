@@ -62,7 +62,7 @@ pub(crate) fn generator() -> SchemaGenerator {
     SchemaSettings::openapi3().into_generator()
 }
 
-/// The definitions that a type needs.
+/// Returns the definitions that a type needs.
 pub(crate) fn definitions_of<T: JsonSchema>() -> Map<String, Value> {
     let mut generator = generator();
     generator.subschema_for::<T>();

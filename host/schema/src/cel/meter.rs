@@ -15,7 +15,7 @@ use regex::RegexBuilder;
 
 /// Charges the size of an operand.
 pub(super) const OPERAND: &str = "@operand";
-/// Charges the range of a loop, and its second argument for each iteration.
+/// Charges the range of a loop. The second argument is the cost of the body, which is charged for each iteration.
 pub(super) const RANGE: &str = "@range";
 /// Charges the first operand of a function whose cost is the product of its operands, such as `replace`.
 pub(super) const SUBJECT: &str = "@subject";
@@ -28,9 +28,9 @@ pub(super) const PATTERN: &str = "@pattern";
 
 /// The size of a value without its text and its items.
 const VALUE_SIZE: usize = 32;
-/// The classes of compiled size by which regular expressions are charged, in bytes.
+/// The size classes of compiled regular expressions, in bytes. A pattern is charged for each class up to the first that it fits.
 const PATTERN_SIZES: [usize; 5] = [2 << 10, 16 << 10, 128 << 10, 1 << 20, 10 << 20];
-/// The compiled size of a pattern that costs one unit for each byte of the subject.
+/// Matching costs one unit per byte of the subject for every this many bytes of the compiled pattern.
 const PATTERN_SIZE_PER_UNIT: usize = 64;
 /// The cost of each byte of a pattern that ignores case. Folding one character class can visit all of Unicode.
 const CASE_FOLDING_COST: usize = 32 << 10;
@@ -46,15 +46,16 @@ pub(super) struct BudgetExceeded;
 /// The state of one evaluation.
 #[derive(Clone, Copy, Default)]
 struct Meter {
-    /// Zero once the budget is exceeded.
+    /// The remaining budget. It is zero once the budget is exceeded.
     remaining: usize,
-    /// A subject is charged with the largest factor so far, and the reverse. So the order in which operands are evaluated is irrelevant.
+    /// The size of the largest subject so far. Each factor is multiplied by it, and each subject by `largest_factor`, so the order in which
+    /// operands are evaluated is irrelevant.
     largest_subject: usize,
     largest_factor: usize,
 }
 
 thread_local! {
-    /// The library takes plain function pointers, which cannot carry the meter.
+    /// The current meter. It is thread-local because the library takes plain function pointers, which cannot carry it.
     static METER: Cell<Meter> = Cell::default();
 }
 

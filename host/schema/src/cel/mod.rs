@@ -156,7 +156,7 @@ impl Rule {
         self.transition
     }
 
-    /// Returns the error of a value that breaks the rule.
+    /// Evaluates the rule, and returns an error if the value breaks it.
     fn evaluate(
         &self,
         kind: Kind,

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::schema::{Kind, Node, any_node};
 
-/// Converts a value to CEL. In the root object's metadata, only the names are visible.
+/// Converts a value to CEL. In the root object's metadata, only `name` and `generateName` are visible.
 pub(super) fn convert(node: &Node, value: &Value, root: bool) -> CelValue {
     match value {
         Value::Null => CelValue::Null,

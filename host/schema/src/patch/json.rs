@@ -13,8 +13,8 @@ const NODES_MAX: usize = 1_000_000;
 /// Applies a JSON Patch (RFC 6902). On error, `target` may be partly patched.
 ///
 /// # Errors
-/// Fails with [`PatchError::Malformed`] if the patch is not a list of operations, with `PatchError::TooLarge` if it has too many, and with
-/// [`PatchError::Inapplicable`] if an operation fails.
+/// Fails with [`PatchError::Malformed`] if the patch is not a list of operations, with `PatchError::TooLarge` if it has too many
+/// operations, and with [`PatchError::Inapplicable`] if an operation fails.
 pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     let count = patch.as_array().map_or(0, Vec::len);
     if count > OPERATIONS_MAX {

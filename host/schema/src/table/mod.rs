@@ -38,7 +38,7 @@ enum Rows {
     Builtin(builtin::Cells),
     /// The name, followed by one cell for each path.
     Paths(Vec<JsonPath>),
-    /// Name and creation time.
+    /// The name and the creation time.
     Plain,
 }
 

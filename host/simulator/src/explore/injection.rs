@@ -6,7 +6,7 @@ use configurator_core::request::SinkName;
 use crate::faults::SeenRequest;
 use crate::scenario::{InjectedFault, InjectedResponse, default_message};
 
-/// Returns every fault that can be injected into a request after it has occurred `after` times.
+/// Returns every fault that can be injected into a request after the request has been sent `after` times.
 pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
     let fault = InjectedFault {
         request: request.request.clone(),
@@ -30,7 +30,7 @@ pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
             ..fault.clone()
         });
     let responses = [
-        (request.is_list, InjectedResponse::Empty),
+        (request.can_be_empty, InjectedResponse::Empty),
         (request.is_contended, InjectedResponse::Conflicting),
     ];
     let responses = responses
@@ -71,12 +71,12 @@ mod tests {
         clippy::needless_pass_by_value,
         reason = "`expect!` returns an owned value"
     )]
-    fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
+    fn check(sink: SinkName, can_be_empty: bool, is_contended: bool, expected: Expect) {
         let request = SeenRequest {
             request: "one".into(),
             object: "default/web".into(),
             sink,
-            is_list,
+            can_be_empty,
             is_contended,
             times: 1,
             has_changed: false,

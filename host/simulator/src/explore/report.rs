@@ -1,4 +1,4 @@
-//! The result of an exploration: findings, entropy and coverage.
+//! The result of an exploration: findings, handlers whose output varies, and coverage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -67,7 +67,7 @@ impl fmt::Display for Finding {
 
 /// A handler whose output depends on the clock or the random seed. If that causes a problem, the explorer also reports a [`Finding`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Entropy {
+pub struct VaryingHandler {
     /// The handler.
     pub handler: String,
     /// True if a different time changes the output.
@@ -78,7 +78,7 @@ pub struct Entropy {
     pub path: String,
 }
 
-impl fmt::Display for Entropy {
+impl fmt::Display for VaryingHandler {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let source = match (self.depends_on_clock, self.depends_on_seed) {
             (true, false) => "the clock",
@@ -108,7 +108,7 @@ pub struct ExplorationReport {
     /// All findings, without duplicates.
     pub findings: Vec<Finding>,
     /// Handlers that depend on the clock or the random seed.
-    pub entropy: Vec<Entropy>,
+    pub varying_handlers: Vec<VaryingHandler>,
     /// Worlds with one fault.
     pub singles: Coverage,
     /// Worlds with two faults.
@@ -116,5 +116,5 @@ pub struct ExplorationReport {
     /// The number of handler calls, including repeated calls.
     pub calls: usize,
     /// The distinct reasons why worlds could not be run.
-    pub unplayable: BTreeSet<String>,
+    pub setup_errors: BTreeSet<String>,
 }

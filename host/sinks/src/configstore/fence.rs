@@ -19,11 +19,11 @@ pub struct Fence {
     /// The sequence number of this fence for its key.
     number: u64,
     holder: String,
-    /// The number of times the right to write had changed hands, as known to the holder.
+    /// The number of times the right to write had changed hands when the holder gained it.
     term: u32,
 }
 
-/// The current fence under a key.
+/// The fence that is currently stored under a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CurrentFence {
     key: String,
@@ -53,8 +53,8 @@ impl CurrentFence {
         }
     }
 
-    /// Returns whether the right to write was rolled back to before this fence's holder gained it. That is the case if another host holds
-    /// this fence with a term at least as high as the term of `next`.
+    /// Returns whether another host holds this fence with a term at least as high as the term of `next`. In that case, the record of who
+    /// may write was rolled back to a state from before that host took over.
     #[must_use]
     pub fn is_ahead_of(&self, next: &Fence) -> bool {
         let (_, holder, term) = self.parts();

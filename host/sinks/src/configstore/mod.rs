@@ -48,7 +48,7 @@ pub trait ConfigStore: Send + Sync + 'static {
         Ok(found.map(|(_, value)| value))
     }
 
-    /// Writes keys outside the layout of requests. After a failure, some keys may have been written. Retrying is safe.
+    /// Writes raw keys, bypassing the key layout that requests use. After a failure, some keys may have been written. Retrying is safe.
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault>;
 
     /// Writes keys like [`write`](Self::write), but in one transaction and only if every condition holds. Returns `false` if a condition
@@ -204,7 +204,7 @@ impl ConfigstoreSink {
         }
     }
 
-    /// Sets the lookup for partitions that requests name. By default, such requests are refused.
+    /// Sets the lookup for partitions. Without it, a request that names a partition is refused.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }

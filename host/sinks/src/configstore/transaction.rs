@@ -19,8 +19,7 @@ pub struct ConfigTransaction {
     companion: Companion,
 }
 
-/// Keys outside the layout of requests, written in the same transaction as the operations of a request. Their names contain the prefix of the
-/// partition.
+/// Raw keys that are written in the same transaction as the operations of a request. The keys already include the partition's prefix.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Companion {
     /// Conditions for the whole transaction.
@@ -93,7 +92,7 @@ impl ConfigTransaction {
         }
     }
 
-    /// Adds these keys to the same transaction.
+    /// Adds the companion's writes and conditions to the transaction.
     #[must_use]
     pub fn companion(self, companion: &Companion) -> Self {
         Self {

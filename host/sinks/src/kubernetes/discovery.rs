@@ -51,14 +51,15 @@ pub(super) async fn find_kind(
         candidate.kind == call.request().kind && !candidate.name.contains('/')
     };
     let resource = resources.iter().find(matches).ok_or_else(|| {
-        let message = format!("{call}: the server does not serve it");
+        let message = format!("{call}: the server does not serve this kind");
         Fault::new(FaultKind::ResourceNotFound, message)
     })?;
     Document::of(resource).map_err(|error| generic(format!("{call}: {error}")))
 }
 
 impl Subresources {
-    /// Checks that the resource of a call has this subresource. Repeats discovery before it refuses a subresource, since that may be new.
+    /// Checks that the resource of a call has this subresource. Repeats discovery before it refuses a subresource, because the subresource
+    /// may be new.
     ///
     /// # Errors
     /// Fails with [`FaultKind::UnsupportedResourceOperation`] if the server has no such subresource. Also fails if the discovery request

@@ -10,7 +10,7 @@ use super::pieces::NotUtf8;
 
 /// The name of the field that holds the items, as it appears in the text.
 const FIELD: &[u8] = b"\"items\"";
-/// The number of open brackets between two items.
+/// The bracket nesting depth directly inside the `items` array.
 const ITEMS_DEPTH: usize = 2;
 
 /// The reason why a text is not a valid list.
@@ -32,7 +32,7 @@ pub(super) struct ListItems<P> {
     part: Bytes,
     /// The text without the items: `{"metadata":{},"items":[]}`.
     envelope: Vec<u8>,
-    /// The offset in `envelope` of the last string at the level of the list's fields.
+    /// The offset in `envelope` of the last top-level string, which may be a field name.
     field_start: usize,
     /// The item that is being read.
     item: Vec<u8>,
@@ -49,7 +49,7 @@ pub(super) struct ListItems<P> {
 enum InString {
     Outside,
     Inside,
-    /// After a backslash.
+    /// The next byte follows a backslash.
     Escaped,
 }
 

@@ -24,7 +24,7 @@ use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
 
 /// The reason that a server reports for an object that already exists.
 const ALREADY_EXISTS: &str = "AlreadyExists";
-/// Replaces the server's message about an object that the handler may not read.
+/// The text that replaces the server's message about an object that the handler may not read.
 const WITHHELD: &str =
     "the server's message is withheld, because no rule grants `get` on the object";
 
@@ -36,7 +36,7 @@ pub(super) struct Sender<'a> {
     pub(super) may_read: bool,
     /// The memory reservation for the response.
     pub(super) reservation: &'a ResponseReservation,
-    /// The owner of work in the background.
+    /// The owner to which background work is charged.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
     pub(super) service_account: Option<&'a ServiceAccount>,

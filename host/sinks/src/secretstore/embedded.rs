@@ -183,7 +183,7 @@ fn highest_deleted(state: &dyn configurator_store::Read) -> Result<u64, Fault> {
         .map_or(Ok(0), |bytes| {
             serde_json::from_slice(&bytes).map_err(|error| {
                 generic(format!(
-                    "the version of the secrets that were deleted cannot be read: {error}"
+                    "cannot read the highest version of any deleted secret: {error}"
                 ))
             })
         })

@@ -29,9 +29,9 @@ use crate::random::random;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The number of random bytes in a secret that the host generates.
 const GENERATED_BYTES: usize = 32;
-/// The longest name, in bytes.
+/// The maximum length of a secret's name, in bytes.
 const MAX_NAME: usize = 512;
-/// The longest value, in bytes.
+/// The maximum size of a secret's value, in bytes.
 const MAX_VALUE: usize = 1 << 20;
 
 /// Returns whether a secret belongs to the host itself. No request can reach it.
@@ -168,7 +168,7 @@ impl SecretstoreSink {
         }
     }
 
-    /// Sets the lookup for partitions that requests name. By default, such requests are refused.
+    /// Sets the lookup for partitions. Without it, a request that names a partition is refused.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }
@@ -183,7 +183,7 @@ impl SecretstoreSink {
         let stored = partition.secret(name);
         if name.len() > MAX_NAME {
             return Err(generic(format!(
-                "the name of a secret has {} bytes; {MAX_NAME} are allowed",
+                "the name of a secret has {} bytes; the limit is {MAX_NAME}",
                 name.len()
             )));
         }
@@ -225,7 +225,7 @@ impl SecretstoreSink {
         let name = request.name.as_str();
         match &request.value {
             Some(value) if value.size() > MAX_VALUE => Err(generic(format!(
-                "the value of the secret {name:?} has {} bytes; {MAX_VALUE} are allowed",
+                "the value of the secret {name:?} has {} bytes; the limit is {MAX_VALUE}",
                 value.size()
             ))),
             Some(value) => Ok(value.clone()),

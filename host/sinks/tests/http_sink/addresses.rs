@@ -310,7 +310,7 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
             let result = send(&sink, get(format!("http://{name}{port}/"))).await;
             let actual = render(result).replace(&port, ":PORT");
             let expected = format!(
-                "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"
+                "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"
             );
             assert_eq!(actual, expected, "{address}");
         }
@@ -355,7 +355,7 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
         ("127.0.0.1", "127.0.0.1"),
         ("127.0.0.1:1", "127.0.0.1"),
         ("hooks.shop.svc = 127.0.0.1", "hooks.shop.svc"),
-        // Another address, a class and a network.
+        // These entries list a different address, or only a class or network that contains the address.
         ("hooks.shop.svc:* = 127.0.0.2", "hooks.shop.svc"),
         ("hooks.shop.svc:*", "hooks.shop.svc"),
         ("* = private shared", "hooks.shop.svc"),
@@ -487,31 +487,31 @@ async fn a_url_must_have_an_unambiguous_host() {
         http://s3cret@127.0.0.1:PORT/
             ResourceGeneric: the URL must use http or https and have a host
         http://10.0.0.1\@127.0.0.1:PORT/
-            ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason
+            ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason
         http://127.0.0.1:0080/
-            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:0080" is "127.0.0.1"
+            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:0080" is parsed as "127.0.0.1"
         http://127.0.0.1:/
-            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:" is "127.0.0.1"
+            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:" is parsed as "127.0.0.1"
         http://2130706433:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "2130706433:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "2130706433:PORT" is parsed as "127.0.0.1:PORT"
         http://0x7f.1:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "0x7f.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "0x7f.1:PORT" is parsed as "127.0.0.1:PORT"
         http://127.1:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "127.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "127.1:PORT" is parsed as "127.0.0.1:PORT"
         http://0177.0.0.1:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "0177.0.0.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "0177.0.0.1:PORT" is parsed as "127.0.0.1:PORT"
         http://%6cocalhost:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "%6cocalhost:PORT" is "localhost:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "%6cocalhost:PORT" is parsed as "localhost:PORT"
         http://local	host:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "local\thost:PORT" is "localhost:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "local\thost:PORT" is parsed as "localhost:PORT"
         http://[0:0:0:0:0:0:0:1]:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "[0:0:0:0:0:0:0:1]:PORT" is "[::1]:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "[0:0:0:0:0:0:0:1]:PORT" is parsed as "[::1]:PORT"
         http://[::ffff:127.0.0.1]:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "[::ffff:127.0.0.1]:PORT" is "[::ffff:7f00:1]:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "[::ffff:127.0.0.1]:PORT" is parsed as "[::ffff:7f00:1]:PORT"
         http://①②⑦.0.0.1:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "①②⑦.0.0.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "①②⑦.0.0.1:PORT" is parsed as "127.0.0.1:PORT"
         http://lőcalhost:PORT/
-            ResourceGeneric: the host of the URL is ambiguous: "lőcalhost:PORT" is "xn--lcalhost-1sb:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "lőcalhost:PORT" is parsed as "xn--lcalhost-1sb:PORT"
     "#]].assert_eq(&table);
     assert_eq!(server.requests(), Vec::<String>::new());
 }

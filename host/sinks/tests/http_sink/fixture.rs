@@ -197,7 +197,7 @@ pub fn options(inner_hosts: &[&str]) -> HttpOptions {
     let parsed = inner_hosts.iter().map(|host| host.parse().unwrap());
     HttpOptions {
         inner_hosts: parsed.collect(),
-        // Longer than any test takes.
+        // The timeout is longer than any test takes.
         idle_timeout: WAIT_TIMEOUT,
         ..HttpOptions::default()
     }

@@ -55,7 +55,7 @@ async fn the_operator_can_disable_connection_reuse() {
     assert_eq!(server.connections(), 3);
 }
 
-/// A connection of one Configurator does not grant access to another Configurator.
+/// One Configurator's open connection does not let another Configurator skip the address check.
 #[tokio::test]
 async fn a_name_is_checked_for_each_configurator_and_each_connection() {
     let server = Server::keep_alive().await;
@@ -76,7 +76,7 @@ async fn a_name_is_checked_for_each_configurator_and_each_connection() {
 
 /// Each port is checked separately, even if the name was already resolved for another port.
 #[tokio::test]
-async fn a_connection_to_one_port_permits_no_other() {
+async fn a_connection_to_one_port_does_not_permit_another_port() {
     let (server, other) = (Server::keep_alive().await, Server::keep_alive().await);
     let names = Arc::new(FakeResolver::default());
     names.set("hooks.shop.svc", &["127.0.0.1"]);

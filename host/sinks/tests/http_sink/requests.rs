@@ -1,4 +1,4 @@
-//! How the sink sends requests, and which requests it refuses.
+//! Requests that the sink sends, and requests that it refuses.
 
 use configurator_core::capability::{Capabilities, HttpRule};
 use configurator_core::ceiling::Ceiling;
@@ -115,7 +115,9 @@ async fn a_handler_may_set_its_own_idempotency_key() {
 async fn host_and_content_length_headers_must_match_the_request() {
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("HOST", "other.example")]),
-        expect!["ResourceGeneric: a request cannot set the header `host`: it follows from the URL"],
+        expect![
+            "ResourceGeneric: a request cannot set the header `host`: it is derived from the URL"
+        ],
     )
     .await;
     check_arrival(

@@ -56,7 +56,7 @@ async fn any_status_is_passed_to_the_next_handler_as_a_response() {
             no"#]],
     )
     .await;
-    // The next handler gets the requested delay in the header. The response causes no fault that could carry it.
+    // The response is not a fault, so the next handler reads the requested delay from the header.
     check_response(
         b"HTTP/1.1 429 Too Many Requests\r\nRetry-After: 7\r\ncontent-length: 0\r\n\r\n",
         expect![[r#"
@@ -283,7 +283,7 @@ async fn a_server_that_is_too_slow_is_an_outage() {
 }
 
 #[tokio::test]
-async fn a_body_has_a_limit() {
+async fn an_oversized_body_is_refused() {
     let with_length = |length: usize| {
         let mut response =
             format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n").into_bytes();

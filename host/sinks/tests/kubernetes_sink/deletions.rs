@@ -93,14 +93,14 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
             .unwrap();
             owner.is_ok()
         };
-        let waits = tokio::time::timeout(WAIT_TIMEOUT, waiting)
+        let owner_remained = tokio::time::timeout(WAIT_TIMEOUT, waiting)
             .await
             .expect("timed out waiting for the deletion");
         if policy == PropagationPolicy::Foreground {
-            assert!(waits, "the owner waits for its dependents");
+            assert!(owner_remained, "the owner waits for its dependents");
         }
         if policy == PropagationPolicy::Background {
-            assert!(!waits, "the owner is deleted immediately");
+            assert!(!owner_remained, "the owner is deleted immediately");
         }
     }
     expect![[r#"

@@ -47,7 +47,7 @@ async fn each_verb_works_on_an_object() {
 }
 
 #[tokio::test]
-async fn an_absent_object_is_not_found_unless_it_is_created_or_deleted() {
+async fn an_absent_object_is_not_found_except_by_verbs_that_create_or_delete() {
     let cluster = Cluster::new().await;
     let elsewhere = |verb| KubernetesRequest {
         namespace: "nowhere".into(),

@@ -207,7 +207,7 @@ async fn a_write_that_changes_nothing_is_reported_as_unchanged() {
         replace(),
         replace(),
         config_map(Create, "a").body(json!({})),
-        // The status has the version of its object.
+        // The status subresource shares the resource version of its object.
         spec(),
         status(),
         status(),

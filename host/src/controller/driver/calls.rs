@@ -125,7 +125,7 @@ impl Driver {
         }
     }
 
-    /// Removes the secrets that the handler received from its failure messages, which people see.
+    /// Redacts the secrets that the handler received. They must not appear in its failure messages, which people see.
     fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
         if self.redactor.is_empty() {
             return result;

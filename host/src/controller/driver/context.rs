@@ -53,7 +53,7 @@ pub struct RunContext {
     pub host_client: Client,
     /// The watched kind.
     pub resource: ApiResource,
-    /// Records the handled objects. Set with `deletion.by: Ledger` if a deletion requires any work.
+    /// Records the handled objects. Set with `deletion.by: Ledger` if deletions require any work.
     pub ledger: Option<Ledger>,
     /// Makes each HTTP request take effect once.
     pub(crate) effects: Effects,

@@ -18,7 +18,8 @@ impl MachineRun {
                 }
             }
             Action::Notify(notice) => self.publish_notice(&notice).await,
-            // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
+            // The turn is stopping, so it only finishes work in progress. The next turn treats these actions as interrupted and starts with
+            // them.
             Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
             Action::Enter(entry) => {
                 self.abort_upkeep();

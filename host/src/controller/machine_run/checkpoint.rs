@@ -11,7 +11,7 @@ use configurator_core::time::Timestamp;
 #[derive(Clone, Copy)]
 pub(crate) struct Checkpoint {
     interval: Duration,
-    /// From this time on, no write is deferred.
+    /// The time from which writes are no longer deferred.
     due: Timestamp,
     /// True if the state has changes that are not stored.
     is_deferred: bool,
@@ -31,8 +31,8 @@ impl Checkpoint {
         now >= self.due || self.due.since(now) > self.interval
     }
 
-    /// Returns whether the write that follows an event may be deferred: before the deadline, and only for an entry that succeeded. Failures,
-    /// waits and commands are stored at once.
+    /// Returns whether the write that follows an event may be deferred. That is allowed only before the deadline, and only for an entry
+    /// that succeeded. Failures, waits and commands are stored at once.
     pub(super) fn allows_deferral(&self, event: &Event, now: Timestamp) -> bool {
         let Event::Ended {
             end: EntryResult::Output(output),
@@ -45,7 +45,7 @@ impl Checkpoint {
             && (output.outcome == Outcome::Done || output.outcome.continues_immediately())
     }
 
-    /// Removes the write from the actions if they continue with an entry.
+    /// Removes the write from the actions if the last action starts an entry.
     pub(super) fn defer(&mut self, actions: &mut Vec<Action>) {
         if matches!(actions.last(), Some(Action::Enter(_))) {
             actions.retain(|action| *action != Action::Persist);
@@ -53,7 +53,7 @@ impl Checkpoint {
         }
     }
 
-    /// Returns the deadline of the deferred write, if there is one.
+    /// Returns the deadline for storing the state, or `None` if no write is deferred.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         self.is_deferred.then_some(self.due)
     }

@@ -40,7 +40,7 @@ impl MachineRun {
         }
     }
 
-    /// Returns the module for an entry: the pinned module of its phase if there is one, otherwise the current module.
+    /// Returns the module for an entry: the module that its phase is pinned to, or else the current module.
     pub(super) async fn module_of_entry(&mut self) -> Result<RunModule, String> {
         self.pin_module();
         let Self {
@@ -62,7 +62,7 @@ impl MachineRun {
                 .await;
         module.map_err(|reason| {
             format!(
-                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"
+                "the phase started with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but the module is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"
             )
         })
     }
@@ -131,7 +131,7 @@ impl MachineRun {
                 };
                 let passed = holds.unwrap_or_else(|error| {
                     // The usual reason is a field that does not exist yet.
-                    tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check returned no result");
+                    tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check could not be evaluated");
                     false
                 });
                 self.events.push_back(Event::Checked { token, passed });
@@ -219,7 +219,7 @@ impl MachineRun {
         self.memory.parked.push(ParkedEntry { run, reason, due });
     }
 
-    /// Re-enters the handlers of entries that wait for objects and started before the object or the module changed. The awaited objects may
+    /// Restarts waiting entries that started before the machine's object or module changed, because the objects that they wait for may
     /// never become ready.
     pub(super) fn renew_stale(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
@@ -281,7 +281,7 @@ impl MachineRun {
             has_written,
             ..
         } = outcome;
-        // Between checkpoints, the watch reports changes by other writers.
+        // Between checkpoints, the object need not be read again, because the watch reports changes by other writers.
         self.is_fresh &= own_writes.is_empty()
             && run.continues_immediately()
             && !self.checkpoint.is_due(self.context.clock.now());

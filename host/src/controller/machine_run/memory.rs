@@ -38,7 +38,7 @@ pub(crate) struct MachineMemory {
     pub(super) commands: HashMap<String, CommandRef>,
     /// The nodes of the phase that have returned a set.
     pub(super) claims: Arc<SetClaims>,
-    /// Entries with a lower token started before the object's last change.
+    /// The token at the object's last change. Entries with a lower token started before that change.
     pub(super) stale_below: u64,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct ParkedEntry {
 pub(super) enum ParkReason {
     /// A server has refused a request temporarily.
     Refused(Failure),
-    /// Requests wait for an object, which this text names.
+    /// Requests wait for an object. The string names the object.
     Unready(String),
     /// Members of the set are not ready. The entry resumes in the next turn.
     Members,

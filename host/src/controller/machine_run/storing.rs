@@ -63,7 +63,7 @@ impl MachineRun {
             let write = |status| context.write_status(&start.configurator, member, status);
             match status.apply(None, write).await {
                 Err(fault) if fault.kind.is_outage() => return Err(fault),
-                // No entry is left to fail, and the state must not depend on the status.
+                // Only log the error. The entry that returned the status has ended, and storing the state must not depend on the status.
                 Err(fault) => {
                     tracing::warn!(object = %member.key, %fault, "cannot write the deferred status")
                 }
@@ -130,7 +130,7 @@ impl MachineRun {
         }
     }
 
-    /// Reads the object again, if something may have happened to it.
+    /// Reads the object again, if it may have changed.
     pub(super) async fn refresh(&mut self) -> Result<(), TurnEnd> {
         if self.is_fresh {
             return Ok(());

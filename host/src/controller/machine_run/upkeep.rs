@@ -18,8 +18,8 @@ use crate::sinks::response_budget::PausedResponses;
 pub(super) const UPKEEP: u64 = u64::MAX;
 
 impl MachineRun {
-    /// Starts the upkeep of the phase. Without an upkeep, inspects the set if the host has it in memory. Either happens once per
-    /// turn, and again after an event on the object. Returns whether anything started.
+    /// Starts the upkeep of the phase. If the phase has no upkeep, inspects the set instead, provided that the set is in memory. This
+    /// happens once per turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn start_upkeep(&mut self) -> Result<bool, TurnEnd> {
         let should_skip =
             self.has_started_upkeep || self.is_being_deleted || self.stop.is_cancelled();

@@ -1,7 +1,7 @@
 //! Watches of objects, shared between Configurators.
 //!
-//! The first Configurator that watches a [`Subject`] opens its own watch. All further ones share a second watch. A subscriber that is too slow, or
-//! whose listing fails, falls back to its own watch, so that no Configurator delays another.
+//! The first Configurator that watches a [`Subject`] opens its own watch. All further Configurators share a second watch. A subscriber that
+//! is too slow, or whose listing fails, falls back to its own watch, so that no Configurator delays another.
 
 mod own;
 mod shared;
@@ -32,11 +32,11 @@ pub(super) struct Subject {
     pub account: Option<ServiceAccount>,
     pub api_version: String,
     pub plural: String,
-    /// Empty means all namespaces.
+    /// The namespace to watch. Empty means all namespaces.
     pub namespace: String,
-    /// Empty selects all objects.
+    /// The label selector. Empty selects all objects.
     pub label_selector: String,
-    /// Empty selects all objects.
+    /// The field selector. Empty selects all objects.
     pub field_selector: String,
 }
 

@@ -21,7 +21,7 @@ const PAGE_SIZE: u32 = 500;
 #[derive(Clone)]
 pub(crate) struct OwnWatch {
     pub subject: Arc<Subject>,
-    /// Reads the objects of the subject, as its account.
+    /// The API that reads the subject's objects with the subject's account.
     pub api: Api<LazyObject>,
     /// The seed for jitter.
     pub seed: u64,

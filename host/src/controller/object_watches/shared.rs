@@ -15,7 +15,7 @@ use super::own::OwnWatch;
 use crate::tasks::{TaskKind, Tasks};
 use crate::watched::LazyObject;
 
-/// The maximum number of notifications that a subscriber may buffer. A subscriber with more is disconnected.
+/// The maximum number of notifications that a subscriber may buffer. A subscriber that exceeds it is disconnected.
 const MAX_BUFFERED: usize = 128;
 /// The maximum size of the objects that all subscribers may buffer together. Beyond that, every subscriber with a backlog is disconnected.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
@@ -74,11 +74,11 @@ pub(super) struct SharedWatch {
 
 /// The objects at the time of a subscription.
 pub(super) enum InitialState {
-    /// Unknown until [`Notification::Synced`].
+    /// The objects are unknown until [`Notification::Synced`].
     Pending,
     /// All objects.
     Objects(Vec<LazyObject>),
-    /// More objects than the watch caches.
+    /// The objects are too large for the cache.
     TooLarge,
 }
 
@@ -91,7 +91,7 @@ struct State {
 
 /// All objects of the watch, up to a size limit.
 struct Cache {
-    /// `None` once the objects exceed the size limit.
+    /// The cached objects. `None` once they exceed the size limit.
     objects: Option<BTreeMap<ObjectRef, LazyObject>>,
     bytes: usize,
 }

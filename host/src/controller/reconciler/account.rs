@@ -21,13 +21,10 @@ pub(super) async fn check_account(
     };
     let client = acting_as(&host.client, Some(account));
     impersonation::check(&client, account).await.map_err(
-        |ImpersonationError {
-             has_response,
-             reason,
-         }| {
+        |ImpersonationError { is_denial, reason }| {
             let message = format!("the host cannot act as the {account}; it retries: {reason}");
             Refusal {
-                is_denial: has_response,
+                is_denial,
                 ..Refusal::temporary("CannotImpersonate", message)
             }
         },
@@ -63,7 +60,7 @@ async fn check_rights(
             Ok(true) => {}
             Ok(false) => {
                 let message = format!(
-                    "the {account} may not {right}: grant it by a Role and a RoleBinding; the host retries"
+                    "the {account} may not {right}: grant the permission with a Role and a RoleBinding; the host retries"
                 );
                 return Err(Refusal::denied("ServiceAccountForbidden", message));
             }

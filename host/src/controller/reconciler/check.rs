@@ -26,13 +26,13 @@ use crate::sinks::partitions::namespace_uid;
 pub(super) struct Checked {
     pub(super) configurator: Configurator,
     pub(super) policy: Arc<NamespacePolicy>,
-    /// Reads and watches as the ServiceAccount.
+    /// The client that reads and watches as the ServiceAccount.
     pub(super) client: Client,
     /// The parameters from other objects, if there are any.
     pub(super) parameters: Option<SourcedParameters>,
 }
 
-/// Checks the declaration, the namespace's policies, the quota of Configurators, the ServiceAccount and any remaining sets. Then reads the
+/// Checks the declaration, the namespace's policies, the Configurator quota, the ServiceAccount and any remaining sets. Then reads the
 /// parameters.
 pub(super) async fn check(
     host: &HostContext,
@@ -63,7 +63,7 @@ pub(super) async fn check(
         })?;
         if uid != policy.uid {
             let message = format!(
-                "the namespace {} has just been created again; the host retries",
+                "the namespace {} has just been recreated; the host retries",
                 key.namespace
             );
             return Err(Refusal::denied("NamespaceUnknown", message));

@@ -8,7 +8,7 @@ use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 
 impl Reconciler {
-    /// Starts a claim attempt if one is due: at startup, and when a host without shards gains some.
+    /// Starts a claim attempt if one is due: at startup, and when the host gains its first shard.
     pub(super) fn claim_if_due(&mut self) {
         let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
         if is_due && self.retry_claim_at.is_none() {

@@ -30,11 +30,11 @@ pub(super) enum ReconcilerEvent {
     Flows,
     /// The policies for namespaces have changed.
     Policies,
-    /// A source of its parameters has changed.
+    /// A source of the Configurator's parameters has changed.
     Parameters,
-    /// The quota usage of its namespace has changed.
+    /// The quota usage in the Configurator's namespace has changed.
     Usage,
-    /// The rights of its ServiceAccount may have changed.
+    /// The rights of the Configurator's ServiceAccount may have changed.
     Rbac,
     /// Rights have been reviewed.
     Reviewed(ReviewOutcome),
@@ -229,7 +229,7 @@ impl Reconciler {
                 let was_running = self.worker.is_some();
                 // This future is larger than all the others, so it gets its own box.
                 Box::pin(self.on_loaded(*result)).await;
-                // A first worker is about to report its objects, so one write covers both.
+                // A newly started worker is about to report its objects, so one status write covers both the load and that report.
                 match self.worker.is_some() && !was_running {
                     true => self.status_reporter.schedule_write(),
                     false => self.write_status().await,

@@ -47,7 +47,7 @@ pub(super) fn check_handlers(
     Ok(())
 }
 
-/// Checks that the capabilities which a handler declares are granted.
+/// Checks that the capabilities that a handler declares are granted.
 fn check_capabilities(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,

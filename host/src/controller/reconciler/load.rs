@@ -33,7 +33,7 @@ use crate::rights::WatchedResource;
 
 /// A Configurator that can run.
 pub(super) struct Loaded {
-    /// If the module is a stored copy of an earlier version of its source, the reason for using the copy.
+    /// The reason for using a stored copy of an earlier version of the module. `None` if no such copy is used.
     pub(super) fallback_reason: Option<String>,
     /// The module that ran before the host started, if the loaded module will be a canary.
     pub(super) stable: Option<Arc<Module>>,
@@ -73,7 +73,7 @@ pub(super) async fn load(
     if recorder.is_none() && configurator.record == Some(true) {
         tracing::warn!(
             configurator = %key,
-            "its runs are not recorded: this host has no folder for recordings"
+            "the Configurator's runs are not recorded: this host has no folder for recordings"
         );
     }
     let loader = ModuleLoader {
@@ -211,13 +211,13 @@ pub(super) async fn select_namespaces(
     };
     if !watched.is_namespaced {
         let message = format!(
-            "spec.watch.namespaceSelector: {} have no namespace: leave it out",
+            "spec.watch.namespaceSelector: {} are cluster-scoped; remove the selector",
             watched.plural
         );
         return Err(Refusal::new("Invalid", message));
     }
     let selected = host.namespaces.selected(selector).await;
-    let unknown = "the namespaces, which spec.watch.namespaceSelector selects from, are not listed yet; the host retries";
+    let unknown = "spec.watch.namespaceSelector cannot be evaluated until the namespaces are listed; the host retries";
     let unknown = || Refusal::temporary("NamespaceUnknown", unknown.to_owned());
     selected.ok_or_else(unknown).map(Some)
 }
@@ -278,7 +278,7 @@ pub(super) async fn check_state(
                 .map_err(refusal)
         }
         Ok(None) => Err(refusal(
-            "it is not a custom resource, and its schema has no place for them: set spec.machine.state.in: ConfigMap"
+            "it is not a custom resource, and its schema has no field for the states; set spec.machine.state.in: ConfigMap"
                 .to_owned(),
         )),
         Err(error) => {
@@ -295,7 +295,7 @@ pub(super) fn recorder(host: &HostContext, configurator: &Configurator) -> Optio
     is_enabled.then_some(recorder)
 }
 
-/// Returns the refusal for a module that may not (or not yet) handle all objects, when the other objects have no known module.
+/// Returns the refusal for a canary or a rolled-back module when no stable module is available for the other objects.
 pub(super) fn predecessor_missing(
     resource: &resource::Configurator,
     candidate: &str,

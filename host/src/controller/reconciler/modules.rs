@@ -31,7 +31,7 @@ pub(super) struct ModuleLoader<'a> {
 pub(super) struct LoadedModules {
     pub(super) main: Arc<Module>,
     pub(super) additional: BTreeMap<String, RunModule>,
-    /// If one of the modules is a stored copy of an earlier version of its source, the reason for using the copy.
+    /// The reason for using a stored copy of an earlier version of any of the modules. `None` if no such copy is used.
     pub(super) fallback_reason: Option<String>,
 }
 

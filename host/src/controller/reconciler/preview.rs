@@ -32,7 +32,7 @@ pub(crate) struct PreviewConfigurator {
     pub(crate) resource: ApiResource,
     pub(crate) is_namespaced: bool,
     pub(crate) labels: Selector,
-    /// `None` means all namespaces.
+    /// The selected namespaces. `None` means all namespaces.
     pub(crate) namespaces: Option<SelectedNamespaces>,
 }
 

@@ -16,7 +16,7 @@ pub(super) const QUOTA_EXCEEDED: &str = "QuotaExceeded";
 /// The page size for counting objects.
 const PAGE_SIZE: u32 = 500;
 
-/// Checks the quota of Configurators.
+/// Checks the namespace's Configurator quota.
 pub(super) async fn check_configurators(
     host: &HostContext,
     policy: &NamespacePolicy,
@@ -37,7 +37,8 @@ pub(super) async fn check_configurators(
     }
 }
 
-/// Checks the quota of objects. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining quota.
+/// Checks the namespace's object quota. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining
+/// quota.
 pub(super) async fn check_objects(
     host: &HostContext,
     policy: &NamespacePolicy,
@@ -76,7 +77,7 @@ pub(super) async fn check_objects(
             return Err(Refusal::denied(
                 QUOTA_EXCEEDED,
                 format!(
-                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave {remaining}, and spec.watch selects more"
+                    "the quota of watched objects in the namespace is {quota}. Older Configurators leave {remaining}, and spec.watch selects more objects than that"
                 ),
             ));
         }
@@ -91,7 +92,7 @@ pub(super) async fn check_objects(
 }
 
 impl Reconciler {
-    /// Updates and returns whether older Configurators use up the quota of Configurators.
+    /// Checks whether older Configurators use up the Configurator quota. Records and returns the result.
     pub(super) fn update_quota_state(&mut self, resource: &resource::Configurator) -> bool {
         let usage = &self.host.quota_usage;
         self.is_over_quota = self.policy.exceeds_configurators(usage, resource);

@@ -33,7 +33,7 @@ const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Reconciler {
-    /// Removes the finalizers that an earlier generation placed, if the current one places none.
+    /// Removes the finalizers that an earlier generation placed, if the current generation does not use finalizers.
     pub(super) async fn release_stale_finalizers(&mut self) {
         let Some(kind) = self.kind_to_release.take() else {
             return;
@@ -98,7 +98,7 @@ impl Reconciler {
         let owner = &set.spec.owner;
         let condition = match policy {
             _ if resource.spec.sets.is_none() => {
-                "it stays until you restore spec.sets, and the sets are deleted"
+                "it stays until you restore spec.sets and the sets are deleted"
             }
             SetsDeletionSpec::Block => {
                 "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"

@@ -66,8 +66,8 @@ impl Reconciler {
         self.status_reporter.schedule_write();
     }
 
-    /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the result cannot run, the current worker
-    /// continues, unless the refusal is a denial.
+    /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the loaded Configurator is refused, the
+    /// current worker continues, unless the refusal is a denial.
     pub(super) async fn on_loaded(&mut self, result: LoadResult) {
         let LoadResult {
             resource,

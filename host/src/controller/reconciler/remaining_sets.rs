@@ -62,7 +62,7 @@ pub(super) async fn check_sets(
         Some(set) => Err(Refusal::temporary(
             "SetsRemain",
             format!(
-                "`spec.sets` is missing, and the Configurator still has sets, such as the set of {}: restore it until their owners are deleted, or have abandoned their sets",
+                "`spec.sets` is missing, and the Configurator still has sets, such as the set of {}: restore `spec.sets` until the owners are deleted or have abandoned their sets",
                 set.spec.owner
             ),
         )),

@@ -64,7 +64,7 @@ impl Reconciler {
         Ok(loaded)
     }
 
-    /// Runs the loaded module for all objects at once, or as a canary if the rollout specifies one.
+    /// Runs the loaded module for all objects at once, or as a canary if `spec.module.rollout` asks for a canary.
     pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: Loaded) {
         let candidate = loaded.module.clone();
         let is_same = self.is_same_except_module(&loaded);
@@ -124,7 +124,7 @@ impl Reconciler {
         self.status_reporter.schedule_write();
     }
 
-    /// Ends the canary, if there is one. `rolled_back` holds the reason if it was rolled back.
+    /// Ends any running canary. `rolled_back` holds the reason if the canary was rolled back.
     fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
         self.observed.canary = None;
         self.observed.local_canary = None;

@@ -36,7 +36,7 @@ impl StateStore {
             StateLocation::ConfigMap => {
                 let name = config_map_name(&self.configurator, uid);
                 let description = format!(
-                    "the ConfigMap {}/{name}, which has the state",
+                    "the ConfigMap {}/{name}, which holds the state",
                     companion_namespace(&key.namespace)
                 );
                 let map = objects::get_json::<Value>(&self.config_maps(key), &name).await;

@@ -44,7 +44,7 @@ pub(super) enum WorkerEvent<E> {
     TargetChecked(String, bool),
     /// A run has ended.
     Ended(E),
-    /// A watch of the watched objects has an event.
+    /// A watch reported an event for the watched kind.
     Object(Box<ScopedEvent>),
     /// Related objects have changed.
     Related(RelatedChanges),
@@ -52,7 +52,7 @@ pub(super) enum WorkerEvent<E> {
     Command(Box<CommandEvent>),
     /// An object that this machine waits for has changed.
     Awaited(ObjectRef, Seen),
-    /// A watch of members of sets has an event.
+    /// A watch of set members has an event.
     Member(Box<MemberEvent>),
     /// The member kinds to watch have changed.
     MemberKinds,

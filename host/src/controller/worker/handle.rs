@@ -22,7 +22,7 @@ pub(super) enum ModuleChange {
     StartCanary(Fraction, Arc<Module>),
     /// Rolls the canary back.
     RollBack,
-    /// The modules of the selected objects were already changed. The fraction, if set, is the one that the canary handles.
+    /// The modules of the selected objects were already changed. The fraction, if set, selects the objects that the canary handles.
     Applied(Selection, Option<Fraction>),
 }
 

@@ -203,7 +203,7 @@ impl Worker {
             }
             Event::InitApply(object) => {
                 observed_key = Some(object.key());
-                // Where hosts share objects, another host may have handled it before.
+                // If hosts share the objects, another host may have handled this object before.
                 let is_known_new = self.is_listed && self.parts.claim.is_none();
                 self.observe(object, is_known_new.then_some(now))
             }

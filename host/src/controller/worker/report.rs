@@ -62,7 +62,7 @@ impl Worker {
         let (_, module) = context.rollout.canary()?;
         let digest = module.digest().to_string();
         let objects = match self.queue.canary_objects() {
-            // An idle machine has no entry until an event occurs, so the canary does not wait for an entry of each object.
+            // An idle machine has no entry until an event occurs, so the canary counts entries instead of waiting for each object.
             Some(CanaryObjects { total, .. }) if context.machine.is_some() => CanaryObjects {
                 total,
                 awaited: total.saturating_sub(context.rollout.canary_runs(&digest).runs),
@@ -74,7 +74,7 @@ impl Worker {
     }
 
     pub(super) fn report(&mut self) {
-        // Other hosts handle all objects.
+        // A host without shards is idle, because other hosts handle all objects.
         let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty();
         let counts = self.queue.counts();
         let delayed = match counts.delayed {

@@ -41,7 +41,7 @@ impl Worker {
         let outcome = match report {
             None => aborted_outcome(members),
             Some(report) => {
-                // A turn of a machine.
+                // After a machine's turn, keep its awaited objects and its in-memory state.
                 if let Some((awaited, key)) = self.awaited.as_mut().zip(keys.first()) {
                     awaited.set_awaited(key, report.awaited);
                     if let Some(memory) = report.memory
@@ -265,7 +265,7 @@ impl Worker {
         });
     }
 
-    /// Starts a turn of one object's machine, which is the unit of work in a machine.
+    /// Starts a turn of one object's machine. A turn is a machine's unit of work.
     pub(super) fn take_turn(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
         let context = self.parts.context.clone();
         let (Some(machine_context), Some(member)) =
@@ -369,7 +369,7 @@ impl Worker {
             records,
             permit,
         });
-        // The queue ends only after this worker.
+        // The send cannot fail, because the cleanup queue outlives this worker.
         let _ = self.cleanups().send(cleanup).await;
     }
 

@@ -110,7 +110,7 @@ fn a_node_that_does_nothing_is_refused() {
     check(
         |machine| machine["phases"][0]["handler"] = json!("x"),
         expect![
-            "spec.machine.phases[0].serial: a node is one of handler, pipeline, serial, parallel and flow; this is handler and serial"
+            "spec.machine.phases[0].serial: set only one of handler, pipeline, serial, parallel and flow; this node sets handler and serial"
         ],
     );
     check(
@@ -185,7 +185,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
             machine["phases"][0]["serial"][0] = deep;
         },
         expect![
-            "spec.machine.phases[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0]: trees and flows are nested deeper than 16"
+            "spec.machine.phases[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0].serial[0]: trees and flows are nested deeper than 16 levels"
         ],
     );
     check(
@@ -195,7 +195,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
             machine["phases"][0]["serial"] = many.collect();
         },
         expect![
-            "spec.machine.phases[0].serial[999]: a phase has at most 1000 nodes, including the nodes of its flows"
+            "spec.machine.phases[0].serial[999]: a phase can have at most 1000 nodes, including the nodes of its flows"
         ],
     );
 }
@@ -205,7 +205,7 @@ fn invalid_phases_and_transitions_are_refused() {
     check(
         |machine| machine["phases"][0]["onDone"] = json!("None"),
         expect![[
-            r#"spec.machine.phases[0].onDone: there is no phase "None"; there are Work, Interrupted, Done"#
+            r#"spec.machine.phases[0].onDone: there is no phase "None"; the phases are Work, Interrupted, Done"#
         ]],
     );
     check(
@@ -215,13 +215,13 @@ fn invalid_phases_and_transitions_are_refused() {
     check(
         |machine| machine["initialPhase"] = json!("None"),
         expect![[
-            r#"spec.machine.initialPhase: there is no phase "None"; there are Work, Interrupted, Done"#
+            r#"spec.machine.initialPhase: there is no phase "None"; the phases are Work, Interrupted, Done"#
         ]],
     );
     check(
         |machine| machine["phases"][0]["onError"] = json!(null),
         expect![[
-            r#"spec.machine.phases[1]: nothing leads to the phase "Interrupted"; if a handler selects it, list it in `next` of that handler's phase"#
+            r#"spec.machine.phases[1]: no transition leads to the phase "Interrupted"; if a handler selects it, list it in `next` of that handler's phase"#
         ]],
     );
     check(
@@ -287,7 +287,7 @@ fn invalid_counts_durations_and_remedies_are_refused() {
     check(
         |machine| machine["phases"][0]["once"] = json!(true),
         expect![
-            "spec.machine.phases[0].once: is for a handler: set it on the node that makes the requests"
+            "spec.machine.phases[0].once: requires a handler: set it on the node that makes the requests"
         ],
     );
     check(
@@ -312,13 +312,13 @@ fn state_paths_must_be_separate_status_fields() {
     check(
         |machine| machine["state"] = json!({"phasePath": ".spec.phase"}),
         expect![[
-            r#"spec.machine.state.phasePath: ".spec.phase" is not a field of the status such as .status.phase"#
+            r#"spec.machine.state.phasePath: ".spec.phase" is not a status field; use a path such as .status.phase"#
         ]],
     );
     check(
         |machine| machine["state"] = json!({"statePath": ".status"}),
         expect![[
-            r#"spec.machine.state.statePath: ".status" is not a field of the status such as .status.phase"#
+            r#"spec.machine.state.statePath: ".status" is not a status field; use a path such as .status.phase"#
         ]],
     );
     check(

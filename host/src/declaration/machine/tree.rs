@@ -62,12 +62,13 @@ impl<'a> Trees<'a> {
     ) -> Result<Node, DeclarationError> {
         walk.nodes += 1;
         if walk.depth >= MAX_DEPTH {
-            let message = format!("trees and flows are nested deeper than {MAX_DEPTH}");
+            let message = format!("trees and flows are nested deeper than {MAX_DEPTH} levels");
             return Err(invalid_field(path, &message));
         }
         if walk.nodes > MAX_NODES {
-            let message =
-                format!("a phase has at most {MAX_NODES} nodes, including the nodes of its flows");
+            let message = format!(
+                "a phase can have at most {MAX_NODES} nodes, including the nodes of its flows"
+            );
             return Err(invalid_field(path, &message));
         }
         let kinds = [
@@ -90,7 +91,7 @@ impl<'a> Trees<'a> {
             }
             [_, second, ..] => {
                 let message = format!(
-                    "a node is one of handler, pipeline, serial, parallel and flow; this is {}",
+                    "set only one of handler, pipeline, serial, parallel and flow; this node sets {}",
                     kinds.join(" and ")
                 );
                 return Err(invalid_field(&format!("{path}.{second}"), &message));
@@ -102,7 +103,7 @@ impl<'a> Trees<'a> {
             spec.pipeline.as_deref(),
         )?;
         if spec.once && handler.is_none() {
-            let message = "is for a handler: set it on the node that makes the requests";
+            let message = "requires a handler: set it on the node that makes the requests";
             return Err(invalid_field(&format!("{path}.once"), message));
         }
         let kind = if let Some(handler) = handler {

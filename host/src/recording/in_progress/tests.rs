@@ -357,7 +357,7 @@ fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
 }
 
 #[tokio::test]
-async fn a_run_with_a_name_that_holds_a_secret_is_not_recorded() {
+async fn a_run_is_not_recorded_if_an_argument_name_contains_a_secret() {
     for (name, is_recorded) in [(SECRET, false), ("arg", true)] {
         let folder = tempfile::TempDir::new().unwrap();
         let mut in_progress = in_progress(folder.path());

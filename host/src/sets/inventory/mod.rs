@@ -3,9 +3,9 @@
 //! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page is
 //! sealed, so that the host does not trust content from another writer. Each page also has a sequence number, whose newest value is in the
 //! config store (`sets/<Configurator>/<uid of the owner>`), so that the host detects a restored older page. A page is ahead of that value
-//! only if a host stopped between writing the page and writing the number, and then by exactly one. Each member is on one page, and no fact
-//! of the inventory depends on two pages agreeing. The first page records the page count before another page is created, and is deleted
-//! last.
+//! only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each member is on one page,
+//! and nothing in the inventory depends on two pages agreeing. The first page records the page count before another page is created, and is
+//! deleted last.
 
 mod member;
 mod page;
@@ -46,7 +46,7 @@ const MAX_MEMBERS: usize = 40_000;
 const FINALIZER: &str = "configurator.dev/object-set";
 /// The tooling identifier that the ApplySet specification requires.
 const TOOLING: &str = "configurator/v1";
-/// The number of characters of the owner's name that appear in the name of its `ObjectSet`.
+/// The maximum length of the prefix that an `ObjectSet` name takes from its owner's name, in characters.
 const NAME_PREFIX_LENGTH: usize = 40;
 /// The number of hexadecimal digits that make the name of an `ObjectSet` unique.
 const NAME_HASH_DIGITS: usize = 16;
@@ -134,7 +134,8 @@ impl InventoryStore {
         }
     }
 
-    /// Returns an inventory that is not stored yet. If the owner already has one, the first [`save`](Self::save) fails with a conflict.
+    /// Returns an inventory that is not stored yet. If the owner already has an inventory, the first [`save`](Self::save) fails with a
+    /// conflict.
     pub(crate) fn unsaved(&self, owner: &SetOwner) -> StoredInventory {
         let object_set = self.name_of(owner);
         StoredInventory {
@@ -153,8 +154,8 @@ impl InventoryStore {
     /// Reads the inventory of an owner. A missing inventory is empty.
     ///
     /// # Errors
-    /// Fails if a request to a server fails. Also fails if the inventory is not as a host left it, in which case nothing may be written or
-    /// deleted.
+    /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory, in which case nothing may be
+    /// written or deleted.
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
@@ -238,7 +239,7 @@ impl InventoryStore {
         let mut members: Vec<(&MemberKey, &Member)> = members.collect();
         if members.len() > MAX_MEMBERS {
             let message = format!(
-                "the set would have {} members, with those that are yet to be pruned; {MAX_MEMBERS} are allowed",
+                "the set would have {} members, including those that await pruning; the limit is {MAX_MEMBERS}",
                 members.len()
             );
             return Err(Fault::new(FaultKind::ResourceGeneric, message));
@@ -256,7 +257,7 @@ impl InventoryStore {
             stored.pages.push(page);
         }
         let page_count = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
-        // A status must not be ahead of a page.
+        // With several pages, the status is written later, so that it never describes members that are not stored yet.
         let status = status.filter(|_| page_count == 1);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
             let members = members.into_iter();

@@ -27,7 +27,7 @@ pub(super) struct Page {
     pub(super) sequence: u64,
     /// The sequence number recorded in the config store.
     pub(super) recorded: u64,
-    /// `None` if the page has not been created.
+    /// The resource version, or `None` if the page has not been created.
     pub(super) resource_version: Option<String>,
     pub(super) uid: String,
     /// The content that was read or written last.
@@ -37,9 +37,9 @@ pub(super) struct Page {
 /// The hashes of a page, without its sequence number and seal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Content {
-    /// Covers the uids of the members.
+    /// The hash of the members' uids.
     uids: u64,
-    /// Covers everything else.
+    /// The hash of everything else.
     records: u64,
 }
 
@@ -57,10 +57,10 @@ impl Page {
         }
     }
 
-    /// Returns the fault for a page that is not as a host left it.
+    /// Returns the fault for a page that something other than a host changed or deleted.
     pub(super) fn damaged(&self, problem: &str) -> Fault {
         let message = format!(
-            "the ObjectSet {} {problem}, so its members can be neither written nor deleted; restore it as it was, or abandon the set with the annotation {} of its owner",
+            "the ObjectSet {} {problem}, so its members can be neither written nor deleted; restore it as it was, or abandon the set by adding the annotation {} to its owner",
             self.object_set,
             marks::ABANDON
         );
@@ -81,7 +81,7 @@ impl InventoryStore {
     /// Reads a page whose sequence number was already read from the config store. Returns `None` if the page does not exist.
     ///
     /// # Errors
-    /// Fails if the API request fails, or if the page is not as a host left it.
+    /// Fails if the API request fails, or if something other than a host changed the page.
     pub(super) async fn read_page(&self, page: &mut Page) -> Result<Option<ObjectSet>, Fault> {
         let name = &page.object_set;
         let found = self.api(&name.namespace).get_opt(&name.name).await;

@@ -315,7 +315,7 @@ impl MemberActions<'_> {
         Ok(None)
     }
 
-    /// Writes or deletes the mark of a member that has one.
+    /// Replaces or deletes a member's mark. Does nothing if the member has no mark.
     async fn replace_mark(
         self,
         stored: &mut StoredMark,

@@ -44,7 +44,7 @@ struct StoredMark {
     partition: Partition,
     /// The key of the mark.
     key: String,
-    /// The mark and its text in the store. `None`: the member has no mark.
+    /// The mark and its text in the store. `None` if the member has no mark.
     mark: Option<(StoreMark, String)>,
 }
 
@@ -125,7 +125,7 @@ impl Stores {
         let stored = self.config.get(&mark_key).await?;
         let mark = stored.map(|text| {
             let mark: StoreMark = serde_json::from_str(&text).map_err(|error| {
-                let message = format!("the mark of {key} in the config store cannot be read: {error}; delete the key {mark_key} if no set has it");
+                let message = format!("the mark of {key} in the config store cannot be read: {error}; delete the key {mark_key} if no set owns the member");
                 Fault::new(FaultKind::ResourceGeneric, message)
             })?;
             Ok((mark, text))

@@ -17,7 +17,7 @@ pub(in crate::sets) struct StoreRequests<'a> {
 }
 
 impl StoreRequests<'_> {
-    /// Reads a member.
+    /// Builds the request that reads a member.
     pub(super) fn get(self, key: &MemberKey) -> Result<AuthorizedOperation, Fault> {
         self.authorize(match key {
             MemberKey::Config { .. } => self.config_at(key, ConfigVerb::Get),
@@ -25,7 +25,7 @@ impl StoreRequests<'_> {
         })
     }
 
-    /// Writes the value of a config store key. With `Create`, writes only if the key is absent.
+    /// Builds the request that writes a config store key. With `Create`, it writes only if the key is absent.
     pub(super) fn write_config(
         self,
         key: &MemberKey,
@@ -35,7 +35,7 @@ impl StoreRequests<'_> {
         self.authorize(config(self.partition(key), Some(write.with_verb(verb))))
     }
 
-    /// Creates a secret, if it is absent.
+    /// Builds the request that creates a secret, if it is absent.
     pub(super) fn create_secret(
         self,
         key: &MemberKey,
@@ -44,7 +44,7 @@ impl StoreRequests<'_> {
         self.authorize(self.secret(key, SecretVerb::Create, Some(value), None))
     }
 
-    /// Updates the value of a secret, if it still has this version.
+    /// Builds the request that updates a secret, if it still has this version.
     pub(super) fn update_secret(
         self,
         key: &MemberKey,
@@ -54,7 +54,7 @@ impl StoreRequests<'_> {
         self.authorize(self.secret(key, SecretVerb::Update, Some(value), Some(version)))
     }
 
-    /// Deletes a member.
+    /// Builds the request that deletes a member.
     pub(super) fn delete(self, key: &MemberKey) -> Result<AuthorizedOperation, Fault> {
         self.authorize(match key {
             MemberKey::Config { .. } => self.config_at(key, ConfigVerb::Delete),

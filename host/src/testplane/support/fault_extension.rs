@@ -17,7 +17,7 @@ use crate::cluster::faults::classify_error;
 use crate::sinks::{Scope, Sink};
 
 pub(super) struct FaultExtension {
-    /// The faults of the stores and of HTTP.
+    /// The faults for requests to the stores and to HTTP endpoints.
     pub(super) table: FaultTable,
     /// The API, which keeps its own faults.
     pub(super) api: Client,

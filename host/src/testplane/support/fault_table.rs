@@ -174,7 +174,7 @@ impl FaultTable {
         }
         if is_full {
             return Err(format!(
-                "this namespace has had {MAX_FAULTS} faults within {RETENTION:?}; try again later"
+                "this namespace has reached the limit of {MAX_FAULTS} faults within {RETENTION:?}; try again later"
             ));
         }
         // Without a `match`, the host restarts immediately and only once.

@@ -24,7 +24,7 @@ use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;
 use crate::tasks::mutex::lock;
 
-/// The label of the objects of a load, and the annotation that numbers their writes.
+/// The label that marks the objects of a load. The annotation `REVISION` numbers their writes.
 const LABEL: &str = "testplane.io/load";
 const REVISION: &str = "testplane.io/revision";
 /// The time for which a watch outlives its last poll.
@@ -50,7 +50,7 @@ pub(super) struct Poll {
     cursor: usize,
 }
 
-/// The watches, by the Configurator of the tests and by load.
+/// The watches, keyed by the test's Configurator and the load.
 pub(super) struct ReadyWatches {
     client: Client,
     clock: SharedClock,

@@ -6,11 +6,13 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
     /// No address is configured.
-    #[error("vault: no address is given; set `addresses`, as in `https://vault.example.com:8200`")]
+    #[error(
+        "vault: no address is configured; set `addresses`, as in `https://vault.example.com:8200`"
+    )]
     NoAddress,
     /// An address is invalid.
     #[error(
-        "vault: {address:?} is not a server address; write it as in `https://vault.example.com:8200`"
+        "vault: {address:?} is not a server address; use a URL such as `https://vault.example.com:8200`"
     )]
     Address {
         /// The address.
@@ -18,7 +20,7 @@ pub enum VaultError {
     },
     /// A path is not valid in Vault.
     #[error(
-        "vault: the {setting} {path:?} is not a valid path: write segments of printable characters, with single slashes between them"
+        "vault: the {setting} {path:?} is not a valid path: use segments of printable characters, with single slashes between them"
     )]
     Path {
         /// The setting.
@@ -30,7 +32,7 @@ pub enum VaultError {
     #[error("vault: the namespace {0:?} cannot be sent in a header")]
     Namespace(String),
     /// The credential is missing, or is set both directly and as a file.
-    #[error("vault: give either `{setting}` or `{setting}_file`")]
+    #[error("vault: set either `{setting}` or `{setting}_file`")]
     Credential {
         /// The setting.
         setting: &'static str,

@@ -113,7 +113,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     check_use(&store).await?;
     assert!(store.create("a b@c/ü/..", document("1")).await?.1);
 
-    // The store follows no redirect from a node that has presented no certificate.
+    // The store does not follow a redirect from a node that does not use TLS.
     let proxy = VaultProxy::new({
         let standby = standby.clone();
         move |_| ProxyAction::Respond(307, vec![("location", format!("{standby}/v1/secret"))], "")
@@ -226,7 +226,7 @@ async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Resul
             store.probe().await.unwrap_err(),
             store.get("a").await.unwrap_err(),
         ] {
-            // A repeated request gets the remaining delay.
+            // The fault of a repeated request reports the time that remains of the `Retry-After` delay.
             let remaining = fault.retry_after.unwrap();
             assert!(
                 remaining.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),

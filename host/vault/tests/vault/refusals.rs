@@ -86,23 +86,23 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         secret, wide: available
         secret, wide: get read: Some(Secret { version: 1, value: … })
         secret, wide: create read: (Secret { version: 1, value: … }, false)
-        secret, wide: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        secret, wide: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
         nothing, wide: SecretstoreUnavailable: the secret store: Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: get secret "other": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, documented: available
-        nothing, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
-        nothing, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
-        nothing, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
-        old, wide: SecretstoreUnavailable: the secret store: the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
-        old, wide: SecretstoreUnavailable: get secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
-        old, wide: SecretstoreUnavailable: create secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
-        old, wide: SecretstoreUnavailable: get secret "other": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
+        nothing, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
+        nothing, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
+        nothing, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
+        old, wide: SecretstoreUnavailable: the secret store: the KV engine that Vault has mounted at old/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
+        old, wide: SecretstoreUnavailable: get secret "read": the KV engine that Vault has mounted at old/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
+        old, wide: SecretstoreUnavailable: create secret "read": the KV engine that Vault has mounted at old/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
+        old, wide: SecretstoreUnavailable: get secret "other": the KV engine that Vault has mounted at old/ is version 1, which lacks check-and-set: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, documented: available
-        old, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
-        old, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
-        old, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; a policy of the host's token has to allow it
+        old, documented: ResourcePermission: get secret "read": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
+        old, documented: ResourcePermission: create secret "read": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
+        old, documented: ResourcePermission: get secret "other": Vault at URL responds with 403: permission denied; allow this request in a Vault policy for the host's token
         nothing, root: SecretstoreUnavailable: the secret store: Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, root: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, root: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
@@ -142,31 +142,31 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     check(
         &|options| options.addresses.clear(),
         expect![
-            "vault: no address is given; set `addresses`, as in `https://vault.example.com:8200`"
+            "vault: no address is configured; set `addresses`, as in `https://vault.example.com:8200`"
         ],
     );
     check(
         &|options| options.addresses = vec!["vault:8200".into()],
         expect![[
-            r#"vault: "vault:8200" is not a server address; write it as in `https://vault.example.com:8200`"#
+            r#"vault: "vault:8200" is not a server address; use a URL such as `https://vault.example.com:8200`"#
         ]],
     );
     check(
         &|options| options.addresses = vec!["https://me:secret@vault".into()],
         expect![[
-            r#"vault: "…@…" is not a server address; write it as in `https://vault.example.com:8200`"#
+            r#"vault: "…@…" is not a server address; use a URL such as `https://vault.example.com:8200`"#
         ]],
     );
     check(
         &|options| options.mount = "../sys".into(),
         expect![[
-            r#"vault: the mount "../sys" is not a valid path: write segments of printable characters, with single slashes between them"#
+            r#"vault: the mount "../sys" is not a valid path: use segments of printable characters, with single slashes between them"#
         ]],
     );
     check(
         &|options| options.prefix = "a//b".into(),
         expect![[
-            r#"vault: the prefix "a//b" is not a valid path: write segments of printable characters, with single slashes between them"#
+            r#"vault: the prefix "a//b" is not a valid path: use segments of printable characters, with single slashes between them"#
         ]],
     );
     check(
@@ -190,7 +190,7 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
                 token_file: None,
             };
         },
-        expect!["vault: give either `token` or `token_file`"],
+        expect!["vault: set either `token` or `token_file`"],
     );
     let mut options = vault.options(VaultAuth::token("x"));
     options.ca = Some(vault.file("empty.pem", "nothing")?);

@@ -38,7 +38,7 @@ impl Tenant {
         })
     }
 
-    /// Writes the policy from `docs/vault.md` for this test's names.
+    /// Writes the policy from `docs/vault.md`, with this test's name as the path prefix.
     pub async fn policy(&self) -> Result<()> {
         let page = std::fs::read_to_string(workspace().join("docs/vault.md"))?;
         let policy = page
@@ -55,7 +55,7 @@ impl Tenant {
             .map(drop)
     }
 
-    /// Creates an AppRole with only that policy. `extra` adds fields to it.
+    /// Creates an AppRole that has only the tenant's policy. `extra` adds fields to the role.
     pub async fn approle(&self, extra: Value) -> Result<(String, String)> {
         self.policy().await?;
         let role = format!("auth/approle/role/{}", self.name);
@@ -78,7 +78,7 @@ impl Tenant {
         ))
     }
 
-    /// Creates a token with only that policy. `extra` adds fields to it.
+    /// Creates a token that has only the tenant's policy. `extra` adds fields to the request.
     pub async fn token(&self, extra: Value) -> Result<String> {
         self.policy().await?;
         let mut body = json!({"policies": [&self.name], "no_default_policy": true, "ttl": "1h"});

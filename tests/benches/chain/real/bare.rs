@@ -245,7 +245,7 @@ impl Bare {
 /// The etcd keys of a Pod.
 struct Keys {
     entry: String,
-    /// A prefix.
+    /// The key prefix of the Pod's application settings.
     app_conf: String,
     index: String,
     leaf: String,

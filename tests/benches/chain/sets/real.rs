@@ -29,9 +29,9 @@ const FEW_MEMBERS: usize = 20;
 /// The number of sets that a busy host creates concurrently.
 const BUSY_OWNERS: usize = 16;
 const ROUNDS: usize = 25;
-/// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
+/// The number of owners whose memory is measured. Each has [`FEW_MEMBERS`] members.
 const OWNERS: usize = 1_000;
-/// The sets that [`Host::start`] creates.
+/// The number of sets that [`Host::start`] creates.
 const WARMUP_SETS: usize = 1;
 /// The size of a uid, which the host keeps for each member.
 const MIN_MEMBER_BYTES: f64 = 16.0;
@@ -247,7 +247,7 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
     Ok(cpu.as_secs_f64() * 1e6 / (ROUNDS * MEMBERS) as f64)
 }
 
-/// Creates [`OWNERS`] owners, and returns the growth of the heap per owner once the host has this many idle sets.
+/// Creates [`OWNERS`] owners, and returns the growth of the heap per owner once the host has `idle_sets` idle sets.
 async fn bytes_per_owner(host: &Host, app: &str, idle_sets: usize) -> Result<f64> {
     let (maps, prefix) = (host.maps(), format!("{app}-"));
     count_allocations();

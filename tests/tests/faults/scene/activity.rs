@@ -12,13 +12,13 @@ use super::{Scene, revision};
 /// A host's activity according to the servers' logs.
 #[derive(Debug, Clone)]
 pub struct Activity {
-    /// Requests to the API, including those that the proxy refused.
+    /// The number of requests to the API, including those that the proxy refused.
     pub kubernetes: usize,
-    /// Requests to Vault, including those that the proxy refused.
+    /// The number of requests to Vault, including those that the proxy refused.
     pub vault: usize,
-    /// Transactions that etcd received, both reads and writes.
+    /// The number of transactions that etcd received, both reads and writes.
     pub etcd_requests: usize,
-    /// Transactions that changed the config store.
+    /// The number of transactions that changed the config store.
     pub transactions: usize,
     /// The successful changes, with the number of times each was sent.
     pub changes: BTreeMap<String, usize>,

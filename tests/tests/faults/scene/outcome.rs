@@ -130,7 +130,7 @@ impl Scene {
             .iter()
             .filter_map(|(change, times)| {
                 let mut expected = expected.changes.get(change).copied().unwrap_or_default();
-                // A deleted Pod is terminating first. That state gets a run only sometimes, because the Pod may disappear earlier.
+                // A deleted Pod is terminating first. The host does not always run for that state, because the Pod may disappear earlier.
                 if expected > 0 && DELETED.clone().any(|number| change.contains(&pod(number))) {
                     expected = expected.max(2);
                 }
@@ -213,7 +213,7 @@ impl Scene {
         mask_random_ids(&text.replace(&self.name, "SCENE"))
     }
 
-    /// Masks a key or value of the config store in the same way, and strips the prefix.
+    /// Strips the prefix from a key or value of the config store, and [normalizes](Self::normalize) the rest.
     fn stored(&self, bytes: &[u8]) -> String {
         let text = String::from_utf8_lossy(bytes);
         let prefix = format!("{}/", self.name);

@@ -72,7 +72,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Waits until a server that responds with refusals has delayed objects for longer than all backoffs combined.
+    /// Waits until a server's refusals have delayed objects for longer than all backoffs combined.
     pub async fn delays_outlast_every_backoff(&self) -> Result<()> {
         let is_delayed = || {
             let objects = self.world.metric("configurator_objects");

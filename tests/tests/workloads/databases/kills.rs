@@ -1,4 +1,4 @@
-//! Kills a host after each new write to the API or a store, before it gets the response. The next host shares no memory with it.
+//! Kills a host after each new write to the API or a store, before the host gets the response. Hosts share no memory.
 
 use std::collections::BTreeSet;
 use std::future::pending;

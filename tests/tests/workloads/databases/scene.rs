@@ -100,11 +100,11 @@ pub struct Scene {
 }
 
 impl Scene {
-    pub async fn new(client: &Client, name: String, is_enabled: bool) -> Result<Self> {
+    pub async fn new(client: &Client, name: String, has_kills: bool) -> Result<Self> {
         let scene = Self {
             name,
             kills: Arc::new(Kills {
-                is_enabled,
+                is_enabled: has_kills,
                 ..Kills::default()
             }),
             client: cluster::with_retries(client),
@@ -132,7 +132,7 @@ impl Scene {
         apply(&self.client, &object).await
     }
 
-    /// Waits until the host runs the current declaration of a folder.
+    /// Waits until the host runs the current generation of the Configurator from this folder.
     pub async fn until_declared(&self, folder: &str) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.client.clone());
         self.until("the declaration runs", async || {
@@ -189,7 +189,7 @@ impl Scene {
         )
     }
 
-    /// Applies an object of the sample's group. `rest` is YAML for all but its kind and name.
+    /// Applies an object of the sample's group. `rest` holds all fields except the kind and name, as YAML.
     pub async fn create(&self, kind: &str, name: &str, rest: &str) -> Result<()> {
         let mut object = json!({"apiVersion": VERSION, "kind": kind, "metadata": {"name": name}});
         json_patch::merge(&mut object, &serde_saphyr::from_str(rest)?);

@@ -62,7 +62,7 @@ impl Expression {
             }
             Ok(other) => {
                 let message = format!(
-                    "the expression is of type {}, expected bool: {source}",
+                    "the expression has type {}, expected bool: {source}",
                     other.type_of()
                 );
                 Finding::new(State::Unknown, message)
@@ -75,7 +75,7 @@ impl Expression {
     }
 }
 
-/// Converts JSON. Whole numbers are signed, as in Kubernetes.
+/// Converts JSON to a CEL value. Whole numbers are signed, as in Kubernetes.
 fn convert(value: &Value) -> CelValue {
     match value {
         Value::Null => CelValue::Null,

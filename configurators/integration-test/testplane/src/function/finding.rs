@@ -12,9 +12,9 @@ pub(crate) enum State {
     NoData,
     /// The function could not be evaluated.
     Unknown,
-    /// It may pass later.
+    /// The expectation has not passed, but may pass later.
     Unmet,
-    /// It will never pass.
+    /// The expectation will never pass.
     Impossible,
 }
 
@@ -62,7 +62,7 @@ impl Finding {
         match self.state {
             State::Passed => {
                 self.state = State::Impossible;
-                self.message = format!("passed, but must never: {}", self.message);
+                self.message = format!("passed, but must never pass: {}", self.message);
             }
             State::Unmet | State::Impossible => self.state = State::Passed,
             State::NoData | State::Unknown => {}

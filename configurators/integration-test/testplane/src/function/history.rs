@@ -1,4 +1,4 @@
-//! Functions that compare the present with an earlier observation.
+//! Functions that compare the current state with an earlier observation.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -116,7 +116,7 @@ impl RequestsMade {
         Ok(finding)
     }
 
-    /// A watch counts only if `verb` selects it.
+    /// Returns whether requests of this class are counted. A watch counts only if `verb` selects it.
     fn counts(&self, class: &RequestClass) -> bool {
         let fits =
             |expected: &Option<String>, actual: &str| expected.as_ref().is_none_or(|w| w == actual);

@@ -1,4 +1,4 @@
-//! Functions of one object of any kind.
+//! Functions that check one object of any kind.
 
 use std::collections::BTreeMap;
 

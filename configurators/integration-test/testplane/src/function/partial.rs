@@ -16,7 +16,9 @@ pub(super) fn compare(expected: &Value, actual: &Value) -> Finding {
     let mut finding = match diff.as_slice() {
         [] => Finding::of(true, "all fields match"),
         [only] => Finding::of(false, only),
-        [first, rest @ ..] => Finding::of(false, format!("{first}; {} more differ", rest.len())),
+        [first, rest @ ..] => {
+            Finding::of(false, format!("{first}; other differences: {}", rest.len()))
+        }
     };
     diff.truncate(MAX_LINES);
     finding.diff = diff;

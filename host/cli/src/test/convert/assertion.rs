@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::jmespath;
 use super::scope::Scope;
 
-/// Returns the expectation that some object matches the tree or, with `is_negated`, that none does.
+/// Returns the expectation that some object matches the tree. With `is_negated`, expects that no object matches.
 pub fn expectation(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Result<Value> {
     let tree = scope.render_constants(tree)?;
     let sign = if is_negated { "!" } else { "" };
@@ -109,7 +109,7 @@ fn is_plain_key(key: &str) -> bool {
     !key.starts_with(['(', '~']) && !key.contains("->")
 }
 
-/// Returns the CEL that is true if `current` matches the tree.
+/// Returns a CEL expression that is true if `current` matches the tree.
 pub fn condition(current: &str, tree: &Value, scope: &Scope) -> anyhow::Result<String> {
     let parts: Vec<String> = match tree {
         Value::Object(fields) if fields.is_empty() => vec![format!("{current} != null")],

@@ -21,7 +21,7 @@ pub struct Settings {
     pub values: Value,
 }
 
-/// Returns the namespace of a test, unless that is `default`, and the IntegrationTest.
+/// Returns the test's Namespace and the IntegrationTest. Omits the Namespace if it is `default`.
 pub fn convert(
     test: &Value,
     name: &str,
@@ -96,7 +96,7 @@ pub fn convert(
             json!({"policy": if is_set("skipDelete") { "Never" } else { "Always" }}),
         ),
     ];
-    let skip = is_set("skip").then(|| ("skip", json!("the original is skipped")));
+    let skip = is_set("skip").then(|| ("skip", json!("the original test is skipped")));
     let spec: Value = fields
         .into_iter()
         .filter(|(_, value)| *value != json!([]))
@@ -115,7 +115,7 @@ pub fn convert(
         .collect())
 }
 
-/// Returns a step, or the StepTemplate that it uses with the bindings that it passes.
+/// Returns the definition of a step and its arguments. If the step uses a StepTemplate, these are the template and the step's bindings.
 fn expand(step: &Value, folder: &Path) -> anyhow::Result<(Value, Value)> {
     let Some(file) = step.pointer("/use/template").and_then(Value::as_str) else {
         return Ok((step.clone(), Value::Null));
@@ -153,7 +153,7 @@ fn check(holder: &Value) -> anyhow::Result<()> {
     }
 }
 
-/// Returns the Namespace of a test, with the templates of the configuration and of the test.
+/// Returns the Namespace of a test, after applying the namespace templates from the configuration and from the test.
 fn namespace(
     spec: &Value,
     test: &str,

@@ -20,7 +20,7 @@ const MAX_DEPTH: usize = 16;
 /// The maximum size of a translation, in bytes. Translations can grow quickly because some operators repeat their operands.
 const MAX_LENGTH: usize = 1 << 20;
 
-/// Translates an expression. `current` is the CEL for `@`.
+/// Translates an expression. `current` is the CEL expression that replaces `@`.
 pub fn translate(source: &str, current: &str, scope: &Scope) -> anyhow::Result<String> {
     let mut parser = Parser {
         rest: source,
@@ -38,7 +38,7 @@ pub fn translate(source: &str, current: &str, scope: &Scope) -> anyhow::Result<S
     cel.with_context(|| format!("cannot convert the expression {source:?}"))
 }
 
-/// Returns the CEL that selects a field, or null if the field is absent.
+/// Returns a CEL expression that selects a field. It evaluates to null if the field is absent.
 pub fn field(parent: &str, name: &str) -> String {
     let parent = parent.strip_suffix(".orValue(null)").unwrap_or(parent);
     format!("{parent}[?{}].orValue(null)", json!(name))

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use super::scope::{Scope, evaluate};
 use super::{assertion, documents};
 
-/// The operations that only print. The artifacts of a failed test replace them.
+/// The operations that only print diagnostics. They are dropped, because a failed test collects its own artifacts.
 const COLLECTORS: [&str; 4] = ["describe", "events", "get", "podLogs"];
 /// The fields of an operation other than its action.
 const OPTIONS: [&str; 3] = ["compiler", "description", "continueOnError"];
@@ -79,7 +79,7 @@ impl Operations<'_> {
         Ok(named.collect())
     }
 
-    /// Returns the documents of an action, which has them inline or names a file.
+    /// Returns the documents of an action. They are either inline or in a file that the action names.
     fn resources(&self, action: &Value, scope: &Scope) -> anyhow::Result<Vec<Value>> {
         if let Some(reference) = action.get("ref") {
             ensure!(

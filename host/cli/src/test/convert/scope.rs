@@ -12,9 +12,9 @@ use super::jmespath;
 
 #[derive(Clone, Default)]
 pub struct Scope {
-    /// The CEL of each binding.
+    /// The CEL expression of each binding, by name.
     variables: BTreeMap<String, String>,
-    /// True if expressions without a prefix are in CEL, and false for JMESPath.
+    /// True if expressions without a prefix are CEL. Otherwise they are JMESPath.
     is_cel: bool,
     /// The number of loops around the expressions.
     pub depth: usize,
@@ -118,7 +118,7 @@ impl Scope {
     }
 }
 
-/// Evaluates CEL that has no variables.
+/// Evaluates a CEL expression that has no variables.
 pub fn evaluate(cel: &str) -> anyhow::Result<Value> {
     let mut environment = Env::stdlib();
     environment.add_extension(extensions::strings)?;

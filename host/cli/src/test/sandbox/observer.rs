@@ -13,7 +13,7 @@ use configurator_simulator::loops::LoopDetector;
 
 use crate::test::mutation::Mutator;
 
-/// The number of calls for one object at one instant of virtual time above which a run counts as a loop. A test with the maximum number of
+/// The maximum number of calls for one object at one instant of virtual time. More calls count as a loop. A test with the maximum number of
 /// steps stays below this limit.
 const MAX_CALLS_PER_INSTANT: usize = 10_000;
 
@@ -64,7 +64,7 @@ impl RunObserver for SandboxObserver {
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         let mut refusals = lock(&self.refusals);
         match notice {
-            // The test may apply the definition itself.
+            // The test itself may apply the missing CustomResourceDefinition.
             Notice::Refused { reason, .. } if reason == "WatchedKindMissing" => {}
             Notice::Refused { message, .. } => {
                 drop(refusals.insert(configurator.clone(), message.clone()))

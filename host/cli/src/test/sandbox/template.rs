@@ -1,4 +1,4 @@
-//! The API that the sandboxes of one kind of test are forked from.
+//! Templates: prepared APIs that sandboxes are forked from. Each kind of test has its own template.
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
@@ -16,7 +16,7 @@ use crate::test::options::DEFAULT_NODES;
 use crate::test::suite::Suite;
 use crate::{embedded, manifests};
 
-/// An API on which no host runs.
+/// A prepared API that sandboxes are forked from. No host runs on it.
 #[derive(Clone)]
 pub struct Template {
     pub api: ApiServer,
@@ -28,7 +28,8 @@ pub struct Template {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Controller {
     kind: &'static str,
-    /// False for tests with CEL. The order in which CEL iterates a map depends on the earlier calls of an instance, so a replay would differ.
+    /// True if the controller reuses instances. False for tests that use CEL, because CEL's map iteration order depends on the earlier
+    /// calls of an instance, so a replay would differ.
     reuses_instances: bool,
 }
 

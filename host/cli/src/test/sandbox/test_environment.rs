@@ -28,7 +28,8 @@ use super::observer::SandboxObserver;
 use super::{Attempt, Requests, START, Sandbox, TestRunResult, template, timestamp};
 use crate::test::case::{Case, Control};
 
-/// In virtual time, the host delays Events until all tasks wait. If a test neither waits nor reads Events, they are never written.
+/// The delay of Events in virtual time. It elapses only when all tasks wait. If a test never waits and never reads Events, the host never
+/// writes them.
 const EVENT_DELAY: Duration = Duration::from_millis(1);
 
 pub struct TestEnvironment<'a> {
@@ -199,7 +200,8 @@ impl<'a> TestEnvironment<'a> {
     }
 }
 
-/// Returns the delay of Events. It is zero in real time, and with faults, where a restart of the host would lose the waiting Events.
+/// Returns the delay of Events. It is zero in real time. It is also zero if faults are allowed, because a restart of the host would lose
+/// the delayed Events.
 const fn event_delay(sandbox: &Sandbox) -> Duration {
     match sandbox.is_virtual && !sandbox.allows_faults {
         true => EVENT_DELAY,
@@ -207,7 +209,7 @@ const fn event_delay(sandbox: &Sandbox) -> Duration {
     }
 }
 
-/// Returns a client whose reads of Events wait until the delayed ones are written.
+/// Returns a client that waits for the delayed Events to be written before it reads Events.
 fn client(api: ApiServer, event_delay: Duration) -> Client {
     let send = tower::service_fn(move |request: http::Request<Body>| {
         let waits = !event_delay.is_zero()

@@ -441,7 +441,7 @@ fn termination_is_checked() {
     check(
         with_pre_terminate(vec![declarative]),
         expect![[
-            r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`"#
+            r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and must not set `group-by`, `of`, `once` or `bootstrap-dep`"#
         ]],
     );
     let once = Request {
@@ -451,7 +451,7 @@ fn termination_is_checked() {
     check(
         with_pre_terminate(vec![once]),
         expect![[
-            r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and has no `group-by`, `of`, `once` or `bootstrap-dep`"#
+            r#"ResourceGeneric: the request "x" of `pre-terminate` must not be declarative, and must not set `group-by`, `of`, `once` or `bootstrap-dep`"#
         ]],
     );
     let awaited = Request {

@@ -34,7 +34,7 @@ fn check(api_version: &str, kind: &str, variants: Value, expected: Expect) {
 }
 
 #[test]
-fn a_controller_that_has_not_seen_the_newest_generation_is_awaited() {
+fn an_object_waits_until_its_controller_sees_the_newest_generation() {
     check(
         "apps/v1",
         "Deployment",
@@ -70,7 +70,7 @@ fn generic_conditions_take_precedence() {
 }
 
 #[test]
-fn custom_resources_are_ready_by_their_condition() {
+fn custom_resource_health_follows_the_ready_condition() {
     let ready = |status: &str| json!({"conditions": [{"type": "Ready", "status": status, "reason": "Syncing"}]});
     check(
         "shop.example/v1",
@@ -253,8 +253,8 @@ fn jobs_are_ready_when_they_are_complete() {
             [{}, condition("Failed")],
         ]),
         expect![[r#"
-            waiting: 0 of 1 completions are reached
-            waiting: 1 of 3 completions are reached
+            waiting: 0 of 1 Pods have succeeded
+            waiting: 1 of 3 Pods have succeeded
             ready
             failed: Failed: BackoffLimitExceeded
         "#]],
@@ -343,7 +343,7 @@ fn definitions_must_be_established_and_api_services_available() {
             [{}, {"conditions": [names("True"), established("False", "Broken")]}],
         ]),
         expect![[r#"
-            waiting: it has no condition Established yet
+            waiting: it has no Established condition yet
             waiting: Established: Installing
             ready
             failed: NamesAccepted: PluralConflict: "shops" is already in use
@@ -357,7 +357,7 @@ fn definitions_must_be_established_and_api_services_available() {
         "APIService",
         json!([[{}, {}], [{}, available("False")], [{}, available("True")]]),
         expect![[r#"
-            waiting: it has no condition Available yet
+            waiting: it has no Available condition yet
             waiting: Available: MissingEndpoints
             ready
         "#]],
@@ -365,7 +365,7 @@ fn definitions_must_be_established_and_api_services_available() {
 }
 
 #[test]
-fn an_object_of_any_shape_has_a_health() {
+fn malformed_objects_do_not_cause_a_panic() {
     for object in [
         json!(null),
         json!([]),

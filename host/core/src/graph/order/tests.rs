@@ -73,7 +73,7 @@ fn an_unknown_node_name_is_reported() {
 }
 
 #[test]
-fn many_roots_and_no_nodes_have_an_order() {
+fn empty_graphs_several_roots_and_duplicate_edges_can_be_ordered() {
     check(
         &[],
         expect![[r#"

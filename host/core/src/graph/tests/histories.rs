@@ -350,7 +350,7 @@ impl History {
     fn settle(&mut self) {
         self.server.restart();
         self.in_flight.clear();
-        // Far more plans than any set needs.
+        // This limit is far above the number of plans that any set needs.
         for _ in 0..10_000 {
             let actions = self.plan();
             for action in &actions {

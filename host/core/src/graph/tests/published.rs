@@ -156,7 +156,7 @@ fn an_unmet_condition_deletes_its_dependents() {
 }
 
 #[test]
-fn a_deletion_is_in_reverse_order() {
+fn members_are_deleted_in_reverse_order() {
     check(
         &["dr1", "d1: dr1", "d2: d1", "d3: d1", "d4: d3"],
         &["dr1"],
@@ -235,7 +235,7 @@ fn a_member_is_not_deleted_before_its_dependents() {
 fn a_deletion_waits_until_the_object_is_gone() {
     let mut server = Server::default();
     server.run(&graph(&["dd1", "dd2: dd1", "dd3: dd1", "dd4: dd2 dd3"]));
-    // A finalizer holds it.
+    // A finalizer holds `dd3`.
     server.get("dd3").is_terminating = true;
     server.observe_all();
     expect![[r#"

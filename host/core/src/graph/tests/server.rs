@@ -32,7 +32,7 @@ pub(super) fn name_of(key: &MemberKey) -> &str {
     }
 }
 
-/// Describes an entry. `a: b c` has the name `a` and depends on `b` and `c`.
+/// Parses an entry. `a: b c` has the name `a` and depends on `b` and `c`.
 pub(super) fn entry(text: &str) -> Entry {
     let (name, depends_on) = text.split_once(':').unwrap_or((text, ""));
     Entry {
@@ -196,7 +196,7 @@ impl Server {
         Members::new(self.inventory.clone(), self.observations.clone())
     }
 
-    /// Executes an action. A rejected one changes nothing.
+    /// Executes an action. A rejected action changes nothing.
     pub(super) fn execute(&mut self, action: &Action, entries: &[Entry]) {
         match action {
             Action::Observe(key) => self.respond(key, None),

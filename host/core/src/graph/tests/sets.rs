@@ -1,4 +1,4 @@
-//! Sets from their first plan to the last, step by step.
+//! Tests that follow a set step by step, from its first plan to its last.
 
 mod creation;
 mod deletion;

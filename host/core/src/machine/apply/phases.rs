@@ -10,7 +10,7 @@ use crate::machine::tree::{Node, WhenUnfinished};
 /// The reason for leaving a phase.
 enum ExitReason {
     Done,
-    /// A handler named the next phase, or a check passed.
+    /// A handler named the next phase.
     Redirected,
     Failed(String),
 }
@@ -96,7 +96,7 @@ impl<'m> Engine<'m> {
         };
         let reason = match exit {
             ExitReason::Done => None,
-            ExitReason::Redirected => Some("another phase was named".to_owned()),
+            ExitReason::Redirected => Some("a handler named another phase".to_owned()),
             ExitReason::Failed(reason) => Some(reason.clone()),
         };
         if let Some(reason) = reason {

@@ -233,7 +233,7 @@ impl NodeState {
         self.fail_permanently(NodeError::new(MESSAGE), now);
     }
 
-    /// Returns the state of earlier entries that the handler receives.
+    /// Returns the state from earlier entries, in the form that the handler receives.
     pub(in crate::machine) fn handler_state(&self) -> HandlerState {
         HandlerState {
             start_time: self.start_time,

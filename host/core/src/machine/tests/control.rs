@@ -155,7 +155,7 @@ fn a_skipped_leaf_passes_on_its_input_arguments() {
 }
 
 #[test]
-fn the_mark_on_the_object_cancels_once() {
+fn a_cancellation_mark_cancels_the_phase_only_once() {
     let mut harness = at_second_step();
     let marked = |is_changed| Event::Observed {
         is_changed,

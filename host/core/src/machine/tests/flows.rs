@@ -277,7 +277,7 @@ fn each_step_stores_the_state_once() {
 }
 
 #[test]
-fn an_unfinished_flow_is_finished_abandoned_or_blocking() {
+fn when_unfinished_decides_whether_and_when_a_new_flow_starts() {
     for (when_unfinished, expected) in [
         (
             WhenUnfinished::Finish,

@@ -1,4 +1,4 @@
-//! The test cases from the document on which the phase machine is based, with the original names and expectations.
+//! The test cases from the document on which the phase machine is based, with the original phase names and expectations.
 
 use super::*;
 
@@ -61,7 +61,7 @@ fn prechecks() -> Node {
 }
 
 #[test]
-fn with_no_handler_for_precheck_it_ends_in_prefailed() {
+fn a_precheck_without_a_handler_ends_in_prefailed() {
     let harness = reconcile(resource(None, None), all_done);
     assert_eq!(harness.state.phase, PREFAILED);
     let initialize = harness.node(INITIALIZE);
@@ -75,7 +75,7 @@ fn with_no_handler_for_precheck_it_ends_in_prefailed() {
 }
 
 #[test]
-fn with_a_composite_for_precheck_that_is_empty_it_ends_in_prefailed() {
+fn an_empty_precheck_composite_ends_in_prefailed() {
     let harness = reconcile(resource(Some(serial(PRECHECK, Vec::new())), None), all_done);
     assert_eq!(harness.state.phase, PREFAILED);
     let precheck = harness.node(PRECHECK);
@@ -86,7 +86,7 @@ fn with_a_composite_for_precheck_that_is_empty_it_ends_in_prefailed() {
 }
 
 #[test]
-fn with_a_parallel_composite_for_precheck_it_passes() {
+fn a_parallel_precheck_composite_passes() {
     let harness = reconcile(resource(Some(prechecks()), None), all_done);
     assert!(harness.node(INITIALIZE).done);
     assert!(!harness.node(INITIALIZE).failed);
@@ -97,7 +97,7 @@ fn with_a_parallel_composite_for_precheck_it_passes() {
 }
 
 #[test]
-fn with_a_composite_for_migrate_that_is_empty_it_ends_in_failed() {
+fn an_empty_migration_composite_ends_in_failed() {
     let migrate = serial(MIGRATE, Vec::new());
     let harness = reconcile(resource(Some(prechecks()), Some(migrate)), all_done);
     assert_eq!(harness.state.phase, FAILED);

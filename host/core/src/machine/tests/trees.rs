@@ -99,7 +99,7 @@ fn a_change_of_the_object_ends_a_backoff() {
 }
 
 #[test]
-fn again_and_wait_increment_the_entry_and_a_failure_increments_the_attempt() {
+fn the_outcomes_again_and_wait_start_a_new_entry_and_a_failure_starts_a_new_attempt() {
     let mut harness = Harness::started(single_phase(leaf("")));
     harness.end("Work", again(10));
     harness.advance(10);
@@ -399,7 +399,7 @@ fn the_stored_state_is_human_readable() {
 }
 
 #[test]
-fn a_once_request_is_recorded_before_sending_and_unknown_after_a_crash() {
+fn a_once_request_is_recorded_before_sending_and_its_outcome_is_unknown_after_a_crash() {
     let once = Node::new(
         "once",
         NodeKind::Leaf {

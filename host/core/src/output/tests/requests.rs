@@ -16,7 +16,7 @@ fn the_number_of_requests_is_limited() {
 }
 
 #[test]
-fn requests_of_a_graph_have_an_order() {
+fn dependencies_and_ready_when_are_validated_in_a_graph() {
     fn after(mut request: Request, names: &[&str]) -> Request {
         request.depends_on = names.iter().map(|name| (*name).to_owned()).collect();
         request
@@ -78,15 +78,15 @@ fn requests_of_a_graph_have_an_order() {
             cycle: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "c" → "b" → "a"
             after a declarative one: ResourceGeneric: the output is invalid: request "a": it is declarative, so no request may depend on it
             a declarative one after another: ok
-            a declarative one with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            a config write with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            a delete with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a declarative one with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: the request must read or write one Kubernetes object, must not delete it, and must not be declarative
+            a config write with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: the request must read or write one Kubernetes object, must not delete it, and must not be declarative
+            a delete with ready-when: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: the request must read or write one Kubernetes object, must not delete it, and must not be declarative
         "#]],
     );
 }
 
 #[test]
-fn a_declarative_request_changes_something() {
+fn a_declarative_request_must_be_mutating() {
     let declarative =
         |request| with_requests([modified(request, |request| request.is_declarative = true)]);
     check_table(
@@ -108,7 +108,7 @@ fn a_declarative_request_changes_something() {
 }
 
 #[test]
-fn a_timeout_is_not_zero() {
+fn a_zero_timeout_is_rejected() {
     let with_timeout = |timeout| {
         with_requests([modified(get("a"), |request| {
             request.timeout = Some(timeout)

@@ -105,7 +105,7 @@ fn a_config_operation_names_its_key() {
             two layers without the third: ResourceGeneric: request "r": the output is invalid: a config request for a two-layers leaf needs third-path
             basic without key: ResourceGeneric: request "r": the output is invalid: a config request for a basic key needs key
             basic, 1024 bytes: ok
-            basic, 1025 bytes: ResourceGeneric: request "r": the output is invalid: the key basic/kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk… has 1025 bytes; 1024 are allowed
+            basic, 1025 bytes: ResourceGeneric: request "r": the output is invalid: the key basic/kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk… has 1025 bytes; the limit is 1024
         "#]],
     );
 }
@@ -154,7 +154,7 @@ fn a_transaction_has_1_to_100_operations() {
         expect![[r#"
             none: ResourceGeneric: request "r": the output is invalid: a config transaction needs an operation
             100: ok
-            101: ResourceGeneric: request "r": the output is invalid: 101 operations in one transaction; 100 are allowed
+            101: ResourceGeneric: request "r": the output is invalid: the transaction has 101 operations; the limit is 100
             the last without its value: ResourceGeneric: request "r": the output is invalid: `update` of basic/k needs `value`
         "#]],
     );
@@ -205,7 +205,7 @@ fn an_http_request_has_a_method_and_a_url() {
             GET https:///x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
             GET https://:443/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
             GET https://:8080/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
-            GET https://user:password@a.example: ResourceGeneric: request "r": the output is invalid: the URL has credentials in it, or no host; send credentials in a header
+            GET https://user:password@a.example: ResourceGeneric: request "r": the output is invalid: the URL contains credentials or has no host; send credentials in a header
         "#]],
     );
 }

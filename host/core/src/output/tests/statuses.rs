@@ -24,7 +24,7 @@ fn output_with(statuses: &[Option<ObjectRef>], events: &[Option<ObjectRef>]) -> 
 }
 
 #[test]
-fn of_names_an_object_of_the_run() {
+fn the_of_field_must_name_an_object_of_the_run() {
     let request_for =
         |name: &str| with_requests([modified(get("r"), |request| request.of = Some(key(name)))]);
     check_table(
@@ -91,7 +91,7 @@ fn in_a_batch_a_status_and_an_event_name_their_object() {
 }
 
 #[test]
-fn a_status_is_an_object() {
+fn a_status_must_be_a_json_object() {
     let cases = ["{}", "\n{\"a\": 1}", "[]", "null", "\"{\""].map(|text| {
         let status = StatusUpdate {
             of: None,

@@ -60,7 +60,7 @@ fn a_batch_that_fails_is_halved_until_the_culprit_is_alone() {
 }
 
 #[test]
-fn an_object_whose_run_failed_shares_no_batch_with_others_until_one_succeeds() {
+fn a_failed_object_is_batched_separately_until_it_succeeds() {
     let mut declared = configurator();
     declared.batch = Some(BatchOptions {
         max_size: 2,

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn members_that_change_all_the_time_call_the_handler_once_a_second() {
+fn constantly_changing_members_trigger_one_run_per_second() {
     let mut harness = Harness::listed(configurator());
     harness.observe("a", 1).succeed("a").check(expect![[r#"
         start Phases a:Added after 0 failures

@@ -31,7 +31,7 @@ fn runs_start_at_the_limited_rate() {
     harness.observe("b", 2).wait(1).check(expect![[r#"
         start Phases b:Added after 0 failures
     "#]]);
-    // Other queues have reserved times before the next one.
+    // Other queues reserve start times before this queue makes its next reservation.
     harness.succeed("a").wait(90);
     for _ in 0..3 {
         pace.reserve(harness.now);

@@ -1,4 +1,4 @@
-//! A new module, for all objects or as a canary for a fraction of them.
+//! Tests of switching to a new module, either for all objects or as a canary for a fraction of them.
 
 use super::*;
 

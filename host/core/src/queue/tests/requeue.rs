@@ -1,4 +1,4 @@
-//! Runs of objects that have not changed.
+//! Tests of runs for objects that have not changed.
 
 use super::*;
 use crate::related::Affected;
@@ -72,7 +72,7 @@ fn with_reruns() -> Harness {
 }
 
 #[test]
-fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
+fn rerun_on_member_change_replaces_a_waiting_run_at_most_once_a_second() {
     let mut harness = with_reruns();
     await_members(harness.observe("a", 1), "a", None);
     change_members(&mut harness, "a");

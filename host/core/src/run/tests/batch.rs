@@ -5,7 +5,7 @@ use super::*;
 /// Returns a `put`, a status and an Event for each remaining object, all named after that object.
 fn output_for_each(call: &Call, remaining: &[&str]) -> HandlerOutput {
     let ResourceObject::Batch(objects) = &call.input.resource_object else {
-        panic!("no batch")
+        panic!("expected a batch")
     };
     assert_eq!(objects.len(), remaining.len());
     HandlerOutput {
@@ -159,7 +159,7 @@ fn an_unattributed_failure_splits_the_batch() {
 fn the_last_object_of_a_batch_is_retried_like_a_single_object() {
     let handler = |call: &Call| {
         let ResourceObject::Batch(objects) = &call.input.resource_object else {
-            panic!("no batch")
+            panic!("expected a batch")
         };
         let a = (objects.len() == 2).then(|| of(put("a", "1"), "a"));
         Ok(with_requests(

@@ -35,7 +35,7 @@ fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
     "#]]);
     assert_eq!(harness.run.phase(), "check");
     let contexts = harness.calls.iter().map(|call| &call.input.context);
-    let facts: String = contexts
+    let actual: String = contexts
         .map(|it| {
             format!(
                 "{} {} {} entry {} at {} {}\n",
@@ -48,7 +48,7 @@ fn each_phase_gets_the_results_and_arguments_of_the_one_before() {
         c write write entry 1 at 1970-01-01T00:00:02.000Z {}
         c check check entry 1 at 1970-01-01T00:00:04.000Z {}
     "#]]
-    .assert_eq(&facts);
+    .assert_eq(&actual);
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn the_seed_depends_on_the_run_and_the_phase() {
 }
 
 #[test]
-fn two_phases_do_not_apply_to_one_object() {
+fn two_phases_may_not_apply_to_the_same_object() {
     let handler = |call: &Call| Ok(with_requests([apply("x"), apply(&call.handler)]));
     let mut harness = Harness::new(configurator(), &["a"], handler);
     let Finish::Failed { failure, .. } = harness.check(expect![[r#"

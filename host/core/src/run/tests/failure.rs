@@ -230,7 +230,7 @@ fn a_run_pauses_at_an_unavailable_sink() {
 }
 
 #[test]
-fn attempts_are_counted_over_every_phase_and_run_out() {
+fn attempts_are_counted_across_phases_until_they_are_exhausted() {
     let handler = |call: &Call| Ok(with_requests([put(&call.handler, "1")]));
     let mut harness = Harness::new(with_max_attempts(4), &["a"], handler).failing(&[
         ("root", &[FaultKind::ResourceMutation; 2]),
@@ -444,7 +444,7 @@ fn one_forbidden_request_stops_all_requests() {
 }
 
 #[test]
-fn a_failure_caught_in_the_last_phase_fails_it() {
+fn a_failure_caught_in_the_last_phase_still_fails_the_phase() {
     let caught = |request| modified(request, |it| it.on_error = Some(OnError::CatchError));
     let handler = |_: &Call| Ok(with_requests([caught(get("a"))]));
     let mut harness = Harness::new(with_max_attempts(2), &["a"], handler)

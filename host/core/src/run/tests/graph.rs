@@ -1,4 +1,4 @@
-//! Requests that wait for one another.
+//! Tests of requests that wait for one another.
 
 use super::*;
 
@@ -89,7 +89,7 @@ fn a_run_pauses_until_an_object_is_ready_without_calling_a_handler() {
 }
 
 #[test]
-fn each_wait_restarts_when_something_becomes_ready() {
+fn the_poll_interval_resets_when_an_object_becomes_ready() {
     let requests = vec![
         apply("a"),
         after(apply("b"), &["a"]),

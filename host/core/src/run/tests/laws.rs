@@ -168,7 +168,7 @@ proptest! {
                 harness.sinks.faults.insert(format!("p{position}r{n}"), faults.collect());
             }
         }
-        // Every call but the first of a phase follows a fault; a call takes at most three steps.
+        // After the first call of a phase, each further call follows a fault. A call takes at most three steps.
         let faults: usize = script.iter().map(ScriptedPhase::faults).sum();
         let bound = 3 * (script.len() + faults) + 1;
         let mut finish = None;

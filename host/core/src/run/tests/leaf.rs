@@ -1,4 +1,4 @@
-//! The entry of a machine's leaf.
+//! Tests of runs that enter a machine's leaf.
 
 use super::*;
 use crate::handler::HandlerState;

@@ -1,4 +1,4 @@
-//! Phases and leaves that are pipelines.
+//! Tests of phases and leaves that are pipelines.
 
 use super::sets::{set_of, with_sets};
 use super::*;
@@ -26,7 +26,7 @@ fn declared() -> Configurator {
     configurator
 }
 
-/// Returns these outputs in turn, and empty ones after them.
+/// Returns a handler that produces these outputs in turn, and empty outputs after them.
 fn script(outputs: Vec<HandlerOutput>) -> impl FnMut(&Call) -> Result<HandlerOutput, CallFault> {
     let mut outputs = outputs.into_iter();
     move |_| Ok(outputs.next().unwrap_or_default())

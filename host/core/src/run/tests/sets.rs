@@ -1,4 +1,4 @@
-//! Handlers that return a set.
+//! Tests of handlers that return a set.
 
 use super::*;
 use crate::desired::{Content, DesiredEntry, DesiredSet};
@@ -81,7 +81,7 @@ fn requests_run_first_and_the_next_phase_starts_when_the_set_is_ready() {
 }
 
 #[test]
-fn a_set_that_fails_fails_its_phase() {
+fn a_failed_set_fails_its_phase() {
     let fault = Fault::new(FaultKind::ResourceGeneric, "web cannot be ready");
     let failure = Failure {
         reaction: Reaction::Fail,
@@ -100,7 +100,7 @@ fn a_set_that_fails_fails_its_phase() {
 }
 
 #[test]
-fn a_run_has_one_set() {
+fn a_second_set_in_the_same_run_is_refused() {
     let always = |_: &Call| {
         Ok(HandlerOutput {
             desired: set_of("web"),

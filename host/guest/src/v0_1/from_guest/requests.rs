@@ -46,7 +46,7 @@ impl Reader {
                 | req::Operation::Http(_)
                 | req::Operation::Extension(_) => {
                     return Err(invalid(format!(
-                        "request {name:?}: `partition` is for the config store and the secret store only"
+                        "request {name:?}: `partition` is valid only in requests to the config store or the secret store"
                     )));
                 }
             }

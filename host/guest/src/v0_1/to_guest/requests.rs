@@ -175,7 +175,7 @@ fn config_operation(operation: &req::ConfigOperation) -> wit_requests::ConfigOpe
             verb: match request.verb {
                 req::ConfigVerb::Get => wit_requests::ConfigBasicVerb::Get,
                 req::ConfigVerb::Delete => wit_requests::ConfigBasicVerb::Delete,
-                // `create` cannot occur for basic keys, for the same reason.
+                // `create` cannot occur for basic keys, because the contract does not offer that verb here.
                 req::ConfigVerb::Update | req::ConfigVerb::Create => {
                     wit_requests::ConfigBasicVerb::Put
                 }

@@ -60,7 +60,7 @@ configurator_sdk::module! {
         Handler::new("extension", sets::extension).description("Requests to an extension."),
         Handler::new("log", outcomes::log).description("Logs at every level."),
         Handler::new("clock", outcomes::clock).description("The language's clock."),
-        Handler::new("chance", outcomes::chance).description("Numbers derived from the seed."),
+        Handler::new("chance", outcomes::seeded_numbers).description("Numbers derived from the seed."),
         Handler::new("random", outcomes::random).description("A number from the language's generator."),
         Handler::new("batch", batch::batch).accepts(Accepts::Batch).description("Output for each object."),
         Handler::new("either", batch::either).accepts(Accepts::Either).description("Counts objects."),

@@ -94,7 +94,7 @@ fn milliseconds(time: &str) -> Result<i64, HandlerError> {
 }
 
 /// Passes on three numbers that splitmix64 derives from the seed, as strings.
-pub fn chance(input: &Input) -> Result<Output, HandlerError> {
+pub fn seeded_numbers(input: &Input) -> Result<Output, HandlerError> {
     let mut next = splitmix(input.context.seed);
     let numbers: Vec<Value> = (0..3).map(|_| next().to_string().into()).collect();
     Output::new().pass("numbers", &numbers)

@@ -150,7 +150,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
               - widgets: Held
         "#]],
     );
-    // An object of a kind that has disappeared is gone.
+    // If the server no longer serves a kind, its objects count as deleted.
     server.version = 2;
     entries.remove(0);
     check(

@@ -44,7 +44,7 @@ fn existing_objects_are_treated_according_to_their_entries() {
               lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`
         "#]],
     );
-    // An entry that only creates never changes what it has created.
+    // A `CreateOnly` entry never updates its member.
     server.change("created");
     server.change("adopted");
     check(
@@ -87,7 +87,7 @@ fn members_restored_from_a_backup_with_new_uids_are_recognized() {
 }
 
 #[test]
-fn a_crash_before_the_uid_is_known_leaves_no_foreign_object() {
+fn a_member_is_recognized_after_a_crash_before_its_uid_is_recorded() {
     let graph = graph(&["a"]);
     let mut server = Server::default();
     for _ in 0..3 {

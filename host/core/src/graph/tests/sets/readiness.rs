@@ -41,7 +41,7 @@ fn a_wait_reports_its_reason_and_fails_at_the_timeout() {
               web: blocked: waits for db: ConfigMap shop/db was not ready within 60 s: 1 of 3 replicas are ready
         "#]],
     );
-    // It becomes ready after all.
+    // The member becomes ready after the timeout.
     server.get("db").health = Health::Ready;
     server.observe_all();
     check(

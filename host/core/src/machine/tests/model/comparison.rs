@@ -87,7 +87,7 @@ impl Comparison {
                 self.harness.dispatch(Event::Tick);
             }
             10 => {
-                // Both return to the last stored state.
+                // Simulate a crash: the engine and the specification return to the last stored state.
                 let (stored, spec) = self.stored.clone();
                 self.spec = spec;
                 let (memento, _) = Memento::of(&machine, &stored).unwrap();

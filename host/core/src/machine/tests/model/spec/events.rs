@@ -66,7 +66,7 @@ impl Spec {
         self.settle(machine, now);
     }
 
-    /// Returns whether the leaf is entered again.
+    /// Drops a superseded entry. Returns whether the leaf is entered again.
     pub fn superseded(&mut self, machine: &Machine, path: &str, now: Timestamp) -> bool {
         let leaf = self.leaves.get_mut(path).unwrap();
         let is_dropped = !leaf.is_sent;
@@ -168,7 +168,7 @@ impl Spec {
             return;
         };
         let is_sent = leaf.is_sent;
-        // The nearest node with a setting determines the setting of the leaf.
+        // A leaf inherits each retry setting from the nearest node that sets it.
         let mut retry = NodeRetry::default();
         let mut is_once = false;
         for (ancestor, node) in Self::all(machine, &self.phase) {
