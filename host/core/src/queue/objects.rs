@@ -98,9 +98,9 @@ impl<R> Queue<R> {
         {
             self.remove(&key, &uid, now);
         }
-        let deleting_since = observed.deleting_since;
+        let deleting = (observed.deleting_since).map(|since| (since, observed.uid.clone()));
         let event = self.update(observed);
-        if let Some(since) = deleting_since
+        if let Some((since, uid)) = deleting
             && self
                 .live_mut(&key)
                 .is_some_and(|live| !std::mem::replace(&mut live.is_deleting, true))
@@ -108,7 +108,7 @@ impl<R> Queue<R> {
             // With sets, the deletion has no timeout, because the host never abandons the members of a set.
             if self.configurator.sets.is_none() {
                 let at = since.after(self.configurator.deletion.timeout);
-                self.timer(at, Timer::Overdue(key.clone()));
+                self.timer(at, Timer::Overdue(key.clone(), uid));
             }
         }
         let starts = self.configurator.watch.starts_run(event);

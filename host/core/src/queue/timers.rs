@@ -18,7 +18,8 @@ pub(super) enum Timer {
     Requeue(ObjectRef),
     /// Ends the wait for the watch to deliver this resource version.
     OwnWrite(ObjectRef, u64),
-    Overdue(ObjectRef),
+    /// Ends the time for the cleanup of the object with this key and uid.
+    Overdue(ObjectRef, String),
     Paused(Ticket),
     Close(Lane),
     /// The reserved start time has arrived, so a waiting run may start.
@@ -84,15 +85,14 @@ impl<R> Queue<R> {
                 }
                 self.wake(&key, now);
             }
-            Timer::Overdue(key) => {
-                let overdue = self
-                    .live_mut(&key)
-                    .filter(|live| live.is_deleting && !live.deletion_done);
-                if let Some(uid) = overdue.map(|live| {
+            Timer::Overdue(key, uid) => {
+                if let Some(live) = self.live_mut(&key)
+                    && live.uid == uid
+                    && live.is_deleting
+                    && !live.deletion_done
+                {
                     live.deletion_done = true;
                     live.pending = None;
-                    live.uid.clone()
-                }) {
                     self.actions.push(Action::Release { key, uid });
                 }
             }

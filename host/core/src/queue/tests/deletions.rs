@@ -147,3 +147,31 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
         start Deletion a:Deleted after 1 failures
     "#]]);
 }
+
+#[test]
+fn the_timeout_of_a_deletion_does_not_release_a_later_object_with_the_same_name() {
+    let mut with_finalizer = configurator();
+    with_finalizer.deletion.detection = DeletionDetection::Finalizer;
+    let deleting = |harness: &mut Harness, uid: &str| {
+        let observed = Observed {
+            key: key("a"),
+            uid: uid.into(),
+            version: Some(2),
+            content: content(2),
+            object: Document::empty_object(),
+            deleting_since: Some(harness.now),
+            appeared: None,
+        };
+        let actions = harness.queue.observe(observed, harness.now);
+        harness.record(actions);
+    };
+    let mut harness = Harness::listed(with_finalizer);
+    deleting(&mut harness, "a-uid");
+    harness.succeed("a").gone("a").wait(599_000);
+    deleting(&mut harness, "later-uid");
+    harness.text.clear();
+    harness.wait(1_000).check(expect![""]);
+    harness.wait(599_000).check(expect![[r#"
+        release later-uid
+    "#]]);
+}
