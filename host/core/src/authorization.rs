@@ -36,6 +36,8 @@ pub struct Caller<'a> {
 pub struct AuthorizedOperation {
     operation: Operation,
     kubernetes: Option<Box<KubernetesCall>>,
+    /// The verb that a Kubernetes request needs, if it differs from the verb that is sent.
+    required_verb: Option<KubernetesVerb>,
     namespace: String,
     readable: Readable,
 }
@@ -177,6 +179,7 @@ fn authorize_as(
     Ok(AuthorizedOperation {
         operation,
         kubernetes,
+        required_verb: verb,
         namespace: caller.namespace.to_owned(),
         readable,
     })
@@ -251,7 +254,7 @@ impl AuthorizedOperation {
                 let Some(call) = self.kubernetes() else {
                     return Ok(());
                 };
-                let verb = call.request().verb;
+                let verb = self.required_verb.unwrap_or(call.request().verb);
                 ceiling.check(|rules| rules.check_kubernetes(call, verb))?;
                 let is_read = matches!(verb, KubernetesVerb::Get | KubernetesVerb::List);
                 if reads_all && !is_read {

@@ -194,3 +194,17 @@ fn naming_the_default_partition_equals_omitting_it() {
     expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [team-b], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("team-a", Some("team-b")));
     expect![["ResourcePermission: spec.capabilities has no rule that allows configstore: {namespaces: [], prefixes: [basic/key], verbs: [update]}"]].assert_eq(&authorized_partition("", Some("")));
 }
+
+#[test]
+fn a_handover_needs_only_the_verb_apply_when_it_is_checked_again() {
+    let ceiling = |verb| Ceiling::of_host(std::sync::Arc::new(rule(&["*"], &[verb])));
+    let target = kubernetes(KubernetesVerb::Apply, "x");
+    let (rules, apply) = (
+        rule(&["*"], &[KubernetesVerb::Apply]),
+        ceiling(KubernetesVerb::Apply),
+    );
+    let handover = authorize_handover(&target, &json!([]), Caller::default(), &rules, &apply);
+    let handover = handover.unwrap();
+    assert_eq!(handover.check(&apply), Ok(()));
+    assert!(handover.check(&ceiling(KubernetesVerb::Patch)).is_err());
+}
