@@ -1,6 +1,7 @@
 //! The HTTP client for Vault's nodes.
 
 use std::collections::{HashMap, VecDeque};
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -387,10 +388,11 @@ fn combined(failures: Vec<VaultFailure>) -> VaultFailure {
 fn read_address(address: &str) -> Result<Url, VaultError> {
     let refused = || VaultError::Address {
         // The parts of a URL other than the host may be secret.
-        address: address
-            .split_once('@')
-            .map_or(address, |_| "…@…")
-            .to_owned(),
+        address: match address.split_once(['?', '#']) {
+            _ if address.contains('@') => "…@…".to_owned(),
+            Some((start, _)) => format!("{start}?…"),
+            None => address.to_owned(),
+        },
     };
     let url: Url = address.trim().parse().map_err(|_| refused())?;
     let is_plain = matches!(url.scheme(), "http" | "https")
@@ -402,12 +404,7 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
     if !is_plain {
         return Err(refused());
     }
-    let is_loopback = match url.host_str() {
-        Some("localhost" | "[::1]") => true,
-        Some(host) => host.starts_with("127."),
-        None => false,
-    };
-    if url.scheme() == "http" && !is_loopback {
+    if url.scheme() == "http" && !is_loopback(url.host_str().unwrap_or_default()) {
         tracing::warn!(
             address = display_address(&url),
             "the connection to Vault is not encrypted: anyone on the network path can read tokens and secrets"
@@ -417,6 +414,11 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
     let path = url.path().trim_end_matches('/').to_owned();
     url.set_path(&path);
     Ok(url)
+}
+
+fn is_loopback(host: &str) -> bool {
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }
 
 /// Returns the node's base URL from a URL for this path. The node may encode the path differently.
@@ -455,4 +457,15 @@ fn causes(error: reqwest::Error) -> String {
         cause = current.source();
     }
     parts.join(": ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_starts_like_a_loopback_address_is_not_loopback() {
+        let hosts = ["localhost", "127.0.0.2", "[::1]", "127.example.com"];
+        assert_eq!(hosts.map(is_loopback), [true, true, true, false]);
+    }
 }

@@ -158,6 +158,12 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
         ]],
     );
     check(
+        &|options| options.addresses = vec!["https://vault?token=secret".into()],
+        expect![[
+            r#"vault: "https://vault?…" is not a server address; use a URL such as `https://vault.example.com:8200`"#
+        ]],
+    );
+    check(
         &|options| options.mount = "../sys".into(),
         expect![[
             r#"vault: the mount "../sys" is not a valid path: use segments of printable characters, with single slashes between them"#
