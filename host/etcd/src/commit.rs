@@ -239,7 +239,9 @@ fn split_into_parts(operations: Vec<TxnOp>, outer_ops: usize) -> (Vec<TxnOp>, us
     if operations.len() <= MAX_TXN_OPS {
         return (operations, 0);
     }
-    let part = MAX_TXN_OPS.saturating_sub(outer_ops).max(1);
+    // The parts are operations of the outer level too.
+    let fits = |part: &usize| outer_ops.max(operations.len().div_ceil(*part)) + part <= MAX_TXN_OPS;
+    let part = (1..MAX_TXN_OPS).rev().find(fits).unwrap_or(1);
     let parts = operations
         .chunks(part)
         .map(|part| TxnOp::txn(Txn::new().and_then(part)))
@@ -307,6 +309,13 @@ mod tests {
             let second = commit(&reads, &writes);
             assert_eq!(can_batch(&first, &second), expected, "{reads:?} {writes:?}");
         }
+    }
+
+    #[test]
+    fn a_split_commit_counts_its_parts_toward_the_limit() {
+        let writes = Vec::from_iter((0..200).map(|number| put(&number.to_string())));
+        let commit = commit(&[Read::Key("read".into())], &writes);
+        assert_eq!(commit.operations, MAX_TXN_OPS);
     }
 
     #[test]
