@@ -8,8 +8,8 @@ pub(crate) const MAX_NAME: usize = 50;
 
 /// Names that a crate cannot have: keywords, built-in crates, and the dependencies of a new module.
 const RUST: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else enum examples extern \
-    false final fn for gen if impl in incremental let loop macro match mod move mut override priv proc_macro pub ref return self serde_json \
-    static std struct super test trait true try type typeof union unsafe unsized use virtual where while yield";
+    false final fn for gen if impl in incremental let loop macro match mod move mut override priv proc_macro pub ref return self serde \
+    serde_json static std struct super test trait true try type typeof union unsafe unsized use virtual where while yield";
 /// Folders that Go does not import from.
 const GO: &str = "internal testdata vendor";
 /// The packages that build a module. npm does not install a package into one with the same name.
@@ -131,6 +131,7 @@ mod tests {
         for (name, language) in [
             ("json", Language::Python),
             ("fn", Language::Rust),
+            ("serde", Language::Rust),
             ("internal", Language::Go),
             ("esbuild", Language::JavaScript),
         ] {

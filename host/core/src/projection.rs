@@ -316,14 +316,13 @@ impl<'p> Visitor<'_> for Name<'_, 'p> {
 }
 
 fn parse(path: &str) -> Result<Vec<Segment>, PathError> {
+    let in_braces = path.strip_prefix('{').and_then(|p| p.strip_suffix('}'));
+    let trimmed = in_braces.unwrap_or(path);
+    let end = path.chars().count() - usize::from(in_braces.is_some());
     let error = |rest: &str| PathError {
         path: path.to_owned(),
-        position: path.chars().count() - rest.chars().count(),
+        position: end - rest.chars().count(),
     };
-    let trimmed = path
-        .strip_prefix('{')
-        .and_then(|p| p.strip_suffix('}'))
-        .unwrap_or(path);
     let mut rest = trimmed.strip_prefix('$').unwrap_or(trimmed);
     let mut segments = Vec::new();
     while !rest.is_empty() {
@@ -474,6 +473,12 @@ mod tests {
             &[".a..b"],
             expect![[
                 r#"".a..b" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 2)"#
+            ]],
+        );
+        check(
+            &["{.a..b}"],
+            expect![[
+                r#""{.a..b}" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 3)"#
             ]],
         );
         check(
