@@ -94,10 +94,7 @@ impl Node {
         }
         if !self.has_type(value) {
             let (actual, expected) = (type_name(value), self.kind.name());
-            let detail = format!(
-                "{} in body must be of type {expected}: {actual:?}",
-                display_path(path)
-            );
+            let detail = format!("{} in body must be of type {expected}: {actual:?}", path);
             errors.push(FieldError::type_invalid(
                 &*path,
                 &Value::from(actual),
@@ -203,7 +200,7 @@ impl Node {
 
 impl Checks {
     fn validate(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = display_path(path);
+        let name = path;
         let mut invalid = |detail: String| errors.push(FieldError::invalid(path, value, detail));
         match value {
             Value::Number(number) => {
@@ -312,7 +309,7 @@ impl Checks {
     }
 
     fn junctors(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = display_path(path);
+        let name = path;
         let mut report = |detail: String| {
             errors.push(FieldError::invalid(
                 "<nil>",
@@ -353,11 +350,6 @@ impl Checks {
             ));
         }
     }
-}
-
-/// Returns a path as it appears in a message. Kubernetes leaves it empty for the object itself.
-fn display_path(path: &str) -> &str {
-    path
 }
 
 /// The name of a value's type in messages.

@@ -389,6 +389,7 @@ fn rules_are_evaluated() {
         "url('https://a.example:80/x').getHostname() == 'a.example' && isURL('x') == false && ip('10.0.0.1').family() == 4 && cidr('10.0.0.0/8').containsIP('10.1.2.3')",
         "cidr('10.0.0.0/8').containsCIDR('10.1.0.0/16') && !cidr('10.0.0.0/16').containsCIDR(cidr('10.0.0.0/8'))",
         "url('https://a.example/?k=a%20b&k=c#d').getQuery() == {'k': ['a b', 'c']} && url('/x').getQuery().size() == 0",
+        "url('/x?a=b').getEscapedPath() == '/x'",
         "duration('1h') > duration('59m') && int('3') == 3 && (self.min > 1 ? true : false) && type(self.min) == int",
     ] {
         run(json!(good), &expect![[""]]);

@@ -73,6 +73,18 @@ fn pods_are_validated() {
         spec.containers[0].readinessProbe.httpGet.port: Invalid value: 99999: must be between 1 and 65535, inclusive
     "#]],
     );
+    let tolerating = |seconds: u32| {
+        let toleration =
+            json!({"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": seconds});
+        json!({"spec": {"containers": [{"name": "a", "image": "a"}], "tolerations": [toleration]}})
+    };
+    check_update(
+        "",
+        "Pod",
+        tolerating(60),
+        Some(tolerating(300)),
+        &expect![[""]],
+    );
     let pod = |image: &str, args: &str| json!({"spec": {"containers": [{"name": "a", "image": image, "args": [args]}]}});
     check_update(
         "",

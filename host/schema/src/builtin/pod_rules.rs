@@ -119,9 +119,14 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
              `spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
         ));
     }
-    let keeps_tolerations = list(old, "tolerations")
-        .iter()
-        .all(|t| list(new, "tolerations").contains(t));
+    let without_seconds = |toleration: &Value| {
+        let mut fields = toleration.as_object().cloned().unwrap_or_default();
+        fields.remove("tolerationSeconds");
+        fields
+    };
+    let tolerations = Vec::from_iter(list(new, "tolerations").iter().map(without_seconds));
+    let mut old_tolerations = list(old, "tolerations").iter().map(without_seconds);
+    let keeps_tolerations = old_tolerations.all(|toleration| tolerations.contains(&toleration));
     if !keeps_tolerations {
         report.errors.push(FieldError::forbidden(
             "spec.tolerations",

@@ -482,6 +482,7 @@ impl<'a> Url<'a> {
         if text.chars().any(|c| c.is_whitespace() || c.is_control()) {
             return None;
         }
+        let text = text.split(['?', '#']).next().unwrap_or_default();
         if text.starts_with('/') {
             return Some(Url {
                 scheme: "",
@@ -494,7 +495,6 @@ impl<'a> Url<'a> {
             && scheme
                 .bytes()
                 .all(|b| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'-' | b'.'));
-        let rest = rest.split(['?', '#']).next().unwrap_or_default();
         let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let host = host.rsplit('@').next().unwrap_or_default();
         has_valid_scheme.then_some(Url { scheme, host, path })
