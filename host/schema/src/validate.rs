@@ -94,7 +94,7 @@ impl Node {
         }
         if !self.has_type(value) {
             let (actual, expected) = (type_name(value), self.kind.name());
-            let detail = format!("{} in body must be of type {expected}: {actual:?}", path);
+            let detail = format!("{path} in body must be of type {expected}: {actual:?}");
             errors.push(FieldError::type_invalid(
                 &*path,
                 &Value::from(actual),
@@ -200,7 +200,6 @@ impl Node {
 
 impl Checks {
     fn validate(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = path;
         let mut invalid = |detail: String| errors.push(FieldError::invalid(path, value, detail));
         match value {
             Value::Number(number) => {
@@ -212,7 +211,7 @@ impl Checks {
                         } else {
                             "greater than or equal to"
                         };
-                        invalid(format!("{name} in body should be {relation} {}", min.limit));
+                        invalid(format!("{path} in body should be {relation} {}", min.limit));
                     }
                 }
                 if let Some(max) = &self.maximum {
@@ -223,27 +222,27 @@ impl Checks {
                         } else {
                             "less than or equal to"
                         };
-                        invalid(format!("{name} in body should be {relation} {}", max.limit));
+                        invalid(format!("{path} in body should be {relation} {}", max.limit));
                     }
                 }
                 if let Some(factor) = self.multiple_of
                     && !is_multiple(number, factor)
                 {
-                    invalid(format!("{name} in body should be a multiple of {factor}"));
+                    invalid(format!("{path} in body should be a multiple of {factor}"));
                 }
             }
             Value::String(text) => {
                 let length = text.chars().count() as u64;
                 if self.min_length.is_some_and(|min| length < min) {
                     invalid(format!(
-                        "{name} in body should be at least {} chars long",
+                        "{path} in body should be at least {} chars long",
                         self.min_length.unwrap_or(0)
                     ));
                 }
                 if let Some((source, regex)) = &self.pattern
                     && !regex.is_match(text)
                 {
-                    invalid(format!("{name} in body should match '{source}'"));
+                    invalid(format!("{path} in body should match '{source}'"));
                 }
                 if let Some(max) = self.max_length.filter(|max| length > *max) {
                     errors.push(FieldError::too_long(path, max));
@@ -255,7 +254,7 @@ impl Checks {
                     errors.push(FieldError::invalid(
                         path,
                         &length.into(),
-                        format!("{name} in body should have at least {min} items"),
+                        format!("{path} in body should have at least {min} items"),
                     ));
                 }
                 if let Some(max) = self.max_items.filter(|max| length > *max) {
@@ -266,7 +265,7 @@ impl Checks {
                 let length = map.len() as u64;
                 if let Some(min) = self.min_properties.filter(|min| length < *min) {
                     invalid(format!(
-                        "{name} in body should have at least {min} properties"
+                        "{path} in body should have at least {min} properties"
                     ));
                 }
                 if let Some(max) = self.max_properties.filter(|max| length > *max) {
@@ -289,7 +288,7 @@ impl Checks {
             errors.push(FieldError::type_invalid(
                 path,
                 value,
-                format!("{name} in body must be of type {format}: {text:?}"),
+                format!("{path} in body must be of type {format}: {text:?}"),
             ));
         }
         if let Some(allowed) = &self.allowed
@@ -309,12 +308,11 @@ impl Checks {
     }
 
     fn junctors(&self, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-        let name = path;
         let mut report = |detail: String| {
             errors.push(FieldError::invalid(
                 "<nil>",
                 &Value::from(""),
-                format!("{name:?} {detail}"),
+                format!("{path:?} {detail}"),
             ))
         };
         if !self.any_of.is_empty() && !self.any_of.iter().any(|n| n.accepts(value, path)) {
@@ -346,7 +344,7 @@ impl Checks {
             errors.push(FieldError::invalid(
                 "<nil>",
                 &Value::from(""),
-                format!("{name:?} must validate all the schemas (allOf)"),
+                format!("{path:?} must validate all the schemas (allOf)"),
             ));
         }
     }
