@@ -14,7 +14,9 @@ const WORDS: &str = concat!(
     r"|(gives?|gave|given|giving) up|(is|are|was|were|be|been) away|had (its|their) turn)\b",
 );
 /// A doc comment starts with a verb or a noun, not with one of these.
-const OPENERS: [&str; 7] = ["What", "Who", "Whose", "That", "Those", "Of", "Whether"];
+const OPENERS: [&str; 9] = [
+    "What", "Who", "Whose", "That", "Those", "Of", "Whether", "How", "Where",
+];
 /// The paths that the lint skips.
 const ALLOWED: [&str; 2] = [
     // A frozen copy of an earlier version.
