@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
 pub use configurator_core::field::text;
-use http::header::{ACCEPT, HeaderValue};
+use http::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
 use kube::Client;
 use kube::api::{
     Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
@@ -172,6 +172,21 @@ pub async fn apply_json(
     body: &Value,
 ) -> Result<Value, kube::Error> {
     let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(body));
+    send_json(api, request).await
+}
+
+/// Sends a JSON Patch (RFC 6902), and returns the object as JSON.
+pub async fn json_patch(
+    api: &Api<DynamicObject>,
+    name: &str,
+    operations: &Value,
+) -> Result<Value, kube::Error> {
+    let (params, patch) = (PatchParams::default(), Patch::Merge(operations));
+    let mut request = Request::new(api.resource_url()).patch(name, &params, &patch);
+    if let Ok(request) = &mut request {
+        let media_type = HeaderValue::from_static("application/json-patch+json");
+        request.headers_mut().insert(CONTENT_TYPE, media_type);
+    }
     send_json(api, request).await
 }
 

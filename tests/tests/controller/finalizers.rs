@@ -1,21 +1,25 @@
 //! The release of objects that a Configurator holds.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
 use configurator_host::controller::finalizer::Finalizer;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_store::Store;
-use configurator_tests::world::World;
+use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
+use http::header::CONTENT_TYPE;
 use http::{Method, Request};
-use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, PostParams};
+use kube::api::{
+    Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams,
+};
 use kube::client::Body;
 use kube::{Client, ResourceExt as _};
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tower::ServiceExt as _;
 
@@ -23,13 +27,7 @@ use crate::fixture::{config_maps, object, put, scripted};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
-    let world = World::start().await?;
-    let mut configurator = scripted("holds", json!({"requests": [put("made", "made-{name}")]}));
-    configurator["spec"]["deletion"] =
-        json!({"by": "Finalizer", "phases": [{"name": "clean", "handler": "root"}]});
-    world.apply(&object("web")).await?;
-    world.apply(&configurator).await?;
-    world.settled(&["holds"]).await?;
+    let (world, _) = holding(|_, _| async { Ok(()) }).await?;
     let maps = config_maps(&world).await?;
     let finalizers = maps.get("web").await?.finalizers().to_vec();
     expect![[r#"
@@ -51,6 +49,86 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
         maps.get_opt("web").await?.is_none(),
         "no finalizer delays the deletion"
     );
+    world.stop().await
+}
+
+/// Starts a host whose Configurator holds the object `web`. `intercept` sees each request first, and can make it fail.
+async fn holding<F>(
+    intercept: impl Fn(&Request<Body>, Client) -> F + Send + 'static,
+) -> Result<(World, Value)>
+where
+    F: Future<Output = Result<()>> + Send + 'static,
+{
+    let mut servers = StoreLocation::default().open().await?;
+    let client = servers.cluster.client.clone();
+    let service = tower::service_fn(move |request: Request<Body>| {
+        let (intercepted, client) = (intercept(&request, client.clone()), client.clone());
+        async move {
+            intercepted.await?;
+            Ok::<_, tower::BoxError>(client.send(request).await?)
+        }
+    });
+    servers.cluster = Client::new(service, "default").into();
+    let world = World::start_on(servers, |builder| builder).await?;
+    let mut configurator = scripted("holds", json!({"requests": [put("made", "made-{name}")]}));
+    configurator["spec"]["deletion"] =
+        json!({"by": "Finalizer", "phases": [{"name": "clean", "handler": "root"}]});
+    world.apply(&object("web")).await?;
+    world.apply(&configurator).await?;
+    world.settled(&["holds"]).await?;
+    Ok((world, configurator))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_discovery_delays_the_deletion_of_a_configurator() -> Result<()> {
+    let fails = Arc::new(AtomicBool::new(false));
+    let should_fail = fails.clone();
+    let (world, _) = holding(move |request, _| {
+        let fails = request.uri().path() == "/api/v1" && should_fail.swap(false, Ordering::Relaxed);
+        async move {
+            ensure!(!fails, "discovery is unavailable");
+            Ok(())
+        }
+    })
+    .await?;
+    let maps = config_maps(&world).await?;
+    fails.store(true, Ordering::Relaxed);
+    let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
+    api.delete("holds", &DeleteParams::default()).await?;
+    let is_gone = || async { Ok(api.get_opt("holds").await?.is_none()) };
+    world.until("the Configurator is gone", is_gone).await?;
+    assert!(!fails.load(Ordering::Relaxed), "no discovery has failed");
+    assert_eq!(maps.get("web").await?.finalizers(), [""; 0]);
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_host_keeps_a_finalizer_that_is_added_while_it_removes_its_own() -> Result<()> {
+    let (world, mut configurator) = holding(|request, client| {
+        let is_removal = request.method() == Method::PATCH
+            && request
+                .uri()
+                .path()
+                .ends_with("/clusterconfigurators/holds")
+            && request.headers()[CONTENT_TYPE] != "application/apply-patch+yaml";
+        async move {
+            if is_removal {
+                let finalizers = ["configurator.dev/release", "example.com/late"];
+                let patch = Patch::Merge(json!({"metadata": {"finalizers": finalizers}}));
+                let api: Api<ClusterConfigurator> = Api::all(client);
+                api.patch("holds", &PatchParams::default(), &patch).await?;
+            }
+            Ok(())
+        }
+    })
+    .await?;
+    configurator["spec"]["deletion"]["by"] = json!("Ledger");
+    world.apply(&configurator).await?;
+    let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
+    let is_kept = || async { Ok(api.get("holds").await?.finalizers() == ["example.com/late"]) };
+    world
+        .until("only the late finalizer remains", is_kept)
+        .await?;
     world.stop().await
 }
 

@@ -134,16 +134,11 @@ impl Reconciler {
             self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }
-        let kind = match resource.spec.watch.group_version_kind() {
-            Some(kind) => discovery::pinned_kind(&self.host.client, &kind).await.ok(),
-            None => None,
+        let released = match watched_kind(&self.host.client, resource).await {
+            Ok(kind) => self.release_objects(resource, kind).await,
+            Err(error) => Err(objects::describe_error(&error)),
         };
-        // A namespaced Configurator has no cluster-scoped objects.
-        let is_possible =
-            |scope: &Scope| resource.key().namespace.is_empty() || *scope == Scope::Namespaced;
-        let kind = kind.filter(|(_, capabilities)| is_possible(&capabilities.scope));
-        let kind = kind.map(|(kind, _)| kind);
-        if let Err(error) = self.release_objects(resource, kind).await {
+        if let Err(error) = released {
             tracing::warn!(
                 configurator = %resource.key(),
                 error,
@@ -199,21 +194,43 @@ pub(super) async fn add_own_finalizer(client: &Client, key: &ObjectRef) -> Resul
         .map(drop)
 }
 
+/// Removes the host's finalizer with a JSON Patch, which keeps the finalizers that others have added since `resource` was read.
 async fn remove_own_finalizer(
     client: &Client,
     resource: &resource::Configurator,
 ) -> Result<(), kube::Error> {
+    let mut finalizers = resource.finalizers().iter();
+    let Some(index) = finalizers.position(|finalizer| finalizer == OWN_FINALIZER) else {
+        return Ok(());
+    };
+    let path = format!("/metadata/finalizers/{index}");
+    let operations = json!([
+        {"op": "replace", "path": "/metadata/uid", "value": resource.uid()},
+        {"op": "test", "path": path, "value": OWN_FINALIZER},
+        {"op": "remove", "path": path},
+    ]);
     let key = resource.key();
-    let remaining: Vec<&String> = resource
-        .finalizers()
-        .iter()
-        .filter(|finalizer| *finalizer != OWN_FINALIZER)
-        .collect();
-    let body = json!({"metadata": {"uid": resource.uid(), "finalizers": remaining}});
     let api = objects::api_for(client.clone(), &resource::kind_of(&key), &key.namespace);
-    let params = PatchParams::default();
-    match api.patch(&key.name, &params, &Patch::Merge(&body)).await {
+    match objects::json_patch(&api, &key.name, &operations).await {
         Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => Ok(()),
         patched => patched.map(drop),
     }
+}
+
+/// Returns the kind whose objects may have the Configurator's finalizer, or `None` if no such object can exist.
+async fn watched_kind(
+    client: &Client,
+    resource: &resource::Configurator,
+) -> Result<Option<ApiResource>, kube::Error> {
+    let Some(kind) = resource.spec.watch.group_version_kind() else {
+        return Ok(None);
+    };
+    let (kind, capabilities) = match discovery::pinned_kind(client, &kind).await {
+        Err(error) if objects::is_missing(&error) => return Ok(None),
+        found => found?,
+    };
+    // A namespaced Configurator has no cluster-scoped objects.
+    let is_possible =
+        resource.key().namespace.is_empty() || capabilities.scope == Scope::Namespaced;
+    Ok(is_possible.then_some(kind))
 }
