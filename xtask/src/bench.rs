@@ -96,7 +96,7 @@ impl Bench {
             Benchmark::Waits => vec!["waits".to_owned()],
             Benchmark::Modules { mut files } => {
                 guests::build(&["workload-config"])?;
-                cargo::run(&["build", "--package", "configurator-cli"])?;
+                cargo::build_program()?;
                 guests::build_non_rust(&languages::tools()?)?;
                 files.push(languages::starlingmonkey()?);
                 let mut parts = vec!["modules".to_owned()];

@@ -45,6 +45,16 @@ pub fn workspace() -> PathBuf {
         .unwrap_or_default()
 }
 
+/// Builds the program `configurator` and the demo. With the features of the whole workspace, they share their build with the tests.
+pub fn build_program() -> Result<()> {
+    run(&[
+        "build",
+        "--workspace",
+        "--bin=configurator",
+        "--example=demo",
+    ])
+}
+
 /// Runs cargo in the workspace, with its builds in the cache folder, and shows its output.
 pub fn run(arguments: &[&str]) -> Result<()> {
     run_with(arguments, &[])

@@ -37,15 +37,7 @@ impl Demo {
             .and_then(|module| module.parent())
             .context("there are no modules")?;
         eprintln!("demo: building the host; the first build takes a few minutes");
-        // `--workspace` unifies the features, so both programs and the tests share one build of the host.
-        cargo::run(&[
-            "build",
-            "--workspace",
-            "--bin",
-            "configurator",
-            "--example",
-            "demo",
-        ])?;
+        cargo::build_program()?;
         let workspace = cargo::workspace();
         let data = std::env::temp_dir().join(format!("configurator-demo-{}", std::process::id()));
         let servers = self

@@ -40,7 +40,7 @@ impl Guests {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
         let mut paths = build(&names)?;
         if names.is_empty() {
-            cargo::run(&["build", "--package", "configurator-cli"])?;
+            cargo::build_program()?;
             paths.extend(build_non_rust(&languages::tools()?)?);
         }
         for path in paths {
