@@ -80,6 +80,23 @@ impl Host {
     /// Runs until `shutdown` resolves, then stops in two stages. First, nothing new starts and current runs may finish. After the grace
     /// period, the remaining tasks are dropped. The next start repairs any unfinished work.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
+        let (tasks, clock, grace) = (self.tasks(), self.context.clock.clone(), self.grace);
+        self.start();
+        shutdown.await;
+        tasks.drain();
+        let is_finished = tokio::select! {
+            () = tasks.wait() => true,
+            () = clock.sleep(grace) => false,
+        };
+        if !is_finished {
+            tracing::warn!(?grace, "runs are still in progress; the host cancels them");
+            tasks.abort();
+            tasks.wait().await;
+        }
+    }
+
+    /// Spawns the tasks of the host. This function is neither generic nor async, so the crates that run a host do not compile it again.
+    fn start(self) {
         let Self {
             context,
             tasks,
@@ -87,9 +104,8 @@ impl Host {
             prober,
             events,
             event_delay,
-            grace,
+            grace: _,
         } = self;
-        let clock = context.clock.clone();
         tasks.spawn(
             TaskKind::Publisher,
             events::publish(context.client.clone(), events, event_delay),
@@ -106,7 +122,7 @@ impl Host {
             tasks.spawn(TaskKind::Election, election.run(tasks.clone()));
         }
         if let Some(recorder) = context.recorder.clone() {
-            let expiry = recorder.expire_periodically(clock.clone());
+            let expiry = recorder.expire_periodically(context.clock.clone());
             tasks.spawn_until_drained(TaskKind::Worker, expiry);
         }
         let watch = TaskKind::Watch;
@@ -118,16 +134,5 @@ impl Host {
             TaskKind::Worker,
             Supervisor::new(context, tasks.clone(), reports).run(),
         );
-        shutdown.await;
-        tasks.drain();
-        let is_finished = tokio::select! {
-            () = tasks.wait() => true,
-            () = clock.sleep(grace) => false,
-        };
-        if !is_finished {
-            tracing::warn!(?grace, "runs are still in progress; the host cancels them");
-            tasks.abort();
-            tasks.wait().await;
-        }
     }
 }

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use configurator_background::work::LARGE_DOCUMENT_BYTES;
 use configurator_store::Store;
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use http::header::USER_AGENT;
 use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::Body;
@@ -70,27 +71,30 @@ impl ApiServer {
         Self::start(store, self.inner.registry(), options).await
     }
 
-    async fn start(
+    /// Returns a boxed future, so that the crates that await it do not compile it again.
+    fn start(
         store: Store,
         registry: Arc<Registry>,
         options: ApiServerOptions,
-    ) -> Result<Self, OpenServerError> {
-        let inner = Arc::new(Inner::new(store, registry, options)?);
-        bootstrap::create_namespaces(&inner)
-            .await
-            .map_err(|status| OpenServerError::Damaged(status.message))?;
-        if inner.options.namespace_defaults {
-            namespace_defaults::enqueue_all(&inner)
+    ) -> BoxFuture<'static, Result<Self, OpenServerError>> {
+        Box::pin(async move {
+            let inner = Arc::new(Inner::new(store, registry, options)?);
+            bootstrap::create_namespaces(&inner)
                 .await
                 .map_err(|status| OpenServerError::Damaged(status.message))?;
-        }
-        // First finish any cleanup that a crash interrupted.
-        inner.collector.notify_one();
-        tokio::spawn(garbage::run(
-            Arc::downgrade(&inner),
-            Arc::clone(&inner.collector),
-        ));
-        Ok(Self { inner })
+            if inner.options.namespace_defaults {
+                namespace_defaults::enqueue_all(&inner)
+                    .await
+                    .map_err(|status| OpenServerError::Damaged(status.message))?;
+            }
+            // First finish any cleanup that a crash interrupted.
+            inner.collector.notify_one();
+            tokio::spawn(garbage::run(
+                Arc::downgrade(&inner),
+                Arc::clone(&inner.collector),
+            ));
+            Ok(Self { inner })
+        })
     }
 
     /// Ends all current and future watches. The server still handles other requests.

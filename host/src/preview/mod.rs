@@ -15,6 +15,7 @@ mod undo;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use kube::Client;
 use kube::api::ListParams;
@@ -68,20 +69,23 @@ impl Previewer {
         self.handle(request, true).await
     }
 
-    async fn handle(
+    /// Returns a boxed future, so that the crates that await it do not compile it again.
+    fn handle(
         &self,
         request: PreviewRequest,
         executes: bool,
-    ) -> Result<Preview, PreviewError> {
-        let host = self.host.upgrade().ok_or(PreviewError::Stopped)?;
-        let seconds = request.timeout_seconds;
-        let work = Box::pin(async {
-            let _guard = self.lock.lock().await;
-            preview(&host, request, executes).await
-        });
-        tokio::time::timeout(Duration::from_secs(seconds), work)
-            .await
-            .map_err(|_| PreviewError::Timeout(seconds))?
+    ) -> BoxFuture<'_, Result<Preview, PreviewError>> {
+        Box::pin(async move {
+            let host = self.host.upgrade().ok_or(PreviewError::Stopped)?;
+            let seconds = request.timeout_seconds;
+            let work = async {
+                let _guard = self.lock.lock().await;
+                preview(&host, request, executes).await
+            };
+            tokio::time::timeout(Duration::from_secs(seconds), work)
+                .await
+                .map_err(|_| PreviewError::Timeout(seconds))?
+        })
     }
 }
 
