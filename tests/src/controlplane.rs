@@ -265,7 +265,9 @@ impl ControlPlane {
             command
                 .env("GOMAXPROCS", threads.to_string())
                 .env("GOGC", "400")
-                .env("GOMEMLIMIT", "1GiB");
+                .env("GOMEMLIMIT", "1GiB")
+                // Tests kill etcd but not its machine, so its writes survive without a flush.
+                .env("ETCD_UNSAFE_NO_FSYNC", "true");
         }
         let mut child = command
             .stdin(Stdio::piped())

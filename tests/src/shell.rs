@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -52,4 +53,10 @@ pub fn empty_folder(name: &str) -> Result<PathBuf> {
 /// Returns the target folder of new Rust modules, which persists between runs.
 pub fn cargo_target() -> PathBuf {
     guests::cache().unwrap_or_default().join("walks/target")
+}
+
+/// Locks [`cargo_target`] within this process. The build of one module replaces the compiled SDK that another module may be using.
+pub fn lock_cargo_target() -> MutexGuard<'static, ()> {
+    static LOCK: Mutex<()> = Mutex::new(());
+    LOCK.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -22,6 +22,7 @@ use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore, is
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
 use configurator_host::tasks::Tasks;
 use configurator_store::{OpenError, Store, StoreOptions};
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::{Api, DynamicObject, PatchParams};
 use kube::core::{Expression, Selector};
@@ -156,9 +157,7 @@ impl World {
             .guest(guest()?)
             .seed(7);
         let host = change(builder).build()?;
-        for definition in definitions() {
-            objects::apply(&client, &definition, &params()).await?;
-        }
+        define_resources(&client).await?;
         let report = host.report();
         let metrics = host.metrics();
         let previewer = host.previewer();
@@ -357,6 +356,18 @@ impl World {
         self.stop.cancel();
         Ok(self.running.await?)
     }
+}
+
+/// Applies the host's CustomResourceDefinitions, unless the API has them. They are large, so applying them again is expensive.
+async fn define_resources(client: &Client) -> Result<()> {
+    let api: Api<CustomResourceDefinition> = Api::all(client.clone());
+    for definition in definitions() {
+        let name = objects::text(&definition, "/metadata/name");
+        if api.get_metadata_opt(name).await?.is_none() {
+            apply(client, &definition).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Applies an object.

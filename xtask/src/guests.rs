@@ -72,7 +72,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     let toolchain = toolchain()?;
 
     let start = Instant::now();
-    let target = folder.join(format!("target-{}", toolchain.version()));
+    let target = target_folder(&folder, &toolchain);
     let packages: Vec<&str> = guests.iter().map(|guest| guest.package.as_str()).collect();
     eprintln!("guests: building {}", packages.join(", "));
     let mut command = toolchain.command(&root);
@@ -112,10 +112,13 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
     for source in sources {
         let start = Instant::now();
         let version = source.file_name().unwrap_or_default().to_string_lossy();
-        let target = folder.join(format!("target-{}-{version}", toolchain.version()));
+        let target = target_folder(folder, toolchain);
         let mut command = toolchain.command(&source);
         command
-            .args(["--locked", "--release"])
+            .args(["--locked", "--profile", PROFILE])
+            // With the settings of the other guests, this one reuses their standard library.
+            .env("CARGO_PROFILE_GUEST_INHERITS", "release")
+            .env("CARGO_PROFILE_GUEST_OPT_LEVEL", "3")
             .env("CARGO_TARGET_DIR", &target);
         let status = command
             .status()
@@ -128,7 +131,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
         };
         let cores = target
             .join(configurator_build::rust_toolchain::TARGET)
-            .join("release");
+            .join(PROFILE);
         paths.push(componentize(&guest, &cores, folder)?);
     }
     Ok(paths)
@@ -167,6 +170,11 @@ pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
     paths.sort();
     paths.dedup();
     Ok(paths)
+}
+
+/// Returns cargo's target folder for all Rust guests.
+fn target_folder(folder: &Path, toolchain: &Toolchain) -> PathBuf {
+    folder.join(format!("target-{}", toolchain.version()))
 }
 
 fn folder() -> Result<PathBuf> {

@@ -32,10 +32,8 @@ fn check(language: &str, test: &str, build: &str) -> Result<()> {
 
 #[test]
 fn rust() -> Result<()> {
-    // Use a separate target folder. Otherwise these builds would replace the compiled SDK while the tutorial uses it.
-    let own_target = "CARGO_TARGET_DIR+=-templates";
-    let test = format!("{own_target}; cargo test --tests");
-    check("rust", &test, &format!("{own_target}; {BUILD_EACH}"))
+    let _target = shell::lock_cargo_target();
+    check("rust", "cargo test --tests", BUILD_EACH)
 }
 
 #[test]

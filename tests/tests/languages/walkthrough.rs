@@ -179,6 +179,7 @@ impl LanguageSetup {
 
 #[test]
 fn rust() -> Result<()> {
+    let _target = shell::lock_cargo_target();
     check(&LanguageSetup {
         language: "rust",
         handler: "src/lib.rs",
