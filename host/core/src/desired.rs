@@ -59,7 +59,7 @@ pub struct DesiredEntry {
     pub ready_when: Option<Readiness>,
     /// A CEL expression over `object` that is true while the entry has failed.
     pub failed_when: Option<String>,
-    /// The maximum time for the entry to become ready. If `None`, there is no limit.
+    /// The maximum time for the entry to become ready. `None` means an unlimited time.
     pub timeout: Option<Duration>,
     /// The policy for a member that already exists and belongs to no set.
     pub on_existing: OnExisting,

@@ -178,7 +178,7 @@ pub struct Queue<R> {
     configurator: Arc<Configurator>,
     seed: u64,
     shards: u16,
-    /// The fraction of objects that the canary handles, or `None` if there is no canary.
+    /// The fraction of objects that the canary handles, or `None` without a canary.
     canary: Option<Fraction>,
     objects: BTreeMap<ObjectRef, ObjectState>,
     open_batches: BTreeMap<Lane, OpenBatch>,

@@ -222,7 +222,7 @@ async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
     check(|_| ok(&manifest(b"x", 1 << 40)), "the limit is 134217728").await?;
     check(
         |_| ok(&vec![b' '; 5 << 20]),
-        "the registry returned more than the 4194304 bytes",
+        "the registry's response is too large; the limit is 4194304 bytes",
     )
     .await
 }

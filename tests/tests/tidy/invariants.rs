@@ -223,18 +223,24 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         configurators/shared-storage-cluster: sdk
         configurators/workload-config: sdk
         configurators/workloads: sdk
-        host: apiserver background core guest schema store
+        host: apiserver background cluster core guest modules network resource schema sinks store tasks
         host/apiserver: background schema store
         host/background:
         host/build: wasmtime
         host/cli: apiserver background build core etcd guest host schema simulator store vault
+        host/cluster: core tasks
         host/core:
-        host/etcd: core host
+        host/etcd: core sinks tasks
         host/guest: background core wasmtime
+        host/modules: cluster core guest network resource
+        host/network: core
+        host/resource: core
         host/schema:
         host/simulator: apiserver core guest host store
+        host/sinks: background cluster core network store
         host/store:
-        host/vault: core host
+        host/tasks: core
+        host/vault: core sinks tasks
     "#]]
     .assert_eq(&graph);
 }

@@ -67,8 +67,8 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -180,8 +180,8 @@ spec:
                           type: array
                         verbs:
                           description: >-
-                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
-                            changes to objects.
+                            The allowed verbs. The verb `watch` is required for related kinds, members of
+                            sets, and objects that a machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -213,8 +213,8 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -328,11 +328,11 @@ spec:
                   phases: []
                   sets: Block
                   timeout: 600s
-                description: How the deletion of objects is handled.
+                description: Settings for handling the deletion of objects.
                 properties:
                   by:
                     default: Ledger
-                    description: How the host detects deletions.
+                    description: The method that the host uses to detect deletions.
                     enum:
                     - Ledger
                     - Finalizer
@@ -392,7 +392,7 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: How the sets are handled when the Configurator itself is deleted.
+                    description: The action to take on the sets when the Configurator itself is deleted.
                     enum:
                     - Block
                     - Delete
@@ -400,12 +400,14 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: The maximum time that a finalizer delays the deletion of an object.
+                    description: >-
+                      The maximum time that a finalizer delays the deletion of an object. Does not
+                      apply while the object's set has members.
                     type: string
                 type: object
               instancePolicy:
                 default: Fresh
-                description: "How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`)."
+                description: "The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`)."
                 enum:
                 - Fresh
                 - Reuse
@@ -433,7 +435,7 @@ spec:
                     type: string
                   instanceCalls:
                     default: 100
-                    description: "With `instancePolicy: Reuse`, the number of calls that an instance serves before it is replaced."
+                    description: "The number of calls that an instance serves before it is replaced. Applies only with `instancePolicy: Reuse`."
                     format: int64
                     maximum: 1000000.0
                     minimum: 1.0
@@ -464,22 +466,24 @@ spec:
                 properties:
                   checkpointInterval:
                     description: |-
-                      The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
-                      Defaults to 0s.
+                      The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
+                      invocations whose results were not saved. Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
                     additionalProperties:
-                      description: How errors with a code are handled.
+                      description: The policy for errors that have a given code.
                       properties:
                         action:
-                          description: How the error is resolved. Defaults to Manual.
+                          description: The action that resolves the error. Defaults to Manual.
                           enum:
                           - Manual
                           - Remediate
                           type: string
                         attempts:
-                          description: "For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene."
+                          description: |-
+                            For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
+                            person must intervene.
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
@@ -495,7 +499,7 @@ spec:
                           nullable: true
                           type: string
                       type: object
-                    description: How handler errors are handled, by error code.
+                    description: The policies for handler errors, by error code.
                     type: object
                   flows:
                     additionalProperties:
@@ -588,7 +592,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -617,7 +621,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -702,7 +706,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -735,7 +739,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -901,7 +905,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -930,7 +934,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -975,7 +979,7 @@ spec:
                           nullable: true
                           type: array
                         retry:
-                          description: How handler failures are retried.
+                          description: The retry policy for handler failures.
                           properties:
                             delay:
                               description: >-
@@ -1062,7 +1066,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -1091,7 +1095,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -1146,7 +1150,7 @@ spec:
                           nullable: true
                           type: array
                         view:
-                          description: How the phase is displayed. Defaults to None.
+                          description: The display style of the phase. Defaults to None.
                           enum:
                           - None
                           - CheckList
@@ -1163,7 +1167,9 @@ spec:
                     nullable: true
                     type: string
                   state:
-                    description: Where the state of an object is stored. Defaults to its status.
+                    description: >-
+                      The storage settings for an object's state. By default, the state is stored in
+                      the object's status.
                     nullable: true
                     properties:
                       in:
@@ -1226,7 +1232,7 @@ spec:
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   file:
-                    description: A file in the module directory of the host.
+                    description: A file in one of the host's module folders.
                     nullable: true
                     type: string
                   oci:
@@ -1267,7 +1273,7 @@ spec:
                     - reference
                     type: object
                   rollout:
-                    description: How a new module is rolled out.
+                    description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
                       canary:
                         description: If set, the new module first handles only some of the objects.
@@ -1289,8 +1295,8 @@ spec:
                           minRuns:
                             default: 20
                             description: |-
-                              The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
-                              handles fewer objects than this, one run per object is enough.
+                              The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
+                              canary handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
@@ -1342,7 +1348,7 @@ spec:
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
                     file:
-                      description: A file in the module directory of the host.
+                      description: A file in one of the host's module folders.
                       nullable: true
                       type: string
                     oci:
@@ -1383,7 +1389,7 @@ spec:
                       - reference
                       type: object
                     rollout:
-                      description: How a new module is rolled out.
+                      description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
                         canary:
                           description: If set, the new module first handles only some of the objects.
@@ -1405,8 +1411,8 @@ spec:
                             minRuns:
                               default: 20
                               description: |-
-                                The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
-                                handles fewer objects than this, one run per object is enough.
+                                The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
+                                canary handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
@@ -1517,7 +1523,7 @@ spec:
                   initialDelay: 1s
                   maxAttempts: 10
                   maxDelay: 60s
-                description: How failed runs are retried.
+                description: Settings for retrying failed runs.
                 properties:
                   initialDelay:
                     default: 1s
@@ -1537,8 +1543,8 @@ spec:
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
-                  ClusterConfigurator, which acts as the host.
+                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
+                  ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
@@ -1606,8 +1612,8 @@ spec:
                   pruneFrom:
                     default: 5
                     description: |-
-                      The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
-                      percentage.
+                      The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
+                      allowed regardless of the percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -2270,7 +2276,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               mode:
-                description: How objects pass through the phases.
+                description: "The mode of the Configurator: a chain or a machine."
                 enum:
                 - Chain
                 - Machine
@@ -2388,8 +2394,8 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -2501,8 +2507,8 @@ spec:
                           type: array
                         verbs:
                           description: >-
-                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
-                            changes to objects.
+                            The allowed verbs. The verb `watch` is required for related kinds, members of
+                            sets, and objects that a machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -2534,8 +2540,8 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -2649,11 +2655,11 @@ spec:
                   phases: []
                   sets: Block
                   timeout: 600s
-                description: How the deletion of objects is handled.
+                description: Settings for handling the deletion of objects.
                 properties:
                   by:
                     default: Ledger
-                    description: How the host detects deletions.
+                    description: The method that the host uses to detect deletions.
                     enum:
                     - Ledger
                     - Finalizer
@@ -2713,7 +2719,7 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: How the sets are handled when the Configurator itself is deleted.
+                    description: The action to take on the sets when the Configurator itself is deleted.
                     enum:
                     - Block
                     - Delete
@@ -2721,12 +2727,14 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: The maximum time that a finalizer delays the deletion of an object.
+                    description: >-
+                      The maximum time that a finalizer delays the deletion of an object. Does not
+                      apply while the object's set has members.
                     type: string
                 type: object
               instancePolicy:
                 default: Fresh
-                description: "How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`)."
+                description: "The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`)."
                 enum:
                 - Fresh
                 - Reuse
@@ -2754,7 +2762,7 @@ spec:
                     type: string
                   instanceCalls:
                     default: 100
-                    description: "With `instancePolicy: Reuse`, the number of calls that an instance serves before it is replaced."
+                    description: "The number of calls that an instance serves before it is replaced. Applies only with `instancePolicy: Reuse`."
                     format: int64
                     maximum: 1000000.0
                     minimum: 1.0
@@ -2785,22 +2793,24 @@ spec:
                 properties:
                   checkpointInterval:
                     description: |-
-                      The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
-                      Defaults to 0s.
+                      The maximum time that the state may remain unsaved while handlers run back to back. After a crash, the host repeats the handler
+                      invocations whose results were not saved. Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
                     additionalProperties:
-                      description: How errors with a code are handled.
+                      description: The policy for errors that have a given code.
                       properties:
                         action:
-                          description: How the error is resolved. Defaults to Manual.
+                          description: The action that resolves the error. Defaults to Manual.
                           enum:
                           - Manual
                           - Remediate
                           type: string
                         attempts:
-                          description: "For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene."
+                          description: |-
+                            For Remediate: the maximum number of times that the remediation handler runs for one failing handler or pipeline. After that, a
+                            person must intervene.
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
@@ -2816,7 +2826,7 @@ spec:
                           nullable: true
                           type: string
                       type: object
-                    description: How handler errors are handled, by error code.
+                    description: The policies for handler errors, by error code.
                     type: object
                   flows:
                     additionalProperties:
@@ -2909,7 +2919,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -2938,7 +2948,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -3023,7 +3033,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -3056,7 +3066,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -3222,7 +3232,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -3251,7 +3261,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -3296,7 +3306,7 @@ spec:
                           nullable: true
                           type: array
                         retry:
-                          description: How handler failures are retried.
+                          description: The retry policy for handler failures.
                           properties:
                             delay:
                               description: >-
@@ -3383,7 +3393,7 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How handler failures are retried.
+                                description: The retry policy for handler failures.
                                 properties:
                                   delay:
                                     description: >-
@@ -3412,7 +3422,7 @@ spec:
                                 nullable: true
                                 type: string
                               view:
-                                description: How the node is displayed. Defaults to None.
+                                description: The display style of the node. Defaults to None.
                                 enum:
                                 - None
                                 - CheckList
@@ -3467,7 +3477,7 @@ spec:
                           nullable: true
                           type: array
                         view:
-                          description: How the phase is displayed. Defaults to None.
+                          description: The display style of the phase. Defaults to None.
                           enum:
                           - None
                           - CheckList
@@ -3484,7 +3494,9 @@ spec:
                     nullable: true
                     type: string
                   state:
-                    description: Where the state of an object is stored. Defaults to its status.
+                    description: >-
+                      The storage settings for an object's state. By default, the state is stored in
+                      the object's status.
                     nullable: true
                     properties:
                       in:
@@ -3547,7 +3559,7 @@ spec:
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   file:
-                    description: A file in the module directory of the host.
+                    description: A file in one of the host's module folders.
                     nullable: true
                     type: string
                   oci:
@@ -3588,7 +3600,7 @@ spec:
                     - reference
                     type: object
                   rollout:
-                    description: How a new module is rolled out.
+                    description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
                       canary:
                         description: If set, the new module first handles only some of the objects.
@@ -3610,8 +3622,8 @@ spec:
                           minRuns:
                             default: 20
                             description: |-
-                              The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
-                              handles fewer objects than this, one run per object is enough.
+                              The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
+                              canary handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
@@ -3663,7 +3675,7 @@ spec:
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
                     file:
-                      description: A file in the module directory of the host.
+                      description: A file in one of the host's module folders.
                       nullable: true
                       type: string
                     oci:
@@ -3704,7 +3716,7 @@ spec:
                       - reference
                       type: object
                     rollout:
-                      description: How a new module is rolled out.
+                      description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
                         canary:
                           description: If set, the new module first handles only some of the objects.
@@ -3726,8 +3738,8 @@ spec:
                             minRuns:
                               default: 20
                               description: |-
-                                The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
-                                handles fewer objects than this, one run per object is enough.
+                                The minimum number of finished runs before the canary is promoted. In a machine, handler invocations are counted instead. If the
+                                canary handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
@@ -3838,7 +3850,7 @@ spec:
                   initialDelay: 1s
                   maxAttempts: 10
                   maxDelay: 60s
-                description: How failed runs are retried.
+                description: Settings for retrying failed runs.
                 properties:
                   initialDelay:
                     default: 1s
@@ -3858,8 +3870,8 @@ spec:
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
-                  ClusterConfigurator, which acts as the host.
+                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to the ServiceAccount that a
+                  ConfiguratorPolicy names, or else to `default`. Not valid in a ClusterConfigurator, which acts as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
@@ -3927,8 +3939,8 @@ spec:
                   pruneFrom:
                     default: 5
                     description: |-
-                      The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
-                      percentage.
+                      The minimum number of members that a change must delete before `maxPrunePercent` applies. A change that deletes fewer members is
+                      allowed regardless of the percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -4591,7 +4603,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               mode:
-                description: How objects pass through the phases.
+                description: "The mode of the Configurator: a chain or a machine."
                 enum:
                 - Chain
                 - Machine
@@ -4758,7 +4770,7 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How handler failures are retried.
+                      description: The retry policy for handler failures.
                       properties:
                         delay:
                           description: >-
@@ -4787,7 +4799,7 @@ spec:
                       nullable: true
                       type: string
                     view:
-                      description: How the node is displayed. Defaults to None.
+                      description: The display style of the node. Defaults to None.
                       enum:
                       - None
                       - CheckList
@@ -4872,7 +4884,7 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How handler failures are retried.
+                      description: The retry policy for handler failures.
                       properties:
                         delay:
                           description: >-
@@ -4905,7 +4917,7 @@ spec:
                       nullable: true
                       type: string
                     view:
-                      description: How the node is displayed. Defaults to None.
+                      description: The display style of the node. Defaults to None.
                       enum:
                       - None
                       - CheckList
@@ -5049,7 +5061,7 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How handler failures are retried.
+                      description: The retry policy for handler failures.
                       properties:
                         delay:
                           description: >-
@@ -5078,7 +5090,7 @@ spec:
                       nullable: true
                       type: string
                     view:
-                      description: How the node is displayed. Defaults to None.
+                      description: The display style of the node. Defaults to None.
                       enum:
                       - None
                       - CheckList
@@ -5163,7 +5175,7 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How handler failures are retried.
+                      description: The retry policy for handler failures.
                       properties:
                         delay:
                           description: >-
@@ -5196,7 +5208,7 @@ spec:
                       nullable: true
                       type: string
                     view:
-                      description: How the node is displayed. Defaults to None.
+                      description: The display style of the node. Defaults to None.
                       enum:
                       - None
                       - CheckList
@@ -5304,7 +5316,7 @@ spec:
                 minLength: 1
                 type: string
               signal:
-                description: "For Signal: the signal to send."
+                description: The signal to send, for the verb Signal.
                 nullable: true
                 properties:
                   data:
@@ -5319,7 +5331,7 @@ spec:
                 - name
                 type: object
               skip:
-                description: "For Skip: the node to skip."
+                description: The node to skip, for the verb Skip.
                 nullable: true
                 properties:
                   node:
@@ -5403,7 +5415,7 @@ spec:
             nullable: true
             properties:
               message:
-                description: Why the Command was refused, or what it waits for.
+                description: The reason why the Command was refused or is still pending.
                 type: string
               phase:
                 description: The outcome of a Command.
@@ -5481,8 +5493,8 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -5594,8 +5606,8 @@ spec:
                           type: array
                         verbs:
                           description: >-
-                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
-                            changes to objects.
+                            The allowed verbs. The verb `watch` is required for related kinds, members of
+                            sets, and objects that a machine waits for.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -5627,8 +5639,8 @@ spec:
                           type: array
                         namespaces:
                           description: |-
-                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
-                            Configurator's own partition. In a policy, `*` matches any number of characters.
+                            The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
+                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
                           items:
                             type: string
                           type: array
@@ -5892,9 +5904,9 @@ spec:
                         partition of the ClusterConfigurators.
                       type: string
                     nonce:
-                      description: >-
-                        The value that the object's `configurator.dev/nonce` annotation must have, or
-                        the mark of a member in a store.
+                      description: |-
+                        A token that proves that the member belongs to this set. A Kubernetes object carries it in the annotation `configurator.dev/nonce`.
+                        For a member of a store, the host keeps it in a separate config store key under `members/`.
                       type: string
                     onDelete:
                       description: >-
@@ -5966,8 +5978,8 @@ spec:
               pages:
                 default: 0
                 description: |-
-                  The number of ObjectSets that hold the inventory: this one, plus additional pages that have its name and a number. 0 means that this
-                  ObjectSet is an additional page.
+                  The number of pages in the inventory. A large inventory is split across several ObjectSets, called pages, which are named `<name>`,
+                  `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.
                 format: int64
                 minimum: 0.0
                 type: integer
@@ -6078,9 +6090,9 @@ spec:
                       description: The reason for the state.
                       type: string
                     state:
-                      description: >-
-                        Unknown, Blocked, Writing, Waiting or Failed. For a member without an entry,
-                        Held or Deleting.
+                      description: |-
+                        The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
+                        Failed.
                       type: string
                     waitsFor:
                       description: >-
@@ -6122,7 +6134,7 @@ spec:
                 type: integer
               state:
                 default: ""
-                description: Progressing, Ready, Failed, Unconfirmed, Suspended, Deleting or Kept.
+                description: "The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept."
                 type: string
               waitingFor:
                 default: ""

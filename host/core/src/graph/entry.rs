@@ -21,7 +21,7 @@ pub struct Entry {
     pub on_immutable: OnImmutable,
     /// The policy for the member when its owner is deleted.
     pub on_delete: OnDelete,
-    /// The maximum time for the entry to become ready after a write or a loss of readiness. If `None`, there is no limit.
+    /// The maximum time for the entry to become ready after a write or a loss of readiness. `None` means an unlimited time.
     pub timeout: Option<Duration>,
     /// The kind or the namespace that other entries can use once this one is ready.
     pub provides: Option<Provides>,
