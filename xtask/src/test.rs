@@ -15,13 +15,15 @@ use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages
 const PARALLEL_PROGRAMS: usize = 2;
 /// The slowest test programs. They start first, so that none of them runs alone at the end.
 const SLOWEST: [&str; 6] = [
+    "sets",
+    "languages",
     "program",
     "testplane",
     "faults",
-    "sets",
     "workloads",
-    "languages",
 ];
+/// The test program that runs alone. It checks the share of CPU time that a handler gets, which other programs would reduce.
+const EXCLUSIVE: &str = "guest";
 
 /// Sets up what tests need and runs every test.
 #[derive(clap::Args)]
@@ -77,19 +79,20 @@ fn build_workspace(tools: &Tools) -> Result<()> {
 fn run_programs() -> Result<()> {
     let metadata = Metadata::read()?;
     let mut names = Vec::from_iter(metadata.integration_tests());
+    names.retain(|name| *name != EXCLUSIVE);
     names.sort_by_key(|name| SLOWEST.iter().take_while(|slow| *slow != name).count());
     let tests = names.into_iter().map(|name| vec!["--test", name]);
     let queue = Mutex::new(tests.chain([vec!["--lib", "--bins"], vec!["--doc"]]));
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
-    let work = || -> Vec<String> {
-        let failures = std::iter::from_fn(&next).filter_map(|targets| {
-            cargo::run(&[&["test", "--workspace", "--no-fail-fast"], &*targets].concat()).err()
-        });
-        failures.map(|error| format!("{error:#}")).collect()
+    let failure = |targets: Vec<&str>| {
+        let result = cargo::run(&[&["test", "--workspace", "--no-fail-fast"], &*targets].concat());
+        result.err().map(|error| format!("{error:#}"))
     };
-    let failures = thread::scope(|scope| {
+    let work = || Vec::from_iter(std::iter::from_fn(&next).filter_map(failure));
+    let mut failures = Vec::from_iter(failure(vec!["--test", EXCLUSIVE]));
+    thread::scope(|scope| {
         let workers = [work; PARALLEL_PROGRAMS].map(|work| scope.spawn(work));
-        workers.map(join).concat()
+        failures.extend(workers.map(join).concat());
     });
     ensure!(failures.is_empty(), failures.join("\n"));
     Ok(())
