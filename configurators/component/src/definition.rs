@@ -88,7 +88,7 @@ impl PodSpec {
     }
 }
 
-/// Passes on the definition. The host retries while it or the release is missing.
+/// Passes on the definition. The host retries while the definition or the release is missing.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let Spec {
         component_def: name,

@@ -42,7 +42,7 @@ impl Round {
     /// Advances the round. Returns its first failure, or `None`, once it is over.
     pub fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
         if !self.is_counting {
-            // Any other stall recurs when the final expectations run, and ends them.
+            // Handle only `Pending` here. Any other stall recurs when the final expectations run, and ends them.
             let expectations = context
                 .variables()
                 .render(&spec.expectations)

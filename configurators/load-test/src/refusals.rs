@@ -11,7 +11,7 @@ const PERMISSION_TIMEOUT: Millis = 300_000;
 pub struct Refusals {
     /// The number of refusals in a row.
     count: u32,
-    /// The instant of the first of them.
+    /// The instant of the first refusal in a row.
     since: Millis,
     next_attempt: Millis,
     /// The total time without checks. It does not count toward the duration of the test.

@@ -59,7 +59,7 @@ impl Point {
 }
 
 impl Statistics {
-    /// Counts an object that became ready this long after the start of the load.
+    /// Counts an object that became ready at `time`, measured from the start of the load.
     pub fn settle(&mut self, time: Millis, latency: Millis, response: Millis) {
         self.latency.add(latency);
         self.response.add(response);

@@ -7,8 +7,9 @@
 //! | a role binding | the role |
 //! | an APIService, a webhook configuration | its Services, and the workloads behind them |
 //!
-//! Objects that the manifests lack are assumed to exist. The host itself applies CustomResourceDefinitions and Namespaces first. A workload does not wait for a
-//! PersistentVolumeClaim, because some are bound only when a Pod uses them.
+//! Objects that the manifests lack are assumed to exist, except for a Service that an address names. The host itself applies
+//! CustomResourceDefinitions and Namespaces first. A workload does not wait for a PersistentVolumeClaim, because some are bound only when a
+//! Pod uses them.
 
 mod address;
 mod pod_spec;

@@ -6,7 +6,7 @@
 //! | phase | handler | does |
 //! |---|---|---|
 //! | root | [`root`](root::root) | requests the Node, Namespace, workload and stored configuration |
-//! | write | [`write-config`](write::write_config) | writes entry, app-conf and index; secret; ConfigMap |
+//! | write | [`write-config`](write::write_config) | writes the entry, app-conf, index, secret and ConfigMap |
 //! | (deletion) | [`cleanup`](cleanup::cleanup) | requests the entry under the Pod's name |
 //! | (deletion) | [`delete-config`](cleanup::delete_config) | deletes it, unless a newer Pod with the same name owns it |
 //!

@@ -202,8 +202,8 @@ impl Output {
         self
     }
 
-    /// Enters this handler again after a delay, with the results of the requests. Refused in a chain: use [`HandlerError::retry`] with
-    /// [`after`](HandlerError::after) to restart the run instead.
+    /// Enters this handler again after a delay, with the results of the requests. Refused in a chain phase without a pipeline: use
+    /// [`HandlerError::retry`] with [`after`](HandlerError::after) to restart the run instead.
     #[must_use]
     pub fn again_after(mut self, delay: Duration) -> Output {
         self.outcome = Outcome::Again(Some(milliseconds(delay)));

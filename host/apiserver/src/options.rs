@@ -32,8 +32,8 @@ pub struct ApiServerOptions {
     pub bookmark_interval: Duration,
     /// The timeout of a watch that does not specify one. Default: 30 minutes.
     pub watch_timeout: Duration,
-    /// The lifetime of a paginated list, measured from its first page. A later page is refused with 410 and a token that continues in the
-    /// newest state. Default: 5 minutes, the interval at which a kube-apiserver compacts etcd.
+    /// The lifetime of a paginated list, measured from its first page. After that, the server responds with 410 and a token that continues
+    /// from the newest state. Default: 5 minutes, the interval at which a kube-apiserver compacts etcd.
     pub continue_age: Duration,
     /// Creates the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace, as the controllers of a cluster do.
     /// Both appear shortly after the namespace, and are restored when they are deleted or changed. Default: false.

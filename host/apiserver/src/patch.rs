@@ -167,7 +167,7 @@ fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> 
     Ok(object)
 }
 
-/// Reports a patched object that cannot be decoded as an invalid patch.
+/// Reports an invalid patch if the patched object cannot be decoded.
 fn invalid_patch(call: &Call, quoted: &str, status: Status) -> Status {
     let reason = status
         .message

@@ -63,7 +63,7 @@ impl FairQueue {
         Some(self.turn(owner))
     }
 
-    /// Returns whether another owner had a turn recently.
+    /// Returns whether another owner was scheduled recently.
     #[must_use]
     pub fn is_contended(&self, owner: Owner) -> bool {
         self.state().owners.is_contended(owner)

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 const FALLBACK_MEMORY: u64 = 1 << 30;
 /// The mount point of control groups.
 const MOUNT: &str = "/sys/fs/cgroup";
-/// Limits at or above this stand for "no limit" in version 1 of control groups, in bytes.
+/// The size in bytes at or above which a limit means "no limit" in version 1 of control groups.
 const NO_LIMIT: u64 = 1 << 60;
 
 /// A share of the memory available to the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
-    /// The number of equal parts, of which this is one.
+    /// The divisor: the share is `1 / parts` of the total.
     parts: u64,
     /// The minimum size, in bytes.
     min_bytes: u64,

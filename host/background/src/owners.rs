@@ -65,7 +65,7 @@ impl Owners {
         (self.used_by(owner), last_turn)
     }
 
-    /// Returns whether another owner had a turn recently.
+    /// Returns whether another owner was scheduled recently.
     #[must_use]
     pub fn is_contended(&self, owner: Owner) -> bool {
         match self.latest_owner {

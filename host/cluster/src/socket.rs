@@ -40,7 +40,7 @@ impl Socket {
 impl Deregister for Socket {
     fn deregister(&mut self) -> io::Result<()> {
         *self = match replace(self, Self::Closed) {
-            // A writer may be waiting for the reactor.
+            // Deregister only a writable socket. Otherwise a writer may be waiting for the reactor.
             Self::Registered(socket) if is_writable(&socket) => {
                 Self::Deregistered(socket.into_std()?)
             }

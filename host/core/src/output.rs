@@ -21,8 +21,8 @@ pub const MAX_NAME: usize = 256;
 /// The maximum length of the name, verb and target of an extension request, in bytes.
 pub const MAX_EXTENSION_TEXT: usize = 1024;
 
-/// The objects that a run has applied to so far, each with the phase that sent the apply. A subresource has its own field owners on the
-/// server, so it counts separately from its object.
+/// The targets of a run's applies so far, each with the phase that sent the apply. A subresource has its own field owners on the server, so
+/// it counts separately from its object.
 pub type AppliedObjects = BTreeMap<(ObjectKey, Option<String>), String>;
 
 /// The context for validating an output.

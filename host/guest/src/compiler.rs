@@ -125,7 +125,7 @@ impl CompilerProcess {
             // The host's environment holds credentials, and the compiler reads untrusted input.
             .env_clear()
             .env("RAYON_NUM_THREADS", THREADS)
-            // If the program uses mimalloc, this makes reserved memory count only once it is used.
+            // If the program uses mimalloc, reserved memory then counts toward the limit only when it is used.
             .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -88,7 +88,8 @@ impl ModuleSource for ModuleDirectory {
         Err(missing)
     }
 
-    /// Returns the file's path, size and modification time as its version. Replacing the file through a rename also changes the version.
+    /// Returns the file's path, size and modification time as its version. A rename over the file changes the version if the size or time
+    /// differs.
     async fn version(
         &self,
         module: &ModuleSpec,

@@ -21,7 +21,7 @@ use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, Rea
 /// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
 
-/// Clients by trust domain and server.
+/// Clients by trust domain and server. A trust domain is a group of requests that may share connections, such as those of one Configurator.
 ///
 /// # Guarantees
 /// - Each connection goes to an address that was checked for exactly this host and port when the connection was opened. A request that

@@ -98,7 +98,7 @@ pub(crate) enum ManagedError {
     Fields(#[from] FieldSetError),
 }
 
-/// The identity of an entry. IDs are ordered like the entries in an object, except that the time is ignored.
+/// The identity of an entry. IDs sort updates before applies, and then by manager, version and subresource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct EntryId {
     pub apply: bool,

@@ -36,7 +36,7 @@ const SPARE_CALLS: usize = 200;
 const BASELINE_CALLS: usize = 10_000;
 /// The offset added to the clock when a call is repeated.
 const CLOCK_OFFSET: Duration = Duration::from_millis(40_271_803);
-/// The number of occurrences of each request that get injected faults, counted from the first.
+/// The explorer injects faults into only this many occurrences of each request, starting with the first.
 const INJECTED_OCCURRENCES: u32 = 2;
 /// The maximum number of times that a call is repeated.
 const REPEATS: usize = 4;

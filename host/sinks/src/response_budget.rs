@@ -137,8 +137,8 @@ impl RunResponses {
         Ok(reservation)
     }
 
-    /// Completes when a response is slow to read, because it is [large](LARGE_DOCUMENT_BYTES) or must wait for memory. Only responses after
-    /// this call count, even if the future has not been polled yet.
+    /// Completes when a response is slow to read, because it is [large](LARGE_DOCUMENT_BYTES) or must wait for memory. The future observes
+    /// responses from this call onward, even before it is first polled.
     pub fn slow(&self) -> Notified<'_> {
         self.0.slow.notified()
     }
@@ -280,7 +280,7 @@ struct ReservationState {
 }
 
 impl ResponseReservation {
-    /// Waits until a total of `bytes` is reserved for the response. A reservation that must grow at least doubles, up to the size of the
+    /// Waits until a total of `bytes` is reserved for the response. Each growth at least doubles the reservation, up to the size of the
     /// reserve, so that waits are rare.
     ///
     /// # Errors

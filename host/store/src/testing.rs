@@ -99,7 +99,7 @@ impl Disk {
         Store::open_on(path, storage, options)
     }
 
-    /// Syncs and drops the cache, as the operating system does when a process opens a store file.
+    /// Syncs and drops the cache, as a process does before it opens a store file.
     fn drop_cached_pages(&self) -> io::Result<()> {
         let mut state = self.state();
         state.sync()?;

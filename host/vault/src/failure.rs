@@ -115,8 +115,8 @@ impl ErrorHint {
 /// use come from a proxy.
 ///
 /// A problem that affects all of the host's access to Vault parks the runs, because it can resolve without any change to the object. This
-/// includes a missing mount and a refused login. An operator may replace the credential at any time, but the host would not retry objects
-/// that had already failed permanently.
+/// includes a missing mount and a refused login. If the objects failed permanently instead, the host would not retry them after an operator
+/// replaces the credential.
 fn kind_of(step: Step, cause: Cause) -> FaultKind {
     match (step, cause) {
         (

@@ -12,8 +12,8 @@ use crate::{cache, languages};
 /// The version of actionlint (MIT).
 const ACTIONLINT: &str = "v1.7.12";
 const ACTION: &str = ".github/actions/module";
-/// Runs a script with `--help` after each command, and without the separator `--`.
-/// The program then rejects unknown arguments, but does no work.
+/// Runs a script, but appends `--help` to each `configurator` command and removes the separator `--`. The program then rejects unknown
+/// arguments, but does no work.
 const DRY_RUN: &str =
     r#"configurator() { "$PROGRAM" $(printf "%s\n" "$@" | grep -vxe --) --help; }; source "$0""#;
 

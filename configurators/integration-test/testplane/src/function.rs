@@ -235,7 +235,7 @@ impl Quantifier {
             findings.extend(objects.is_empty().then(|| absent(subject)));
         }
         let findings = findings.into_iter();
-        // Among equals, the object with the shortest diff is the closest.
+        // Among findings with the same state, report the one with the shortest diff.
         let closest = |finding: &Finding| (finding.state, finding.diff.len());
         let chosen = match self {
             Self::All => findings.min_by_key(|f| (std::cmp::Reverse(f.state), f.diff.len())),

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::field_path::to_plain_string;
 
-/// The prefixes that start a reference. A shell script in a manifest therefore keeps its `${HOME}`.
+/// The prefixes that start a reference. Other text, such as `${HOME}` in a shell script, stays unchanged.
 const SCOPES: [&str; 5] = ["${bindings.", "${load.", "${matrix.", "${steps.", "${test."];
 
 /// Values by their full names, such as `test.namespace`.

@@ -187,7 +187,7 @@ impl Player {
         let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
         let custom = self.parameters.plurals.get(&format!("{kind}.{group}"));
         let plural = custom.cloned().unwrap_or_else(|| plural_of(kind));
-        // The instance of the module, and with it the leaked memory, ends with this call.
+        // The leak is harmless, because the instance of the module ends with this call.
         let [group, version, plural, kind] =
             [group, version, &plural, kind].map(|name| &*name.to_owned().leak());
         Resource::new(group, version, plural, kind)

@@ -78,7 +78,7 @@ pub enum Role {
 }
 
 impl Entry {
-    /// Creates the entry for a handler that belongs to a phase without a tree. The entry carries no state from earlier entries.
+    /// Creates the entry for a handler that is outside the phase's tree. The entry carries no state from earlier entries.
     #[must_use]
     pub fn of_phase(
         role: Role,

@@ -188,7 +188,7 @@ async fn read(connection: &mut TcpStream) -> std::io::Result<String> {
     }
 }
 
-/// Returns a sink whose operator lists these hosts.
+/// Returns a sink that may connect to these internal hosts.
 pub fn sink(inner_hosts: &[&str]) -> HttpSink {
     HttpSink::new(options(inner_hosts))
 }

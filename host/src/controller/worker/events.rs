@@ -188,7 +188,7 @@ impl Worker {
     }
 }
 
-/// Returns the next event. Runs and watches are polled in turn. With many short runs, some run has always just ended, which would otherwise
+/// Returns the next event. Runs and watches are polled in turn. Otherwise a steady stream of ending runs would
 /// hide all changes and deletions until the queue is empty.
 async fn next_event<E>(
     round_robin: &mut RoundRobin,

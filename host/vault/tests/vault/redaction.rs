@@ -72,7 +72,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     let logged = String::from_utf8(logs.0.lock().unwrap().clone())?;
     assert!(logged.contains("logged in to Vault"));
     actual += &logged;
-    // Vault writes a token in two formats.
+    // Vault's audit log records a token in two formats.
     let accessors = vault.logins(&role_id);
     assert_eq!(accessors.len(), 2);
     let tokens: BTreeSet<String> = vault

@@ -46,7 +46,7 @@ struct Script {
     status: Option<Value>,
     event: Option<String>,
     log: Option<String>,
-    /// The number of steps to compute first.
+    /// The number of busy-loop iterations to run first.
     compute: u64,
     fail: Option<Failure>,
     misbehave: Option<Misbehavior>,
