@@ -14,7 +14,7 @@ pub use response::VaultResponse;
 use rustls::crypto::CryptoProvider;
 
 use crate::failure::{Cause, VaultFailure};
-use crate::options::VaultOptions;
+use crate::options::{SecretText, VaultOptions};
 
 mod error;
 mod response;
@@ -49,8 +49,19 @@ pub struct Request<'a> {
     pub path: &'a str,
     /// The token that authenticates the request.
     pub token: Option<&'a HeaderValue>,
+    /// The login credential in the body. Errors from the server never show it.
+    pub credential: Option<&'a SecretText>,
     /// The JSON body.
     pub body: Option<&'a str>,
+}
+
+impl Request<'_> {
+    /// Returns the token or the login credential of the request.
+    fn secret(&self) -> Option<SecretText> {
+        let token = self.token.and_then(|token| token.to_str().ok());
+        let token = token.map(|token| token.to_owned().into());
+        token.or_else(|| self.credential.cloned())
+    }
 }
 
 impl Client {
@@ -156,6 +167,7 @@ impl Client {
             method: &Method::GET,
             path: "sys/health",
             token: None,
+            credential: None,
             body: None,
         };
         let mut failures = Vec::new();
@@ -269,7 +281,7 @@ impl Client {
             address,
             retry_after,
             location,
-            token: request.token.cloned(),
+            secret: request.secret(),
         };
         let read = self.receive(&mut response, &mut vault_response).await;
         throttle.record(status, retry_after, || vault_response.to_failure().text);

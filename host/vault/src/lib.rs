@@ -346,6 +346,7 @@ impl VaultSecretStore {
                 method,
                 path,
                 token: Some(session.token()),
+                credential: None,
                 body,
             };
             let response = self.client.send(request).await;

@@ -237,7 +237,7 @@ impl Sessions {
         }
         drop(state);
         self.changed.notify_one();
-        tracing::info!(lease = ?session.lease.map(|lease| lease.initial_duration), renewed = is_renewable, "logged in to Vault");
+        tracing::info!(lease = ?session.lease.map(|lease| lease.initial_duration), renewable = is_renewable, "logged in to Vault");
         Ok(session)
     }
 
@@ -272,15 +272,12 @@ impl Sessions {
         body: &str,
     ) -> Result<(HeaderValue, Grant), Fault> {
         let subject = format!("the login at Vault's auth/{mount}");
-        let failed = |failure: &VaultFailure| {
-            let mut fault = failure.fault(Step::Login, &subject);
-            fault.message = fault.message.replace(secret.reveal(), "…");
-            fault
-        };
+        let failed = |failure: &VaultFailure| failure.fault(Step::Login, &subject);
         let request = Request {
             method: &Method::POST,
             path: &format!("auth/{}/login", name::encode_path(mount)),
             token: None,
+            credential: Some(secret),
             body: Some(body),
         };
         let response = self
@@ -316,6 +313,7 @@ impl Sessions {
                 method: &Method::GET,
                 path: LOOK_UP,
                 token: Some(token),
+                credential: None,
                 body: None,
             })
             .await
@@ -344,6 +342,7 @@ impl Sessions {
             method: &Method::POST,
             path: RENEW,
             token: Some(&session.token),
+            credential: None,
             body: Some("{}"),
         };
         let result = match self.client.send(request).await {

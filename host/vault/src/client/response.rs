@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use reqwest::header::HeaderValue;
 use serde::Deserialize;
 
 use crate::failure::{Cause, ErrorHint, VaultFailure};
+use crate::options::SecretText;
 
 /// The maximum number of characters shown from a server's error message.
 const MAX_MESSAGE: usize = 300;
@@ -20,8 +20,8 @@ pub struct VaultResponse {
     pub(super) address: String,
     pub(super) retry_after: Option<Duration>,
     pub(super) location: Option<String>,
-    /// The request's token, so that it can be redacted if the response repeats it.
-    pub(super) token: Option<HeaderValue>,
+    /// The request's token or login credential, so that it can be redacted if the response repeats it.
+    pub(super) secret: Option<SecretText>,
 }
 
 /// The body of an error response from Vault.
@@ -74,8 +74,8 @@ impl VaultResponse {
         let errors = body.errors.join("; ");
         let words: Vec<&str> = errors.split_whitespace().collect();
         let errors = words.join(" ").replace("1 error occurred: * ", "");
-        match self.token.as_ref().and_then(|token| token.to_str().ok()) {
-            Some(token) => errors.replace(token, "…"),
+        match &self.secret {
+            Some(secret) => errors.replace(secret.reveal(), "…"),
             None => errors,
         }
     }
@@ -113,5 +113,25 @@ impl VaultResponse {
             text: format!("Vault at {address} {description}"),
             retry_after: self.retry_after,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_credential_is_redacted_before_a_long_error_is_truncated() {
+        let credential = "x".repeat(2 * MAX_MESSAGE);
+        let response = VaultResponse {
+            status: 400,
+            body: format!(r#"{{"errors": ["invalid jwt {credential}"]}}"#).into(),
+            address: "vault".into(),
+            retry_after: None,
+            location: None,
+            secret: Some(credential.into()),
+        };
+        let expected = "Vault at vault responds with 400: invalid jwt …";
+        assert_eq!(response.to_failure().text, expected);
     }
 }
