@@ -181,6 +181,7 @@ pub async fn json_patch(
     name: &str,
     operations: &Value,
 ) -> Result<Value, kube::Error> {
+    // kube sends a merge patch as plain JSON, so only the media type has to change.
     let (params, patch) = (PatchParams::default(), Patch::Merge(operations));
     let mut request = Request::new(api.resource_url()).patch(name, &params, &patch);
     if let Ok(request) = &mut request {

@@ -204,6 +204,7 @@ async fn remove_own_finalizer(
         return Ok(());
     };
     let path = format!("/metadata/finalizers/{index}");
+    // The uid is immutable, so the first operation fails if the Configurator was recreated.
     let operations = json!([
         {"op": "replace", "path": "/metadata/uid", "value": resource.uid()},
         {"op": "test", "path": path, "value": OWN_FINALIZER},
