@@ -10,7 +10,7 @@ pub use configurator_tasks::{self as tasks, clock};
 
 pub mod declaration;
 pub mod host;
-pub mod rights;
+pub mod permissions;
 pub mod scope;
 
 pub mod call_mode;

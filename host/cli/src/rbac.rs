@@ -1,6 +1,6 @@
 //! `configurator rbac`: prints the minimal permissions that the host and the ServiceAccounts of these Configurators need in a cluster.
 //!
-//! The `rights` module derives the permissions, and this module converts them to roles. Anything that RBAC cannot express is printed as a
+//! The `permissions` module derives the permissions, and this module converts them to roles. Anything that RBAC cannot express is printed as a
 //! comment.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use configurator_background::work::Background;
 use configurator_core::configurator::Watch;
 use configurator_core::request::api_version;
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::rights::{self, Rights, RuleTarget, Scope, WatchedResource};
+use configurator_host::permissions::{self, Permissions, RuleTarget, Scope, WatchedResource};
 use configurator_host::{declaration, objects};
 use kube::Client;
 use kube::core::GroupVersionKind;
@@ -68,16 +68,16 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let rights = runtime.block_on(rights(args))?;
+    let permissions = runtime.block_on(permissions(args))?;
     let text = match args.output {
-        Format::Manifests => rights.manifests(&args.name, &args.namespace)?,
-        Format::Values => rights.values()?,
+        Format::Manifests => permissions.manifests(&args.name, &args.namespace)?,
+        Format::Values => permissions.values()?,
     };
     print!("{text}");
     Ok(ExitCode::SUCCESS)
 }
 
-async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
+async fn permissions(args: &RbacArgs) -> anyhow::Result<AllPermissions> {
     let mut manifests = manifests::read(&args.files)?;
     let flows = manifests::flows(&manifests)?;
     let configurators: Vec<Manifest> = manifests
@@ -88,7 +88,7 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
         "there is no Configurator in these files"
     );
     let client = discovery_client(&args.connection, manifests).await?;
-    let mut all = AllRights::default();
+    let mut all = AllPermissions::default();
     all.host.grant_host(&args.namespace);
     for manifest in configurators {
         let description = format!("{} {}", manifest.file.display(), manifest.name());
@@ -102,21 +102,21 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
             .with_context(|| description.clone())?;
         all.host.grant_configurator(&configurator, &watched);
         all.host.grant_modules(&read.spec);
-        let rights = match &configurator.service_account {
+        let permissions = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
             None => &mut all.host,
         };
-        rights.grant_modules(&read.spec);
-        rights.grant_parameters(&read.spec.parameters_from);
-        rights.grant_watch(&configurator, &watched, !args.no_statuses);
+        permissions.grant_modules(&read.spec);
+        permissions.grant_parameters(&read.spec.parameters_from);
+        permissions.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
             let path = format!("spec.capabilities.kubernetes[{index}]");
-            rights::check_no_wildcards(&path, rule).with_context(|| description.clone())?;
-            rights.grant_capability(&configurator.key.to_string(), &path, rule);
+            permissions::check_no_wildcards(&path, rule).with_context(|| description.clone())?;
+            permissions.grant_capability(&configurator.key.to_string(), &path, rule);
         }
     }
     all.host.simplify();
-    all.accounts.values_mut().for_each(Rights::simplify);
+    all.accounts.values_mut().for_each(Permissions::simplify);
     Ok(all)
 }
 
@@ -155,9 +155,9 @@ async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<WatchedResour
 
 /// The permissions of the host and of each ServiceAccount that it acts as.
 #[derive(Default)]
-struct AllRights {
-    host: Rights,
-    accounts: BTreeMap<ServiceAccount, Rights>,
+struct AllPermissions {
+    host: Permissions,
+    accounts: BTreeMap<ServiceAccount, Permissions>,
 }
 
 /// Returns the rules of one scope. Resources with the same names and verbs are merged into one rule. Names with the same resources and
@@ -204,12 +204,12 @@ fn merged_rules(granted: &BTreeMap<RuleTarget, BTreeSet<&'static str>>) -> Vec<R
 
 /// Renders the roles and bindings for a ServiceAccount.
 fn manifests_for(
-    rights: &Rights,
+    permissions: &Permissions,
     name: &str,
     account: &ServiceAccount,
 ) -> anyhow::Result<Vec<String>> {
     let mut documents = Vec::new();
-    for (scope, granted) in &rights.granted {
+    for (scope, granted) in &permissions.granted {
         let (role, binding, metadata) = match scope {
             Scope::Everywhere => (
                 "ClusterRole",
@@ -253,7 +253,7 @@ fn manifests_for(
     Ok(documents)
 }
 
-impl AllRights {
+impl AllPermissions {
     /// Renders all roles and bindings. `name` and `namespace` identify the host's ServiceAccount.
     fn manifests(&self, name: &str, namespace: &str) -> anyhow::Result<String> {
         let host = ServiceAccount {
@@ -261,9 +261,9 @@ impl AllRights {
             name: name.to_owned(),
         };
         let mut documents = manifests_for(&self.host, name, &host)?;
-        for (account, rights) in &self.accounts {
+        for (account, permissions) in &self.accounts {
             let name = format!("{name}-{}", account.name);
-            documents.extend(manifests_for(rights, &name, account)?);
+            documents.extend(manifests_for(permissions, &name, account)?);
         }
         Ok(format!("{}{}", self.comments(), documents.join("---\n")))
     }
@@ -280,10 +280,10 @@ impl AllRights {
                 }
             }
         }
-        for (account, rights) in &self.accounts {
+        for (account, permissions) in &self.accounts {
             let accounts = rbac.service_accounts.entry(account.namespace.clone());
             // A Configurator has no permissions outside its namespace.
-            let granted = rights.granted.values();
+            let granted = permissions.granted.values();
             let rules = granted.flat_map(merged_rules).collect();
             accounts.or_default().insert(account.name.clone(), rules);
         }
@@ -302,7 +302,7 @@ impl AllRights {
         let accounts = self.accounts.values();
         let notes: BTreeSet<&String> = accounts
             .chain([&self.host])
-            .flat_map(|rights| &rights.notes)
+            .flat_map(|permissions| &permissions.notes)
             .collect();
         for note in notes {
             text.push_str("#\n");

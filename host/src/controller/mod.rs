@@ -33,7 +33,7 @@ pub mod reconciler;
 mod related;
 pub mod report;
 pub(crate) mod requesters;
-pub mod rights;
+pub mod permissions;
 pub mod rollout;
 mod round_robin;
 pub(crate) mod run_rates;

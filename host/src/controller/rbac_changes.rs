@@ -1,4 +1,4 @@
-//! Notifies Configurators when the rights of ServiceAccounts may have changed.
+//! Notifies Configurators when the permissions of ServiceAccounts may have changed.
 
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ fn changed_namespace<K: Resource<DynamicType = ()>>(
                 tracing::warn!(
                     kind = %K::kind(&()),
                     error = objects::describe_error(&error),
-                    "RBAC changes cannot be watched, so the host may notice a revoked right only minutes later; the host retries"
+                    "RBAC changes cannot be watched, so the host may notice a revoked permission only minutes later; the host retries"
                 );
             }
             None

@@ -37,7 +37,7 @@ use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
 use super::policies::{NamespacePolicy, PolicyChanges};
 use super::report::Reporter;
-use super::rights::{ReviewOutcome, RightsReview, RightsVerdict, may_wait_for_rights};
+use super::permissions::{ReviewOutcome, PermissionReview, PermissionVerdict, may_wait_for_permissions};
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use super::sweep::{remove_records, retire_records};
@@ -81,7 +81,7 @@ pub(crate) struct Reconciler {
     leaving: CancellationToken,
     reporter: Reporter,
     worker: Option<WorkerHandle>,
-    rights: RightsReview,
+    permissions: PermissionReview,
     observed: ObservedState,
     status_reporter: StatusReporter,
     recheck_at: Option<Timestamp>,
@@ -114,7 +114,7 @@ pub(crate) struct Reconciler {
     policy: Arc<NamespacePolicy>,
     /// The external sources of the Configurator's parameters.
     parameters: Option<ParameterSources>,
-    /// Changes to the rights of the Configurator's ServiceAccount. `None` if the Configurator acts as the host.
+    /// Changes to the permissions of the Configurator's ServiceAccount. `None` if the Configurator acts as the host.
     rbac: Option<NamespaceReceiver>,
     /// Changes to the quota usage in the Configurator's namespace. `None` for a ClusterConfigurator.
     usage: Option<NamespaceReceiver>,
@@ -150,7 +150,7 @@ impl Reconciler {
         leaving: CancellationToken,
     ) -> Self {
         let observed = restore_observed_state(&desired.borrow());
-        let rights = RightsReview::new(
+        let permissions = PermissionReview::new(
             host.client.clone(),
             host.reviews.clone(),
             host.clock.clone(),
@@ -181,7 +181,7 @@ impl Reconciler {
             leaving,
             reporter,
             worker: None,
-            rights,
+            permissions,
             observed,
             status_reporter,
             recheck_at: None,
@@ -291,16 +291,16 @@ impl Reconciler {
         is_new && resource.metadata.deletion_timestamp.is_none()
     }
 
-    /// Reports the rights that the cluster denies. Once a missing right is granted, retries the objects that waited for it.
+    /// Reports the permissions that the cluster denies. Once a missing permission is granted, retries the objects that waited for it.
     fn on_reviewed(&mut self, reviewed: ReviewOutcome) {
-        self.observed.permitted = self.rights.verdict().cloned();
+        self.observed.permitted = self.permissions.verdict().cloned();
         if reviewed.has_granted
-            && may_wait_for_rights(&self.observed.report)
+            && may_wait_for_permissions(&self.observed.report)
             && let Some(worker) = &self.worker
         {
             worker.retry();
         }
-        if let Some(verdict @ RightsVerdict::Refused { .. }) = self.rights.verdict()
+        if let Some(verdict @ PermissionVerdict::Refused { .. }) = self.permissions.verdict()
             && reviewed.has_changed
         {
             let resource = self.desired.borrow().clone();

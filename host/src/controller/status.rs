@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde_json::json;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
-use super::rights::RightsVerdict;
+use super::permissions::PermissionVerdict;
 use super::worker::{MAX_LISTED, WorkerReport};
 use crate::objects::{self, WrittenObject};
 use crate::resource::{
@@ -132,7 +132,7 @@ pub struct ObservedState {
     /// The worker's latest report.
     pub report: WorkerReport,
     /// The result of the latest permission review.
-    pub permitted: Option<RightsVerdict>,
+    pub permitted: Option<PermissionVerdict>,
 }
 
 impl ObservedState {

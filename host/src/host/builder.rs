@@ -30,7 +30,7 @@ use crate::controller::policies::{Policies, Unselected};
 use crate::controller::quota_usage::QuotaUsage;
 use crate::controller::report::HostReport;
 use crate::controller::requesters::Requesters;
-use crate::controller::rights::MAX_REVIEWS;
+use crate::controller::permissions::MAX_REVIEWS;
 use crate::controller::run_rates::RunRates;
 use crate::declarative::DeclarativeRequests;
 use crate::events::Publisher;
@@ -179,7 +179,7 @@ impl HostBuilder {
 
     /// Skips the permission review of one Configurator, which takes up to 256 requests. Its `Permitted` condition then stays `Unknown`.
     #[must_use]
-    pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
+    pub fn skip_permission_review(mut self, configurator: ObjectRef) -> Self {
         self.unreviewed = Some(configurator);
         self
     }

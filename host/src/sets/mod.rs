@@ -21,7 +21,7 @@ mod preview;
 mod reconcile;
 mod registry;
 mod requests;
-mod rights;
+mod permissions;
 mod snapshot;
 mod status;
 mod stores;

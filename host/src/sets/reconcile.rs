@@ -34,7 +34,7 @@ use super::outcome::AttemptEnd;
 use super::policy::{policy_of, policy_text};
 use super::registry::{Inbox, Sets, TakenSet};
 use super::turn::{Goal, Hold};
-use super::{abandonment, pre_terminate, rights};
+use super::{abandonment, pre_terminate, permissions};
 use crate::clock::SharedClock;
 use crate::dry_run::Journal;
 use crate::events::{Publisher, Subject};
@@ -229,7 +229,7 @@ impl<'a> SetRun<'a> {
         let pruning = match keeps_members {
             true => Pruning::Suspended,
             false => {
-                rights::check_pruned(self.run, desired, &set.members, &self.sets.kinds).await?;
+                permissions::check_pruned(self.run, desired, &set.members, &self.sets.kinds).await?;
                 pruning_of(&object, &change, options)
             }
         };
@@ -364,7 +364,7 @@ impl<'a> SetRun<'a> {
         })?;
         let Digests { all, entries } = digests;
         let compiled = CompiledSet::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
-        rights::check_entries(self.run, &compiled)?;
+        permissions::check_entries(self.run, &compiled)?;
         Ok(compiled)
     }
 

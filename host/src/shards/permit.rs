@@ -1,4 +1,4 @@
-//! The right to work on objects while this host holds their shards.
+//! The permission to work on objects while this host holds their shards.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

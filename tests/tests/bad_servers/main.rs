@@ -12,6 +12,6 @@ mod access;
 mod cluster;
 mod front;
 mod kinds;
-mod rights;
+mod permissions;
 mod stores;
 mod writes;

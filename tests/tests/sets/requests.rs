@@ -173,11 +173,11 @@ on_both!(
             spec["parameters"] = json!({"root": {"graph": true, "requests": [first, last]}});
             spec["capabilities"]["kubernetes"][0]["verbs"] = json!(["apply", "watch"]);
         }).await?;
-        create_watched(&scene, "rights").await?;
-        let failure = scene.failure("rights").await?;
+        create_watched(&scene, "permissions").await?;
+        let failure = scene.failure("permissions").await?;
         assert!(failure.starts_with("ResourcePermission: cannot check whether its object is ready: "), "{failure}");
-        scene.delete_owner("rights").await?;
-        scene.until_gone("rights").await?;
+        scene.delete_owner("permissions").await?;
+        scene.until_gone("permissions").await?;
         for name in ["first", "second", "last"] {
             assert!(scene.config_map(name).await?.is_none(), "{name} was written");
         }

@@ -173,7 +173,7 @@ async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
 }
 
 /// Lists the objects of the cluster-scoped kind `C`, and then the objects of kind `K` in `namespace`. An empty namespace selects all.
-/// Only warns if the user may not list `C`, because a tenant often has rights in one namespace only.
+/// Only warns if the user may not list `C`, because a tenant often has permissions in one namespace only.
 async fn list_with_counterparts<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>

@@ -1,7 +1,7 @@
 //! Fences: keys that record which host may write.
 //!
-//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained the right to write.
-//! It therefore never replaces a fence that was raised after it lost that right, and it relies on no clock and no version of another server.
+//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained the permission to write.
+//! It therefore never replaces a fence that was raised after it lost that permission, and it relies on no clock and no version of another server.
 //! `docs/scale.md` explains why this is safe.
 
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ pub struct Fence {
     /// The sequence number of this fence for its key.
     number: u64,
     holder: String,
-    /// The number of times the right to write had changed hands when the holder gained it.
+    /// The number of times the permission to write had changed hands when the holder gained it.
     term: u32,
 }
 
@@ -41,7 +41,7 @@ impl CurrentFence {
         Ok(Self { key, value })
     }
 
-    /// Returns the fence for the next holder. `term` is the number of times the right to write has changed hands.
+    /// Returns the fence for the next holder. `term` is the number of times the permission to write has changed hands.
     #[must_use]
     pub fn next(&self, holder: &str, term: u32) -> Fence {
         let (number, _, _) = self.parts();

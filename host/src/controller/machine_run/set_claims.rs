@@ -10,7 +10,7 @@ use configurator_core::fault::{Fault, FaultKind};
 #[derive(Debug, Default)]
 pub(crate) struct SetClaims(Mutex<BTreeSet<String>>);
 
-/// The right of one node to return the object's set.
+/// The permission of one node to return the object's set.
 #[derive(Debug)]
 pub(crate) struct SetClaim {
     pub(super) claims: Arc<SetClaims>,

@@ -1,14 +1,14 @@
-//! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the rights to start it.
+//! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions to start it.
 
 use configurator_core::configurator::Configurator;
 
 use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
 use crate::controller::host_context::HostContext;
-use crate::controller::rights::is_allowed;
+use crate::controller::permissions::is_allowed;
 use crate::controller::status::Refusal;
 use crate::objects;
 use crate::resource::ConfiguratorSpec;
-use crate::rights::{Rights, WatchedResource};
+use crate::permissions::{Permissions, WatchedResource};
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
 pub(super) async fn check_account(
@@ -29,10 +29,10 @@ pub(super) async fn check_account(
             }
         },
     )?;
-    let mut rights = Rights::default();
-    rights.grant_modules(spec);
-    rights.grant_parameters(&spec.parameters_from);
-    check_rights(host, configurator, &rights).await
+    let mut permissions = Permissions::default();
+    permissions.grant_modules(spec);
+    permissions.grant_parameters(&spec.parameters_from);
+    check_permissions(host, configurator, &permissions).await
 }
 
 /// Checks that the ServiceAccount may list and watch the watched objects.
@@ -41,32 +41,32 @@ pub(super) async fn check_watching(
     configurator: &Configurator,
     watched: &WatchedResource,
 ) -> Result<(), Refusal> {
-    let mut rights = Rights::default();
-    rights.grant_reads(configurator, watched);
-    check_rights(host, configurator, &rights).await
+    let mut permissions = Permissions::default();
+    permissions.grant_reads(configurator, watched);
+    check_permissions(host, configurator, &permissions).await
 }
 
-async fn check_rights(
+async fn check_permissions(
     host: &HostContext,
     configurator: &Configurator,
-    rights: &Rights,
+    permissions: &Permissions,
 ) -> Result<(), Refusal> {
     let Some(account) = &configurator.service_account else {
         return Ok(());
     };
     let client = acting_as(&host.client, Some(account));
-    for right in rights.to_list() {
-        match is_allowed(&client, &right).await {
+    for permission in permissions.to_list() {
+        match is_allowed(&client, &permission).await {
             Ok(true) => {}
             Ok(false) => {
                 let message = format!(
-                    "the {account} may not {right}: grant the permission with a Role and a RoleBinding; the host retries"
+                    "the {account} may not {permission}: grant the permission with a Role and a RoleBinding; the host retries"
                 );
                 return Err(Refusal::denied("ServiceAccountForbidden", message));
             }
             Err(error) => {
                 let message = format!(
-                    "cannot check whether the {account} may {right}; the host retries: {}",
+                    "cannot check whether the {account} may {permission}; the host retries: {}",
                     objects::describe_error(&error)
                 );
                 return Err(Refusal::temporary("CannotAsk", message));

@@ -13,7 +13,7 @@ use crate::clock::sleep_until;
 use crate::controller::namespace_changes::NamespaceReceiver;
 use crate::controller::parameters::ParameterSources;
 use crate::controller::policies::PolicyChanges;
-use crate::controller::rights::ReviewOutcome;
+use crate::controller::permissions::ReviewOutcome;
 use crate::controller::worker::{WorkerHandle, WorkerReport};
 use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
@@ -34,9 +34,9 @@ pub(super) enum ReconcilerEvent {
     Parameters,
     /// The quota usage in the Configurator's namespace has changed.
     Usage,
-    /// The rights of the Configurator's ServiceAccount may have changed.
+    /// The permissions of the Configurator's ServiceAccount may have changed.
     Rbac,
-    /// Rights have been reviewed.
+    /// Permissions have been reviewed.
     Reviewed(ReviewOutcome),
     /// The worker has reported.
     Report(WorkerReport),
@@ -79,7 +79,7 @@ impl Reconciler {
         let parameters = pin!(if_some(parameters));
         let rbac = pin!(if_some(self.rbac.as_mut().map(NamespaceReceiver::changed)));
         let usage = pin!(if_some(self.usage.as_mut().map(NamespaceReceiver::changed)));
-        let rights = pin!(self.rights.next());
+        let permissions = pin!(self.permissions.next());
         let report = pin!(next_report(self.worker.as_mut()));
         let shards = pin!(changed(changes.as_mut()));
         let host_statuses = pin!(self.status_reporter.host_statuses_changed());
@@ -96,7 +96,7 @@ impl Reconciler {
             () = parameters => ReconcilerEvent::Parameters,
             () = rbac => ReconcilerEvent::Rbac,
             () = usage => ReconcilerEvent::Usage,
-            reviewed = rights => ReconcilerEvent::Reviewed(reviewed),
+            reviewed = permissions => ReconcilerEvent::Reviewed(reviewed),
             report = report => ReconcilerEvent::Report(report),
             () = shards => ReconcilerEvent::Shards,
             claimed = take_output(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
@@ -185,8 +185,8 @@ impl Reconciler {
                 }
             }
             ReconcilerEvent::Rbac => {
-                self.rights.schedule_review();
-                // The missing right may have been granted.
+                self.permissions.schedule_review();
+                // The missing permission may have been granted.
                 let now = self.host.clock.now();
                 self.recheck_at = self.recheck_at.map(|due| due.min(now.after(RBAC_DEBOUNCE)));
             }
@@ -194,14 +194,14 @@ impl Reconciler {
                 self.on_reviewed(reviewed);
                 // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
                 // that.
-                if self.rights.is_watch_denied() {
+                if self.permissions.is_watch_denied() {
                     let resource = self.desired.borrow().clone();
                     self.load(&resource);
                 }
                 self.write_status().await;
             }
             ReconcilerEvent::Report(report) => {
-                self.rights.observe_report(&report);
+                self.permissions.observe_report(&report);
                 self.observed.report = report;
                 self.status_reporter.schedule_write();
                 // Until the objects are listed, the count from load time applies.

@@ -29,7 +29,7 @@ use crate::objects;
 use crate::observer::Notice;
 use crate::recording::Recorder;
 use crate::resource;
-use crate::rights::WatchedResource;
+use crate::permissions::WatchedResource;
 
 /// A Configurator that can run.
 pub(super) struct Loaded {

@@ -119,7 +119,7 @@ impl Reconciler {
             worker.stop().await;
         }
         self.observed.running = None;
-        self.rights.stop();
+        self.permissions.stop();
         self.reporter.publish(ReconcilerReport {
             is_bootstrapped: true,
             is_settled: false,
@@ -150,7 +150,7 @@ impl Reconciler {
 }
 
 /// Removes the finalizer as the Configurator's ServiceAccount, and falls back to the host's identity. When a namespace is deleted, the
-/// ServiceAccount can lose its rights first.
+/// ServiceAccount can lose its permissions first.
 async fn release_kind(
     host: &Client,
     account: Option<&ServiceAccount>,

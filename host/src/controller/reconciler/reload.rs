@@ -104,7 +104,7 @@ impl Reconciler {
                 {
                     worker.stop().await;
                     self.observed.running = None;
-                    self.rights.stop();
+                    self.permissions.stop();
                 }
                 if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
                     let usage = &self.host.quota_usage;

@@ -30,7 +30,7 @@ pub(super) async fn remaining_set(
         .limit(1);
     match api.list(&params).await {
         Ok(found) => Ok(found.items.into_iter().next()),
-        // A host that is not set up for sets may lack both the kind and the right to list it.
+        // A host that is not set up for sets may lack both the kind and the permission to list it.
         Err(kube::Error::Api(status))
             if resource.spec.sets.is_none() && matches!(status.code, 403 | 404) =>
         {

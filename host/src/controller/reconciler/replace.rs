@@ -134,7 +134,7 @@ impl Reconciler {
         self.observed.is_suspended = configurator.suspend;
         self.observed.report = WorkerReport::default();
         if self.host.unreviewed.as_ref() != Some(&configurator.key) {
-            self.rights.start(configurator.clone(), watched);
+            self.permissions.start(configurator.clone(), watched);
         }
         self.reporter.publish(ReconcilerReport::default());
         tracing::info!(

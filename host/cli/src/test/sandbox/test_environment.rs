@@ -186,7 +186,7 @@ impl<'a> TestEnvironment<'a> {
             .secret_store(self.secrets.clone())
             .http_sink(sandbox.http.clone())
             .unselected(Unselected::Allowed)
-            .skip_rights_review(self.controller.clone())
+            .skip_permission_review(self.controller.clone())
             .response_memory(sandbox.response_memory)
             .modules(sandbox.modules.clone())
             .guest(sandbox.guest.clone())

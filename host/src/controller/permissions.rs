@@ -1,7 +1,7 @@
-//! Checks whether the cluster grants the rights that a Configurator needs.
+//! Checks whether the cluster grants the permissions that a Configurator needs.
 //!
-//! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing right
-//! before an object fails because of it. Once the right is granted, permanently failed objects are retried.
+//! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing permission
+//! before an object fails because of it. Once the permission is granted, permanently failed objects are retried.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,33 +26,33 @@ use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
 use crate::objects;
 use crate::resource::FailureStatus;
-use crate::rights::{Right, Rights, WatchedResource};
+use crate::permissions::{Permission, Permissions, WatchedResource};
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;
 /// The maximum number of concurrent reviews on a host. A change to one role can affect all of the host's Configurators.
 pub const MAX_REVIEWS: usize = 4;
-/// The maximum number of access checks in one review. Further rights are not checked.
+/// The maximum number of access checks in one review. Further permissions are not checked.
 pub const MAX_ACCESS_CHECKS: usize = 256;
-/// The maximum number of denied rights that the condition lists.
-const MAX_LISTED_RIGHTS: usize = 10;
+/// The maximum number of denied permissions that the condition lists.
+const MAX_LISTED_PERMISSIONS: usize = 10;
 /// The interval between reviews.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(300);
-/// The interval between reviews while a right is denied or the cluster cannot be queried.
+/// The interval between reviews while a permission is denied or the cluster cannot be queried.
 const REFUSED_REVIEW_INTERVAL: Duration = Duration::from_secs(20);
 
-/// A right, and the identity that needs it.
+/// A permission, and the identity that needs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NeededRight {
-    /// The required right.
-    pub right: Right,
-    /// The ServiceAccount that needs the right, or `None` for the host.
+pub struct NeededPermission {
+    /// The required permission.
+    pub permission: Permission,
+    /// The ServiceAccount that needs the permission, or `None` for the host.
     pub account: Option<ServiceAccount>,
 }
 
-impl fmt::Display for NeededRight {
+impl fmt::Display for NeededPermission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.right.fmt(f)?;
+        self.permission.fmt(f)?;
         match &self.account {
             Some(account) => write!(f, " for the {account}"),
             None => Ok(()),
@@ -65,17 +65,17 @@ const RBAC_DEBOUNCE: Duration = Duration::from_secs(1);
 
 /// The result of a review.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum RightsVerdict {
-    /// All checked rights are granted.
+pub enum PermissionVerdict {
+    /// All checked permissions are granted.
     Allowed {
-        /// The number of required rights.
+        /// The number of required permissions.
         needed: usize,
     },
-    /// At least one right is denied.
+    /// At least one permission is denied.
     Refused {
-        /// The denied rights.
-        rights: Vec<NeededRight>,
-        /// The number of required rights.
+        /// The denied permissions.
+        permissions: Vec<NeededPermission>,
+        /// The number of required permissions.
         needed: usize,
     },
     /// The cluster could not be queried.
@@ -85,7 +85,7 @@ pub enum RightsVerdict {
     },
 }
 
-impl RightsVerdict {
+impl PermissionVerdict {
     /// Returns the status, reason and message of the condition.
     #[must_use]
     pub fn condition(&self) -> (&'static str, &'static str, String) {
@@ -94,18 +94,18 @@ impl RightsVerdict {
                 let message = format!("the cluster allows {}", describe_needed(*needed));
                 ("True", "AllAllowed", message)
             }
-            Self::Refused { rights, needed } => {
-                let mut listed: Vec<String> = rights
+            Self::Refused { permissions, needed } => {
+                let mut listed: Vec<String> = permissions
                     .iter()
-                    .take(MAX_LISTED_RIGHTS)
-                    .map(NeededRight::to_string)
+                    .take(MAX_LISTED_PERMISSIONS)
+                    .map(NeededPermission::to_string)
                     .collect();
-                if let Some(more @ 1..) = rights.len().checked_sub(MAX_LISTED_RIGHTS) {
+                if let Some(more @ 1..) = permissions.len().checked_sub(MAX_LISTED_PERMISSIONS) {
                     listed.push(format!("{more} more"));
                 }
                 let message = format!(
                     "the cluster refuses {} of {}: {}; `configurator rbac -f FILE` prints the roles that grant them",
-                    rights.len(),
+                    permissions.len(),
                     describe_needed(*needed),
                     listed.join(", ")
                 );
@@ -124,22 +124,22 @@ impl RightsVerdict {
 fn describe_needed(needed: usize) -> String {
     match needed.checked_sub(MAX_ACCESS_CHECKS) {
         Some(more @ 1..) => {
-            format!("the {MAX_ACCESS_CHECKS} rights that the host checked; {more} more are needed")
+            format!("the {MAX_ACCESS_CHECKS} permissions that the host checked; {more} more are needed")
         }
-        _ => format!("the {needed} rights that are needed"),
+        _ => format!("the {needed} permissions that are needed"),
     }
 }
 
 /// The changes since the previous review.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReviewOutcome {
-    /// True if a previously denied right is now granted.
+    /// True if a previously denied permission is now granted.
     pub has_granted: bool,
     /// True if the verdict has changed.
     pub has_changed: bool,
 }
 
-/// The Configurator whose rights are reviewed.
+/// The Configurator whose permissions are reviewed.
 #[derive(Clone)]
 struct Subject {
     configurator: Arc<Configurator>,
@@ -149,28 +149,28 @@ struct Subject {
 }
 
 /// The reviews of one Configurator.
-pub struct RightsReview {
+pub struct PermissionReview {
     client: Client,
     /// Limits the reviews of all Configurators.
     permits: Arc<Semaphore>,
     clock: SharedClock,
     seed: u64,
     subject: Option<Subject>,
-    verdict: Option<RightsVerdict>,
-    /// The rights that were denied in the last review that reached the cluster.
-    refused: Vec<NeededRight>,
+    verdict: Option<PermissionVerdict>,
+    /// The permissions that were denied in the last review that reached the cluster.
+    refused: Vec<NeededPermission>,
     /// The review in progress. The mutex is never locked. It only makes the future `Sync`, which the reconciler must be.
-    in_flight: Option<Mutex<BoxFuture<'static, RightsVerdict>>>,
+    in_flight: Option<Mutex<BoxFuture<'static, PermissionVerdict>>>,
     due: Option<Timestamp>,
-    /// True if rights have changed since the review in progress started.
+    /// True if permissions have changed since the review in progress started.
     is_outdated: bool,
     /// The time when the last review ended.
     last_review_at: Timestamp,
-    /// The number of objects known to have failed permanently because of a missing right.
+    /// The number of objects known to have failed permanently because of a missing permission.
     failed_objects: usize,
 }
 
-impl RightsReview {
+impl PermissionReview {
     /// Creates an idle reviewer. No review runs until `start` is called.
     #[must_use]
     pub fn new(client: Client, permits: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
@@ -213,11 +213,11 @@ impl RightsReview {
 
     /// Returns the result of the last review.
     #[must_use]
-    pub fn verdict(&self) -> Option<&RightsVerdict> {
+    pub fn verdict(&self) -> Option<&PermissionVerdict> {
         self.verdict.as_ref()
     }
 
-    /// Schedules an earlier review if more objects have failed with permission errors. A right may have been revoked since the last review.
+    /// Schedules an earlier review if more objects have failed with permission errors. A permission may have been revoked since the last review.
     pub fn observe_report(&mut self, report: &WorkerReport) {
         let Some(subject) = &mut self.subject else {
             return;
@@ -237,7 +237,7 @@ impl RightsReview {
         }
     }
 
-    /// Schedules a review because rights may have changed. Such reviews run at most once a second.
+    /// Schedules a review because permissions may have changed. Such reviews run at most once a second.
     pub fn schedule_review(&mut self) {
         self.is_outdated = self.in_flight.is_some();
         let soon = self
@@ -247,18 +247,18 @@ impl RightsReview {
         self.due = self.due.map(|due| due.min(soon));
     }
 
-    /// Returns whether the ServiceAccount has lost the right to read the watched objects. Never true for the host's own identity, whose
+    /// Returns whether the ServiceAccount has lost the permission to read the watched objects. Never true for the host's own identity, whose
     /// watch ends on its own.
     #[must_use]
     pub fn is_watch_denied(&self) -> bool {
         let Some(subject) = &self.subject else {
             return false;
         };
-        let mut reads = Rights::default();
+        let mut reads = Permissions::default();
         reads.grant_reads(&subject.configurator, &subject.watched);
         let reads = reads.to_list();
         let is_read =
-            |needed: &NeededRight| needed.account.is_some() && reads.contains(&needed.right);
+            |needed: &NeededPermission| needed.account.is_some() && reads.contains(&needed.permission);
         self.refused.iter().any(is_read)
     }
 
@@ -287,10 +287,10 @@ impl RightsReview {
         self.in_flight = None;
         self.last_review_at = self.clock.now();
         let (wait, refused) = match &verdict {
-            RightsVerdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
-            RightsVerdict::Refused { rights, .. } => (REFUSED_REVIEW_INTERVAL, rights.clone()),
-            // No right is known to have been granted, so keep the previous denials.
-            RightsVerdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
+            PermissionVerdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
+            PermissionVerdict::Refused { permissions, .. } => (REFUSED_REVIEW_INTERVAL, permissions.clone()),
+            // No permission is known to have been granted, so keep the previous denials.
+            PermissionVerdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
         };
         // Add jitter, so that the Configurators and hosts of a cluster do not all query at the same moment.
         let jitter = self.seed ^ self.last_review_at.as_millis().unsigned_abs();
@@ -299,7 +299,7 @@ impl RightsReview {
             false => jittered(wait, jitter),
         };
         self.due = Some(self.last_review_at.after(wait));
-        let has_granted = self.refused.iter().any(|right| !refused.contains(right));
+        let has_granted = self.refused.iter().any(|permission| !refused.contains(permission));
         self.refused = refused;
         let has_changed = self.verdict.as_ref() != Some(&verdict);
         self.verdict = Some(verdict);
@@ -310,10 +310,10 @@ impl RightsReview {
     }
 }
 
-/// Returns whether failed objects may be waiting for a right. That is the case if a listed failure is a permission error, or if some
+/// Returns whether failed objects may be waiting for a permission. That is the case if a listed failure is a permission error, or if some
 /// failures are not listed.
 #[must_use]
-pub fn may_wait_for_rights(report: &WorkerReport) -> bool {
+pub fn may_wait_for_permissions(report: &WorkerReport) -> bool {
     report.failures.iter().any(is_refusal) || report.counts.failed > MAX_LISTED
 }
 
@@ -321,85 +321,85 @@ fn is_refusal(failed: &FailureStatus) -> bool {
     failed.kind == FaultKind::ResourcePermission.name()
 }
 
-/// Returns the rights to check, in order: the host's own rights, the rights for watching, and the rights from the capabilities.
-fn needed_rights(subject: &Subject) -> Vec<NeededRight> {
+/// Returns the permissions to check, in order: the host's own permissions, the permissions for watching, and the permissions from the capabilities.
+fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
     let Subject {
         configurator,
         watched,
         writes_statuses,
     } = subject;
-    let mut host = Rights::default();
+    let mut host = Permissions::default();
     host.grant_configurator(configurator, watched);
     let account = &configurator.service_account;
-    // Without a ServiceAccount, the host needs all the rights itself.
-    let mut rights = match account {
-        Some(_) => Rights::default(),
+    // Without a ServiceAccount, the host needs all the permissions itself.
+    let mut permissions = match account {
+        Some(_) => Permissions::default(),
         None => host.clone(),
     };
-    rights.grant_watch(configurator, watched, *writes_statuses);
-    let watch_rights = rights.to_list();
+    permissions.grant_watch(configurator, watched, *writes_statuses);
+    let watch_permissions = permissions.to_list();
     for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
         let path = format!("spec.capabilities.kubernetes[{index}]");
-        rights.grant_capability(&configurator.key.to_string(), &path, rule);
+        permissions.grant_capability(&configurator.key.to_string(), &path, rule);
     }
-    rights.simplify();
-    let mut all = rights.to_list();
-    all.sort_by_key(|right| !watch_rights.contains(right));
-    let all = all.into_iter().map(|right| NeededRight {
-        right,
+    permissions.simplify();
+    let mut all = permissions.to_list();
+    all.sort_by_key(|permission| !watch_permissions.contains(permission));
+    let all = all.into_iter().map(|permission| NeededPermission {
+        permission,
         account: account.clone(),
     });
-    let host_rights = match account {
+    let host_permissions = match account {
         Some(_) => host.to_list(),
         None => Vec::new(),
     };
-    let host_rights = host_rights.into_iter().map(|right| NeededRight {
-        right,
+    let host_permissions = host_permissions.into_iter().map(|permission| NeededPermission {
+        permission,
         account: None,
     });
-    host_rights.chain(all).collect()
+    host_permissions.chain(all).collect()
 }
 
-async fn review(client: Client, subject: Subject) -> RightsVerdict {
-    let mut rights = needed_rights(&subject);
-    let needed = rights.len();
-    rights.truncate(MAX_ACCESS_CHECKS);
-    let checks = stream::iter(rights).map(|right| {
-        let client = acting_as(&client, right.account.as_ref());
+async fn review(client: Client, subject: Subject) -> PermissionVerdict {
+    let mut permissions = needed_permissions(&subject);
+    let needed = permissions.len();
+    permissions.truncate(MAX_ACCESS_CHECKS);
+    let checks = stream::iter(permissions).map(|permission| {
+        let client = acting_as(&client, permission.account.as_ref());
         async move {
-            let is_allowed = is_allowed(&client, &right.right).await?;
-            Ok::<_, kube::Error>((!is_allowed).then_some(right))
+            let is_allowed = is_allowed(&client, &permission.permission).await?;
+            Ok::<_, kube::Error>((!is_allowed).then_some(permission))
         }
     });
     // Keep the order, so that the same denials produce the same message.
-    let refused: Result<Vec<Option<NeededRight>>, _> =
+    let refused: Result<Vec<Option<NeededPermission>>, _> =
         checks.buffered(CONCURRENCY).try_collect().await;
     match refused {
         Ok(refused) => {
-            let rights: Vec<NeededRight> = refused.into_iter().flatten().collect();
-            match rights.is_empty() {
-                true => RightsVerdict::Allowed { needed },
-                false => RightsVerdict::Refused { rights, needed },
+            let permissions: Vec<NeededPermission> = refused.into_iter().flatten().collect();
+            match permissions.is_empty() {
+                true => PermissionVerdict::Allowed { needed },
+                false => PermissionVerdict::Refused { permissions, needed },
             }
         }
-        Err(error) => RightsVerdict::CheckFailed {
+        Err(error) => PermissionVerdict::CheckFailed {
             message: objects::describe_error(&error),
         },
     }
 }
 
-/// Asks the API server whether the client's user has this right.
-pub(super) async fn is_allowed(client: &Client, right: &Right) -> Result<bool, kube::Error> {
+/// Asks the API server whether the client's user has this permission.
+pub(super) async fn is_allowed(client: &Client, permission: &Permission) -> Result<bool, kube::Error> {
     let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let review = SelfSubjectAccessReview {
         spec: SelfSubjectAccessReviewSpec {
             resource_attributes: Some(ResourceAttributes {
-                namespace: non_empty(&right.namespace),
-                group: non_empty(&right.group),
-                resource: non_empty(&right.resource),
-                subresource: non_empty(&right.subresource),
-                name: non_empty(&right.name),
-                verb: non_empty(right.verb),
+                namespace: non_empty(&permission.namespace),
+                group: non_empty(&permission.group),
+                resource: non_empty(&permission.resource),
+                subresource: non_empty(&permission.subresource),
+                name: non_empty(&permission.name),
+                verb: non_empty(permission.verb),
                 ..ResourceAttributes::default()
             }),
             ..SelfSubjectAccessReviewSpec::default()

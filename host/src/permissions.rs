@@ -88,7 +88,7 @@ pub fn check_no_wildcards(path: &str, rule: &KubernetesRule) -> Result<(), Wildc
 
 /// One permission, in the form of an access review.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Right {
+pub struct Permission {
     /// The namespace. Empty means cluster-wide.
     pub namespace: String,
     /// The API group. Empty means the core group.
@@ -103,7 +103,7 @@ pub struct Right {
     pub verb: &'static str,
 }
 
-impl fmt::Display for Right {
+impl fmt::Display for Permission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.verb, self.resource)?;
         if !self.group.is_empty() {
@@ -144,14 +144,14 @@ pub struct RuleTarget {
 
 /// A set of granted permissions.
 #[derive(Debug, Clone, Default)]
-pub struct Rights {
+pub struct Permissions {
     /// The granted verbs, by scope and target.
     pub granted: BTreeMap<Scope, BTreeMap<RuleTarget, BTreeSet<&'static str>>>,
     /// Notes about limits that RBAC cannot express.
     pub notes: BTreeSet<String>,
 }
 
-impl Rights {
+impl Permissions {
     fn grant(
         &mut self,
         scope: &Scope,
@@ -507,8 +507,8 @@ impl Rights {
     }
 
     /// Returns the permissions as a flat list.
-    pub fn to_list(&self) -> Vec<Right> {
-        let mut rights = Vec::new();
+    pub fn to_list(&self) -> Vec<Permission> {
+        let mut permissions = Vec::new();
         for (scope, granted) in &self.granted {
             let namespace = match scope {
                 Scope::Everywhere => "",
@@ -525,7 +525,7 @@ impl Rights {
                     false => &[],
                 });
                 for name in names {
-                    rights.extend(verbs.iter().map(|verb| Right {
+                    permissions.extend(verbs.iter().map(|verb| Permission {
                         namespace: namespace.to_owned(),
                         group: target.group.clone(),
                         resource: resource.to_owned(),
@@ -536,7 +536,7 @@ impl Rights {
                 }
             }
         }
-        rights
+        permissions
     }
 }
 

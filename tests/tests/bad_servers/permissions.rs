@@ -34,14 +34,14 @@ fn host_rules(watched: &str) -> Value {
 }
 
 fn greeter(kubernetes: Value) -> Value {
-    let watch = json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=rights-shop"});
+    let watch = json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=permissions-shop"});
     let mut greeter = configurator("greeter", "rust_hello.wasm", watch);
     greeter["spec"]["capabilities"] = json!({"kubernetes": kubernetes});
     greeter
 }
 
 fn greeting_rule() -> Value {
-    json!({"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["rights-shop"], "names": ["hello"], "verbs": ["apply"]})
+    json!({"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["permissions-shop"], "names": ["hello"], "verbs": ["apply"]})
 }
 
 /// Returns the objects that failed permanently.
@@ -61,11 +61,11 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         .await?;
     let servers = cluster.servers(cluster.client_of(&token).await?).await?;
     let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
-    cluster.namespace("rights-shop").await?;
+    cluster.namespace("permissions-shop").await?;
     cluster
         .apply(&greeter(json!([
             greeting_rule(),
-            {"apiGroups": [""], "resources": ["pods"], "subresources": ["eviction"], "namespaces": ["rights-shop"], "verbs": ["create"]},
+            {"apiGroups": [""], "resources": ["pods"], "subresources": ["eviction"], "namespaces": ["permissions-shop"], "verbs": ["create"]},
             {"apiGroups": ["apps"], "resources": ["*"], "namespaces": ["*"], "verbs": ["get", "list", "delete", "patch", "replace"]},
             {"apiGroups": ["batch"], "resources": ["jobs", "cronjobs"], "subresources": ["sta*"], "namespaces": ["*"], "verbs": ["get", "patch"]},
         ])))
@@ -73,7 +73,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "False Refused")
         .await?;
-    expect!["False Refused: the cluster refuses 12 of the 17 rights that are needed: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in rights-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 12 of the 17 permissions that are needed: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in permissions-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let events: Api<Event> = Api::namespaced(cluster.client.clone(), "default");
     cluster
         .until("an Event about it", async || {
@@ -92,13 +92,13 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         })
         .await?;
     let failed = failures(&cluster.client, "greeter").await?.remove(0);
-    expect![[r#"ResourcePermission: apply configmaps rights-shop/hello: configmaps "hello" is forbidden: User "system:serviceaccount:default:greeter" cannot patch resource "configmaps" in API group "" in the namespace "rights-shop" (Forbidden)"#]].assert_eq(&format!("{}: {}", failed.kind, failed.message));
+    expect![[r#"ResourcePermission: apply configmaps permissions-shop/hello: configmaps "hello" is forbidden: User "system:serviceaccount:default:greeter" cannot patch resource "configmaps" in API group "" in the namespace "permissions-shop" (Forbidden)"#]].assert_eq(&format!("{}: {}", failed.kind, failed.message));
 
     // Some of the permissions are enough to handle the object. The rest are still reported as missing.
     let maps =
         json!([{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch"]}]);
     cluster.grant("greeter", "greeter-maps", maps).await?;
-    let greetings: Api<ConfigMap> = Api::namespaced(cluster.client.clone(), "rights-shop");
+    let greetings: Api<ConfigMap> = Api::namespaced(cluster.client.clone(), "permissions-shop");
     cluster
         .until("the greeting", async || {
             Ok(greetings.get_opt("hello").await?.is_some())
@@ -121,7 +121,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 17 rights that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 17 permissions that are needed"].assert_eq(&actual);
     world.stop().await
 }
 
@@ -135,11 +135,11 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
         .await?;
     let servers = cluster.servers(cluster.client_of(&token).await?).await?;
     let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
-    cluster.namespace("rights-tales").await?;
+    cluster.namespace("permissions-tales").await?;
     cluster
         .apply(&scripted(
             "teller",
-            json!({"apiVersion": "v1", "kind": "Pod", "namespaces": ["rights-tales"], "fields": [".metadata.labels"]}),
+            json!({"apiVersion": "v1", "kind": "Pod", "namespaces": ["permissions-tales"], "fields": [".metadata.labels"]}),
             json!({"status": {"message": "seen"}}),
             json!({}),
         ))
@@ -147,11 +147,11 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Ready", "False WatchFailed")
         .await?;
-    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot watch resource "pods" in API group "" in the namespace "rights-tales""#]].assert_eq(&actual);
+    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot watch resource "pods" in API group "" in the namespace "permissions-tales""#]].assert_eq(&actual);
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 2 of the 5 rights that are needed: list pods in rights-tales, watch pods in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 2 of the 5 permissions that are needed: list pods in permissions-tales, watch pods in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     cluster
         .grant("teller", "teller", host_rules("pods"))
         .await?;
@@ -161,24 +161,24 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 5 rights that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 5 permissions that are needed"].assert_eq(&actual);
     cluster
         .apply(&json!({
             "apiVersion": "v1", "kind": "Pod",
-            "metadata": {"name": "a", "namespace": "rights-tales"},
+            "metadata": {"name": "a", "namespace": "permissions-tales"},
             "spec": {"containers": [{"name": "c", "image": "c"}]},
         }))
         .await?;
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 1 of the 6 rights that are needed: patch pods/status in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 1 of the 6 permissions that are needed: patch pods/status in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let status_rule =
         json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
     cluster
         .grant("teller", "teller-status", status_rule)
         .await?;
-    let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "rights-tales");
+    let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "permissions-tales");
     cluster
         .until("the status", async || {
             let status = pods.get("a").await?.status.unwrap_or_default();
@@ -223,14 +223,14 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
     let world = World::start_on(servers, |builder| builder.clock(FastClock)).await?;
     world
         .apply(
-            &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "rights-shop"}}),
+            &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "permissions-shop"}}),
         )
         .await?;
     world.apply(&greeter(json!([greeting_rule()]))).await?;
     let actual =
         until_condition(&world.client, "greeter", "Permitted", "Unknown CannotAsk").await?;
     expect!["Unknown CannotAsk: cannot check the permissions in the cluster; the host retries: 404 page not found"].assert_eq(&actual);
-    let maps = world.objects("v1", "ConfigMap", "rights-shop").await?;
+    let maps = world.objects("v1", "ConfigMap", "permissions-shop").await?;
     world
         .until("the greeting", || async {
             Ok(maps.get_opt("hello").await?.is_some())
@@ -238,7 +238,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .await?;
     enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
-    expect!["True AllAllowed: the cluster allows the 7 rights that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 7 permissions that are needed"].assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});
@@ -251,6 +251,6 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         Ok(actual.contains("256"))
     })
     .await?;
-    expect!["True AllAllowed: the cluster allows the 256 rights that the host checked; 51 more are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 256 permissions that the host checked; 51 more are needed"].assert_eq(&actual);
     world.stop().await
 }
