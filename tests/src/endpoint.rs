@@ -69,7 +69,7 @@ impl Endpoint {
     /// Fails if the endpoint's address cannot be parsed.
     pub fn options(&self) -> Result<HttpOptions> {
         Ok(HttpOptions {
-            inner_hosts: vec![format!("{}=127.0.0.1", self.authority).parse()?],
+            internal_hosts: vec![format!("{}=127.0.0.1", self.authority).parse()?],
             ..HttpOptions::default()
         })
     }

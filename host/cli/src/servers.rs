@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::network::InnerHost;
+use configurator_host::network::InternalHost;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -55,9 +55,9 @@ pub struct RegistrySettings {
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub plain_http: Vec<String>,
     /// Servers that may have non-public addresses. Applies to registries and to the servers that they refer to.
-    #[serde(default, deserialize_with = "super::settings::inner_hosts")]
+    #[serde(default, deserialize_with = "super::settings::internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
-    pub inner_hosts: Vec<InnerHost>,
+    pub internal_hosts: Vec<InternalHost>,
 }
 
 /// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.

@@ -15,7 +15,7 @@ use configurator_host::controller::pending::CommandLimits;
 use configurator_host::declaration::{format_bytes, parse_bytes};
 use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
 use configurator_host::network::{
-    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InnerHost,
+    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InternalHost,
 };
 use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
@@ -91,9 +91,9 @@ pub struct Settings {
     /// unset, only a Configurator's own capabilities apply.
     pub policy: Option<PathBuf>,
     /// Hosts that HTTP requests may reach at non-public addresses.
-    #[serde(deserialize_with = "inner_hosts")]
+    #[serde(deserialize_with = "internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
-    pub http_inner_hosts: Vec<InnerHost>,
+    pub http_internal_hosts: Vec<InternalHost>,
     /// The maximum number of HTTP servers that a Configurator keeps connections to.
     pub http_servers: usize,
     /// The maximum number of idle connections that a Configurator keeps to one HTTP server.
@@ -224,7 +224,7 @@ impl Default for Settings {
             allow_faults: false,
             allow_measurements: false,
             policy: None,
-            http_inner_hosts: Vec::new(),
+            http_internal_hosts: Vec::new(),
             http_servers: DEFAULT_SERVERS,
             http_idle_connections: DEFAULT_IDLE_CONNECTIONS,
             http_idle_seconds: DEFAULT_IDLE_TIMEOUT.as_secs(),
@@ -438,11 +438,11 @@ pub fn list<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<Str
 }
 
 /// Deserializes, like [`list`], the hosts that may have non-public addresses.
-pub fn inner_hosts<'de, D: serde::Deserializer<'de>>(
+pub fn internal_hosts<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
-) -> Result<Vec<InnerHost>, D::Error> {
+) -> Result<Vec<InternalHost>, D::Error> {
     let hosts = list(deserializer)?.into_iter();
-    let hosts = hosts.map(InnerHost::try_from);
+    let hosts = hosts.map(InternalHost::try_from);
     hosts.collect::<Result<_, _>>().map_err(D::Error::custom)
 }
 
@@ -491,11 +491,11 @@ mod tests {
             "{error}"
         );
 
-        std::fs::write(&file, "http_inner_hosts = [\"a = loopback\"]\n").unwrap();
+        std::fs::write(&file, "http_internal_hosts = [\"a = loopback\"]\n").unwrap();
         let error = Settings::read(Some(&file), &flags).unwrap_err();
         let error = format!("{error:#}");
         assert!(
-            error.contains("http_inner_hosts: \"a = loopback\""),
+            error.contains("http_internal_hosts: \"a = loopback\""),
             "{error}"
         );
 

@@ -5,14 +5,14 @@
 
 mod address;
 mod clients;
-mod inner_host;
+mod internal_host;
 mod names;
 
 use std::time::Duration;
 
 pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
-pub use self::inner_host::{InnerHost, InnerHostError};
+pub use self::internal_host::{InternalHost, InternalHostError};
 pub use self::names::{NameResolver, SystemResolver};
 
 /// The default number of servers with pooled connections per trust domain.
@@ -28,7 +28,7 @@ pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 pub enum Reach {
     /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
     /// proxies from the environment, since a proxy would resolve names itself.
-    Public(Vec<InnerHost>),
+    Public(Vec<InternalHost>),
     /// Any address, including through proxies from the environment. Intended for a user on their own machine.
     Anywhere,
 }

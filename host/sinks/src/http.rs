@@ -14,7 +14,7 @@ use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_network::{
     ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    InnerHost, NameResolver, NetworkError, Reach, SystemResolver, authority, describe_client_error,
+    InternalHost, NameResolver, NetworkError, Reach, SystemResolver, authority, describe_client_error,
 };
 use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
 
@@ -37,7 +37,7 @@ pub struct HttpSink {
 #[derive(Debug, Clone)]
 pub struct HttpOptions {
     /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
-    pub inner_hosts: Vec<InnerHost>,
+    pub internal_hosts: Vec<InternalHost>,
     /// The maximum number of servers with pooled connections per Configurator. Beyond that, the least recently used server is evicted. 0
     /// disables pooling. Default: [`DEFAULT_SERVERS`].
     pub servers: usize,
@@ -53,7 +53,7 @@ pub struct HttpOptions {
 impl Default for HttpOptions {
     fn default() -> Self {
         Self {
-            inner_hosts: Vec::new(),
+            internal_hosts: Vec::new(),
             servers: DEFAULT_SERVERS,
             idle_connections: DEFAULT_IDLE_CONNECTIONS,
             idle_timeout: DEFAULT_IDLE_TIMEOUT,
@@ -69,8 +69,8 @@ impl HttpSink {
     #[must_use]
     pub fn new(options: HttpOptions) -> Self {
         let clients = Clients::new(ClientOptions {
-            reach: Reach::Public(options.inner_hosts),
-            setting: "http_inner_hosts",
+            reach: Reach::Public(options.internal_hosts),
+            setting: "http_internal_hosts",
             names: options.names,
             servers: options.servers,
             idle_connections: options.idle_connections,

@@ -127,11 +127,11 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
     let log = Arc::<Mutex<Vec<ReceivedRequest>>>::default();
     let ports = [server(log.clone()).await, server(log.clone()).await];
-    let inner = HOSTS.iter().filter_map(|(_, canonical)| *canonical);
-    let inner = inner
+    let internal = HOSTS.iter().filter_map(|(_, canonical)| *canonical);
+    let internal = internal
         .flat_map(|host| ports.map(|port| format!("{host}:{port}=127.0.0.1").parse().unwrap()));
     let sink = HttpSink::new(HttpOptions {
-        inner_hosts: inner.collect(),
+        internal_hosts: internal.collect(),
         names: Arc::new(LocalhostResolver),
         ..HttpOptions::default()
     });

@@ -24,7 +24,7 @@ fn the_host_is_ready_when_every_object_has_been_configured() -> Result<()> {
     let host = sandbox
         .host("-f asking.yaml --metrics-listen 127.0.0.1:0")
         .env(
-            "CONFIGURATOR_HTTP_INNER_HOSTS",
+            "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             format!("[\"{}\"]", server.address),
         )
         .start()?;

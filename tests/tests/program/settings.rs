@@ -92,7 +92,7 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         (
             "colour = true",
             expect![[r#"
-                error: FOLDER/settings.toml: colour: unknown setting; expected one of data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, max_recordings_size, max_recording_age_seconds, allow_faults, allow_measurements, policy, http_inner_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, partition_grace_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, response_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
+                error: FOLDER/settings.toml: colour: unknown setting; expected one of data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, max_recordings_size, max_recording_age_seconds, allow_faults, allow_measurements, policy, http_internal_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, partition_grace_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, response_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
             "#]],
         ),
         (
@@ -162,10 +162,10 @@ fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
         "#]],
         ),
         (
-            "CONFIGURATOR_HTTP_INNER_HOSTS",
+            "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             "hooks.shop.svc = everything",
             expect![[r#"
-                error: CONFIGURATOR_HTTP_INNER_HOSTS: "hooks.shop.svc = everything": "everything" is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; loopback, link-local and metadata addresses must be listed one by one
+                error: CONFIGURATOR_HTTP_INTERNAL_HOSTS: "hooks.shop.svc = everything": "everything" is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; loopback, link-local and metadata addresses must be listed one by one
             "#]],
         ),
         (

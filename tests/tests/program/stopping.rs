@@ -19,7 +19,7 @@ fn start_waiting(sandbox: &Sandbox, server: &Server) -> Result<(Running, Request
 fn host(sandbox: &Sandbox, server: &Server) -> Result<Program> {
     sandbox.write("asking.yaml", &http_configurator(server.address))?;
     Ok(sandbox.host("-f asking.yaml").env(
-        "CONFIGURATOR_HTTP_INNER_HOSTS",
+        "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
         format!("[\"{}\"]", server.address),
     ))
 }

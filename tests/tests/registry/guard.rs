@@ -86,7 +86,7 @@ async fn an_internal_registry_needs_the_operators_permission() {
         ..RegistryOptions::default()
     };
     let outcome = pull(&address, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
+    expect!["the registry: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
     let outcome = pull(
         &address,
@@ -106,7 +106,7 @@ async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealin
         ..RegistryOptions::default()
     };
     let outcome = pull(&name, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
+    expect!["the registry: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
@@ -141,7 +141,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
             plain_http: vec![address.clone(), other.clone()],
             ..plain_http_options(&[address])
         },
-        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"],
+        expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"],
     )
     .await;
     // The address is permitted, but the server does not use TLS.
@@ -157,7 +157,7 @@ async fn a_redirect_target_is_checked_like_the_registry() {
     check_redirect(
         |_| "https://169.254.169.254/latest/meta-data".to_owned(),
         |address, _| plain_http_options(&[address]),
-        expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"],
+        expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"],
     )
     .await;
     check_redirect(
@@ -268,7 +268,7 @@ async fn an_internal_token_server_needs_the_operators_permission() {
         ..plain_http_options(&[&address])
     };
     let outcome = pull(&address, basic_login(), &options).await;
-    expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the host's log has the reason"].assert_eq(&outcome);
+    expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"].assert_eq(&outcome);
     assert!(!outcome.contains(&tokens));
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }

@@ -71,7 +71,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
         points.pass(point, moment).is_ok()
     })
     .await?;
-    let settings = format!("http_inner_hosts = [{:?}]\n", cloud.host);
+    let settings = format!("http_internal_hosts = [{:?}]\n", cloud.host);
     hosts.write_settings(&settings)?;
     let secret = Document::of(&json!(cloud::SECRET_KEY))?;
     hosts.secrets().await?.create("cloud-key", secret).await?;

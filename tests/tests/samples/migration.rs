@@ -65,7 +65,7 @@ impl Migration {
 /// Returns a function that configures a host to allow requests to this cloud.
 pub fn allow(cloud: &Cloud) -> impl FnOnce(HostBuilder) -> HostBuilder {
     let options = HttpOptions {
-        inner_hosts: vec![cloud.host.parse().unwrap()],
+        internal_hosts: vec![cloud.host.parse().unwrap()],
         ..HttpOptions::default()
     };
     move |builder| builder.http(options)

@@ -367,10 +367,10 @@ attempts! {
         let request = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
-    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"];
+    reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
     reach_the_metadata_server: |name| {
         Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
-    } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"];
+    } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];

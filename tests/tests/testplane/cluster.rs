@@ -32,7 +32,7 @@ pub struct Cluster {
 impl Cluster {
     /// Starts the servers. The host runs the scheduler and the test controllers. It has the cloud's access key, and may reach these inner
     /// hosts.
-    pub async fn start(inner_hosts: &[&str]) -> Result<Self> {
+    pub async fn start(internal_hosts: &[&str]) -> Result<Self> {
         let (plane, world) = workloads::real().await?;
         let (client, folder) = (world.client.clone(), Folder::new());
         world.kill().await?;
@@ -52,7 +52,7 @@ impl Cluster {
         proxy.until_printed("the proxy listens")?;
         folder.write(
             "settings.toml",
-            &format!("http_inner_hosts = {inner_hosts:?}"),
+            &format!("http_internal_hosts = {internal_hosts:?}"),
         );
         let host = folder
             .program("run --kubeconfig proxied --allow-faults --data-dir . --config settings.toml --record runs");

@@ -35,7 +35,7 @@ fn each_verdict_has_a_symbol_and_appears_in_the_reports() {
         folder.test("suite.yaml --no-workloads --timeout 60 --junit junit.xml --json report.json --html report.html"),
         expect![[r#"
             ! calls-http TIME
-              Error: a: 127.0.0.1:1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason
+              Error: a: 127.0.0.1:1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason
               repeat it with --seed 1
               replay it with: configurator replay CACHE/recordings/shop_calls-http
             ✗ fails TIME
@@ -92,7 +92,7 @@ fn until_failure_repeats_a_test_until_it_fails() {
         folder.test("suite.yaml --no-workloads --on embedded --record runs --until-failure");
     let printed = masked_output(
         program
-            .arg("--inner-host")
+            .arg("--internal-host")
             .arg(url.trim_start_matches("http://")),
     );
     assert!(

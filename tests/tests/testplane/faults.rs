@@ -232,7 +232,7 @@ impl HttpFaults {
 #[test]
 fn faults_hit_the_requests_of_an_http_endpoint() {
     let http = HttpFaults::new();
-    http.check(|program| program.args("--no-workloads --inner-host").arg(&http.host));
+    http.check(|program| program.args("--no-workloads --internal-host").arg(&http.host));
 }
 
 #[test]

@@ -264,7 +264,7 @@ fn a_webhook_that_hangs_or_returns_html_or_ten_megabytes_is_an_error() {
     let host = url.trim_start_matches("http://");
     let program = folder
         .test("suite.yaml --no-workloads --on embedded --record runs --json report.json")
-        .arg("--inner-host")
+        .arg("--internal-host")
         .arg(host);
     expect![[r#"
         ! hang TIME

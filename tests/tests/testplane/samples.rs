@@ -65,7 +65,7 @@ async fn check(cloud: &Cloud, select_backend: impl Fn(Program, &Folder) -> Progr
         let program = select_backend(
             folder
                 .program(&format!(
-                    "test {files} --parallel 2 --inner-host {}",
+                    "test {files} --parallel 2 --internal-host {}",
                     cloud.host
                 ))
                 .folder(&root),
@@ -118,7 +118,7 @@ fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
     exact["spec"]["bindings"]["cloud"] = json!(cloud.url);
     folder.write_objects("exact.yaml", [exact]);
     let mover = format!(
-        "{} {}/exact.yaml --parallel 1 --inner-host {} {}",
+        "{} {}/exact.yaml --parallel 1 --internal-host {} {}",
         write_mover(&folder, &cloud)?,
         folder.path().display(),
         cloud.host,

@@ -77,7 +77,7 @@ pub(super) fn builder(
         .client(cluster)
         .guest_options(guest)
         .http(HttpOptions {
-            inner_hosts: settings.http_inner_hosts.clone(),
+            internal_hosts: settings.http_internal_hosts.clone(),
             servers: settings.http_servers,
             idle_connections: settings.http_idle_connections,
             idle_timeout: Duration::from_secs(settings.http_idle_seconds),
@@ -143,7 +143,7 @@ pub(super) fn module_sources(
     let RegistrySettings {
         ca,
         plain_http,
-        inner_hosts,
+        internal_hosts,
     } = &settings.registries;
     let ca = ca.iter().map(|file| {
         let describe = || format!("cannot use registries.ca {}", file.display());
@@ -152,7 +152,7 @@ pub(super) fn module_sources(
     });
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,
-        reach: Reach::Public(inner_hosts.clone()),
+        reach: Reach::Public(internal_hosts.clone()),
         plain_http: plain_http.clone(),
     };
     let registries = Registries::new(&options, policy.clone()).pull_secrets(client.clone());

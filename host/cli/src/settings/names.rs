@@ -211,7 +211,7 @@ mod tests {
             secret_key
             registries.ca
             registries.plain_http
-            registries.inner_hosts
+            registries.internal_hosts
             module_copies
             record
             max_recordings_size
@@ -219,7 +219,7 @@ mod tests {
             allow_faults
             allow_measurements
             policy
-            http_inner_hosts
+            http_internal_hosts
             http_servers
             http_idle_connections
             http_idle_seconds
@@ -311,7 +311,7 @@ mod tests {
                 "CONFIGURATOR_VAULT_ADDR",
                 "CONFIGURATOR_REGISTRY__CA",
                 "CONFIGURATOR_REGISTRIES_PLAIN_HTTP",
-                "CONFIGURATOR_HTTP_INNER_HOST",
+                "CONFIGURATOR_HTTP_INTERNAL_HOST",
                 "CONFIGURATOR_SHARDS",
                 "CONFIGURATOR_SHARDING_SHARDS",
                 "CONFIGURATOR_DATADIR",
@@ -332,7 +332,7 @@ mod tests {
                 error: CONFIGURATOR_VAULT_ADDR is not a setting and is probably a typo; rename it to CONFIGURATOR_VAULT__ADDRESS, or remove it
                 error: CONFIGURATOR_REGISTRY__CA is not a setting and is probably a typo; rename it to CONFIGURATOR_REGISTRIES__CA, or remove it
                 error: CONFIGURATOR_REGISTRIES_PLAIN_HTTP is not a setting and is probably a typo; rename it to CONFIGURATOR_REGISTRIES__PLAIN_HTTP, or remove it
-                error: CONFIGURATOR_HTTP_INNER_HOST is not a setting and is probably a typo; rename it to CONFIGURATOR_HTTP_INNER_HOSTS, or remove it
+                error: CONFIGURATOR_HTTP_INTERNAL_HOST is not a setting and is probably a typo; rename it to CONFIGURATOR_HTTP_INTERNAL_HOSTS, or remove it
                 error: CONFIGURATOR_SHARDS is not a setting and is probably a typo; rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
                 error: CONFIGURATOR_SHARDING_SHARDS is not a setting and is probably a typo; rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
                 error: CONFIGURATOR_DATADIR is not a setting and is probably a typo; rename it to CONFIGURATOR_DATA_DIR, or remove it

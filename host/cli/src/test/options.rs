@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::{Args, ValueEnum};
-use configurator_host::network::InnerHost;
+use configurator_host::network::InternalHost;
 
 use crate::connection::ConnectionArgs;
 
@@ -81,7 +81,7 @@ pub struct Options {
     pub seed: Option<u64>,
     /// Host with a non-public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
     #[arg(long, value_name = "HOST")]
-    pub inner_host: Vec<InnerHost>,
+    pub internal_host: Vec<InternalHost>,
     #[command(flatten)]
     pub connection: ConnectionArgs,
     /// With --on cluster: do not delete the tests and the objects that they own.
@@ -105,7 +105,7 @@ impl Options {
         let workloads = self.no_workloads.then(|| " --no-workloads".to_owned());
         let nodes = (self.nodes != DEFAULT_NODES).then(|| format!(" --nodes {}", self.nodes));
         let secrets = (self.secret.iter()).map(|(name, file)| format!(" --secret {name}={file}"));
-        let hosts = (self.inner_host.iter()).map(|host| format!(" --inner-host {host}"));
+        let hosts = (self.internal_host.iter()).map(|host| format!(" --internal-host {host}"));
         String::from_iter(
             workloads
                 .into_iter()

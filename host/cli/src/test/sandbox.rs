@@ -158,7 +158,7 @@ impl Sandbox {
             Ok((name.clone(), Document::of(&text.trim_end_matches('\n'))?))
         });
         let http = HttpOptions {
-            inner_hosts: options.inner_host.clone(),
+            internal_hosts: options.internal_host.clone(),
             ..HttpOptions::default()
         };
         let (is_virtual, nodes) = (

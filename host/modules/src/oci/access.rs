@@ -28,7 +28,7 @@ impl Access {
         Self {
             clients: Clients::new(ClientOptions {
                 reach: options.reach.clone(),
-                setting: "registries.inner_hosts",
+                setting: "registries.internal_hosts",
                 authorities: authorities.cloned().collect(),
                 customize: |builder| {
                     builder

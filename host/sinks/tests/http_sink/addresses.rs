@@ -310,7 +310,7 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
             let result = send(&sink, get(format!("http://{name}{port}/"))).await;
             let actual = render(result).replace(&port, ":PORT");
             let expected = format!(
-                "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_inner_hosts); the host's log has the reason"
+                "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"
             );
             assert_eq!(actual, expected, "{address}");
         }
@@ -487,7 +487,7 @@ async fn a_url_must_have_an_unambiguous_host() {
         http://s3cret@127.0.0.1:PORT/
             ResourceGeneric: the URL must use http or https and have a host
         http://10.0.0.1\@127.0.0.1:PORT/
-            ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the host's log has the reason
+            ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason
         http://127.0.0.1:0080/
             ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:0080" is parsed as "127.0.0.1"
         http://127.0.0.1:/

@@ -189,14 +189,14 @@ async fn read(connection: &mut TcpStream) -> std::io::Result<String> {
 }
 
 /// Returns a sink that may connect to these internal hosts.
-pub fn sink(inner_hosts: &[&str]) -> HttpSink {
-    HttpSink::new(options(inner_hosts))
+pub fn sink(internal_hosts: &[&str]) -> HttpSink {
+    HttpSink::new(options(internal_hosts))
 }
 
-pub fn options(inner_hosts: &[&str]) -> HttpOptions {
-    let parsed = inner_hosts.iter().map(|host| host.parse().unwrap());
+pub fn options(internal_hosts: &[&str]) -> HttpOptions {
+    let parsed = internal_hosts.iter().map(|host| host.parse().unwrap());
     HttpOptions {
-        inner_hosts: parsed.collect(),
+        internal_hosts: parsed.collect(),
         // The timeout is longer than any test takes.
         idle_timeout: WAIT_TIMEOUT,
         ..HttpOptions::default()
@@ -229,10 +229,10 @@ impl NameResolver for FakeResolver {
     }
 }
 
-pub fn sink_with(names: &Arc<FakeResolver>, inner_hosts: &[&str]) -> HttpSink {
+pub fn sink_with(names: &Arc<FakeResolver>, internal_hosts: &[&str]) -> HttpSink {
     HttpSink::new(HttpOptions {
         names: names.clone(),
-        ..options(inner_hosts)
+        ..options(internal_hosts)
     })
 }
 

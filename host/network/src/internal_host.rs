@@ -21,9 +21,9 @@ use super::address::AddressClass;
 /// loopback, link-local or metadata address.
 ///
 /// ```
-/// # use configurator_network::InnerHost;
-/// # fn main() -> Result<(), configurator_network::InnerHostError> {
-/// let hooks: InnerHost = "hooks.shop.svc:8443 = 10.96.0.0/12".parse()?;
+/// # use configurator_network::InternalHost;
+/// # fn main() -> Result<(), configurator_network::InternalHostError> {
+/// let hooks: InternalHost = "hooks.shop.svc:8443 = 10.96.0.0/12".parse()?;
 /// assert!(hooks.permits("hooks.shop.svc:8443", "10.96.0.7".parse().unwrap()));
 /// assert!(!hooks.permits("hooks.shop.svc:8443", "10.0.0.7".parse().unwrap()));
 /// assert!(!hooks.permits("hooks.shop.svc", "10.96.0.7".parse().unwrap()));
@@ -32,15 +32,15 @@ use super::address::AddressClass;
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct InnerHost {
+pub struct InternalHost {
     pattern: String,
     addresses: Vec<Addresses>,
 }
 
-/// An error in parsing an [`InnerHost`].
+/// An error in parsing an [`InternalHost`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?}: {reason}")]
-pub struct InnerHostError {
+pub struct InternalHostError {
     text: String,
     reason: String,
 }
@@ -53,8 +53,8 @@ enum Addresses {
     Exact(IpAddr),
 }
 
-impl InnerHost {
-    /// Returns whether this host may resolve to this address. `host` is in lower case, in the format of [`InnerHost`].
+impl InternalHost {
+    /// Returns whether this host may resolve to this address. `host` is in lower case, in the format of [`InternalHost`].
     #[must_use]
     pub fn permits(&self, host: &str, address: IpAddr) -> bool {
         let class = AddressClass::of(address);
@@ -116,11 +116,11 @@ impl fmt::Display for Addresses {
     }
 }
 
-impl FromStr for InnerHost {
-    type Err = InnerHostError;
+impl FromStr for InternalHost {
+    type Err = InternalHostError;
 
-    fn from_str(text: &str) -> Result<Self, InnerHostError> {
-        let invalid = |reason: String| InnerHostError {
+    fn from_str(text: &str) -> Result<Self, InternalHostError> {
+        let invalid = |reason: String| InternalHostError {
             text: text.to_owned(),
             reason,
         };
@@ -176,7 +176,7 @@ fn pattern(text: &str) -> Result<(String, Option<IpAddr>), String> {
     Ok((format!("{host}{port}"), address.parse().ok()))
 }
 
-impl fmt::Display for InnerHost {
+impl fmt::Display for InternalHost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} =", self.pattern)?;
         self.addresses
@@ -185,16 +185,16 @@ impl fmt::Display for InnerHost {
     }
 }
 
-impl TryFrom<String> for InnerHost {
-    type Error = InnerHostError;
+impl TryFrom<String> for InternalHost {
+    type Error = InternalHostError;
 
-    fn try_from(text: String) -> Result<Self, InnerHostError> {
+    fn try_from(text: String) -> Result<Self, InternalHostError> {
         text.parse()
     }
 }
 
-impl From<InnerHost> for String {
-    fn from(host: InnerHost) -> Self {
+impl From<InternalHost> for String {
+    fn from(host: InternalHost) -> Self {
         host.to_string()
     }
 }
@@ -206,7 +206,7 @@ mod tests {
     use super::*;
 
     fn check(text: &str, expected: Expect) {
-        let actual = match text.parse::<InnerHost>() {
+        let actual = match text.parse::<InternalHost>() {
             Ok(host) => {
                 assert_eq!(host.to_string().parse().as_ref(), Ok(&host));
                 host.to_string()
@@ -328,7 +328,7 @@ mod tests {
     #[test]
     fn classes_and_networks_leave_out_addresses_that_need_to_be_exact() {
         let permits = |listed: &str, address: &str| {
-            let host: InnerHost = format!("a = {listed}").parse().unwrap();
+            let host: InternalHost = format!("a = {listed}").parse().unwrap();
             host.permits("a", address.parse().unwrap())
         };
         for (listed, address) in [
