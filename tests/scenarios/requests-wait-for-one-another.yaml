@@ -14,7 +14,7 @@ configurator:
           - {name: version, put: {key: version, value: "2"}, dependsOn: [migrate]}
           - name: migrate
             readyWhen: healthy
-            ask:
+            kubernetes:
               verb: apply
               group: batch
               plural: jobs

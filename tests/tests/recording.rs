@@ -183,8 +183,8 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
             .map(|call| &*call.input.context.phase)
             .collect();
         assert_eq!(phases, ["root", "write"]);
-        // Both calls saw the secret, the first before it was known to be one. Both are recorded with a stand-in of the same length.
-        assert!(recording.calls.iter().all(|call| call.has_stand_ins));
+        // Both calls saw the secret, the first before it was known to be one. Both are recorded with a placeholder of the same length.
+        assert!(recording.calls.iter().all(|call| call.has_placeholders));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
         let replayed = recording.replay(&guest, &module, Exactness::Bytes);
         assert_eq!(replayed, ReplayOutcome::default());
@@ -379,7 +379,7 @@ async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
     let recordings = check_replays(folder.path(), "scripted.wasm")?;
     assert_eq!(recordings.len(), 2);
     for recording in recordings {
-        assert!(recording.calls.iter().all(|call| call.has_stand_ins));
+        assert!(recording.calls.iter().all(|call| call.has_placeholders));
     }
     Ok(())
 }
@@ -552,12 +552,12 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
     let Operation::Config(put) = &output.requests.resource_requests[0].operation else {
         panic!("the second phase puts a key");
     };
-    // The handler writes the same value as in the recording, with the stand-in for the secret.
+    // The handler writes the same value as in the recording, with the placeholder for the secret.
     let letters = |text: &str| text.replace(|character: char| !character.is_alphanumeric(), "");
     let written = letters(put.operations[0].value().unwrap());
-    let (_, stand_in) = written.split_once("password").unwrap();
-    let (stand_in, _) = stand_in.split_once("version").unwrap();
-    let stand_in = format!("password{stand_in}");
-    assert!(letters(&golden).contains(&stand_in), "{golden}\n{stand_in}");
+    let (_, placeholder) = written.split_once("password").unwrap();
+    let (placeholder, _) = placeholder.split_once("version").unwrap();
+    let placeholder = format!("password{placeholder}");
+    assert!(letters(&golden).contains(&placeholder), "{golden}\n{placeholder}");
     Ok(())
 }

@@ -6,19 +6,19 @@ use bytes::Bytes;
 use futures::Stream;
 use http_body::{Body, Frame, SizeHint};
 
-use crate::pieces::Pieces;
+use crate::chunks::Chunks;
 
 /// A response body: either complete chunks or the streamed lines of a watch.
 pub struct ApiBody(Content);
 
 enum Content {
-    Full(Pieces),
+    Full(Chunks),
     Stream(Pin<Box<dyn Stream<Item = Bytes> + Send>>),
 }
 
 impl ApiBody {
-    pub(crate) fn full(pieces: impl Into<Pieces>) -> Self {
-        Self(Content::Full(pieces.into()))
+    pub(crate) fn full(chunks: impl Into<Chunks>) -> Self {
+        Self(Content::Full(chunks.into()))
     }
 
     pub(crate) fn stream(lines: impl Stream<Item = Bytes> + Send + 'static) -> Self {
@@ -28,7 +28,7 @@ impl ApiBody {
     /// Returns the complete body. A stream is returned unchanged as the error.
     pub(crate) fn into_bytes(self) -> Result<Bytes, Self> {
         match self.0 {
-            Content::Full(pieces) => Ok(pieces.into_bytes()),
+            Content::Full(chunks) => Ok(chunks.into_bytes()),
             Content::Stream(_) => Err(self),
         }
     }
@@ -43,7 +43,7 @@ impl Body for ApiBody {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
         match &mut self.0 {
-            Content::Full(pieces) => Poll::Ready(pieces.pop().map(|piece| Ok(Frame::data(piece)))),
+            Content::Full(chunks) => Poll::Ready(chunks.pop().map(|chunk| Ok(Frame::data(chunk)))),
             Content::Stream(lines) => lines
                 .as_mut()
                 .poll_next(cx)
@@ -52,12 +52,12 @@ impl Body for ApiBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        matches!(&self.0, Content::Full(pieces) if pieces.is_empty())
+        matches!(&self.0, Content::Full(chunks) if chunks.is_empty())
     }
 
     fn size_hint(&self) -> SizeHint {
         match &self.0 {
-            Content::Full(pieces) => SizeHint::with_exact(pieces.len() as u64),
+            Content::Full(chunks) => SizeHint::with_exact(chunks.len() as u64),
             Content::Stream(_) => SizeHint::default(),
         }
     }

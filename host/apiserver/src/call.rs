@@ -12,7 +12,7 @@ use crate::body::ApiBody;
 use crate::document;
 use crate::json_body::Purpose;
 use crate::output::Output;
-use crate::pieces::Pieces;
+use crate::chunks::Chunks;
 use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
@@ -90,12 +90,12 @@ impl Part {
 #[derive(Debug)]
 pub(crate) struct VerbResponse {
     pub(crate) code: StatusCode,
-    pub(crate) body: Pieces,
+    pub(crate) body: Chunks,
     pub(crate) warnings: Vec<String>,
 }
 
 impl VerbResponse {
-    pub(crate) fn ok(body: impl Into<Pieces>) -> Self {
+    pub(crate) fn ok(body: impl Into<Chunks>) -> Self {
         Self {
             code: StatusCode::OK,
             body: body.into(),
@@ -129,7 +129,7 @@ impl VerbResponse {
 pub(crate) fn respond(
     code: StatusCode,
     media_type: &'static str,
-    body: impl Into<Pieces>,
+    body: impl Into<Chunks>,
 ) -> Response<ApiBody> {
     let mut response = Response::new(ApiBody::full(body));
     *response.status_mut() = code;

@@ -56,7 +56,7 @@ mod openapi_cache;
 mod options;
 mod output;
 mod patch;
-mod pieces;
+mod chunks;
 mod protobuf;
 mod query;
 mod quota;

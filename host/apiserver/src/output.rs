@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::conversion;
 use crate::media::Form;
 use crate::object::{self, SelectableFields};
-use crate::pieces::Pieces;
+use crate::chunks::Chunks;
 use crate::resource::Resource;
 use crate::status::Result;
 
@@ -89,11 +89,11 @@ impl Output {
         resource: &Resource,
         items: &[Bytes],
         meta: &ListMeta,
-    ) -> Result<Pieces> {
+    ) -> Result<Chunks> {
         if self.form == Form::Table {
             let mut table = self.table(resource, items, true)?;
             object::set_field(&mut table, "metadata", Some(meta.to_value(false)));
-            return encode(&table).map(Pieces::from);
+            return encode(&table).map(Chunks::from);
         }
         let (kind, api_version) = match self.form {
             Form::Metadata => (
@@ -102,25 +102,25 @@ impl Output {
             ),
             Form::Object | Form::Table => (resource.list_kind.clone(), resource.api_version()),
         };
-        let mut pieces = Pieces::default();
+        let mut chunks = Chunks::default();
         let head = json!({"kind": kind, "apiVersion": api_version, "metadata": meta.to_value(resource.custom.is_some() && self.form == Form::Object)})
             .to_string();
-        pieces.push_slice(head.strip_suffix('}').unwrap_or(&head).as_bytes());
-        pieces.push_slice(br#","items":["#);
+        chunks.push_slice(head.strip_suffix('}').unwrap_or(&head).as_bytes());
+        chunks.push_slice(br#","items":["#);
         for (index, item) in items.iter().enumerate() {
             if index > 0 {
-                pieces.push_slice(b",");
+                chunks.push_slice(b",");
             }
             let item = self.object(resource, item)?;
             if self.form == Form::Object && resource.custom.is_none() {
-                push_without_kind(&mut pieces, item)?;
+                push_without_kind(&mut chunks, item)?;
             } else {
-                pieces.push(&item);
+                chunks.push(&item);
             }
             pause_if_due();
         }
-        pieces.push_slice(b"]}");
-        Ok(pieces)
+        chunks.push_slice(b"]}");
+        Ok(chunks)
     }
 }
 
@@ -174,7 +174,7 @@ fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
 }
 
 /// Adds an item to a list of a built-in kind. Such items omit `apiVersion` and `kind`.
-fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
+fn push_without_kind(chunks: &mut Chunks, item: Bytes) -> Result<()> {
     // The stored form starts with both fields, and both are short.
     let metadata = item
         .get(..item.len().min(1024))
@@ -186,14 +186,14 @@ fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
     if item.starts_with(br#"{"apiVersion":""#)
         && let Some(rest) = metadata
     {
-        pieces.push_slice(b"{");
-        pieces.push(&rest);
+        chunks.push_slice(b"{");
+        chunks.push(&rest);
         return Ok(());
     }
     let mut value = object::parse_stored(&item)?;
     object::set_field(&mut value, "apiVersion", None);
     object::set_field(&mut value, "kind", None);
-    pieces.push(&encode(&value)?);
+    chunks.push(&encode(&value)?);
     Ok(())
 }
 

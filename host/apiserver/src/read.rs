@@ -17,7 +17,7 @@ use crate::history::ChangeKind;
 use crate::keys;
 use crate::object::{self, SelectableFields};
 use crate::output::{ListMeta, Output, selectable_fields_of};
-use crate::pieces::Pieces;
+use crate::chunks::Chunks;
 use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
@@ -78,7 +78,7 @@ pub(crate) fn list(
     query: &Query,
     output: &Output,
     limit: usize,
-) -> Result<Option<Pieces>> {
+) -> Result<Option<Chunks>> {
     let selector = Selector::parse(&query.label_selector, &query.field_selector, resource)?;
     let start = Start::of(query)?;
     let now = server.now();

@@ -22,7 +22,7 @@ use crate::error::OpenServerError;
 use crate::media::{self, Accepted, Encoding};
 use crate::options::ApiServerOptions;
 use crate::output::{Include, Output};
-use crate::pieces::Pieces;
+use crate::chunks::Chunks;
 use crate::protobuf::{self, PROTOBUF_WATCH};
 use crate::query::Query;
 use crate::registry::Registry;
@@ -308,7 +308,7 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<V
 }
 
 /// Returns a list. A large one is scanned and encoded in the background.
-async fn list(server: &Arc<Inner>, call: &Call) -> Result<Pieces> {
+async fn list(server: &Arc<Inner>, call: &Call) -> Result<Chunks> {
     let Call {
         resource,
         path,

@@ -3,7 +3,7 @@
 mod discovery;
 mod list_items;
 mod page;
-mod pieces;
+mod chunks;
 mod verbs;
 mod versions;
 
@@ -28,7 +28,7 @@ use http_body_util::BodyExt;
 use kube::client::Body;
 
 use self::discovery::Subresources;
-use self::pieces::Pieces;
+use self::chunks::Chunks;
 use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;
@@ -93,7 +93,7 @@ impl KubernetesSink {
         outgoing: Request<Body>,
         reservation: &ResponseReservation,
         already_read: usize,
-    ) -> Result<(Parts, Pieces), Fault> {
+    ) -> Result<(Parts, Chunks), Fault> {
         if let Some((remaining, reason)) = self.throttle.remaining() {
             let fault = Fault::new(
                 FaultKind::ApiServerUnavailable,
@@ -111,7 +111,7 @@ impl KubernetesSink {
         let (parts, mut body) = response.into_parts();
         let announced = parts.headers.get(header::CONTENT_LENGTH);
         let announced = announced.and_then(|length| length.to_str().ok()?.parse().ok());
-        let mut pieces = Pieces::default();
+        let mut chunks = Chunks::default();
         let mut size = announced.unwrap_or(0);
         loop {
             if size > MAX_RESPONSE_SIZE {
@@ -132,20 +132,20 @@ impl KubernetesSink {
                 )
             })?;
             if let Ok(data) = frame.into_data() {
-                pieces.push(data);
-                size = size.max(pieces.size());
+                chunks.push(data);
+                size = size.max(chunks.size());
             }
         }
-        Ok((parts, pieces))
+        Ok((parts, chunks))
     }
 
     /// Parses a body. A large body is parsed in the background, on behalf of `owner`.
     async fn read<T: Send + 'static>(
         &self,
         description: &(impl fmt::Display + Sync + ?Sized),
-        body: Pieces,
+        body: Chunks,
         owner: Owner,
-        read: impl FnOnce(Pieces) -> Result<T, Fault> + Send + 'static,
+        read: impl FnOnce(Chunks) -> Result<T, Fault> + Send + 'static,
     ) -> Result<T, Fault> {
         let read = self
             .background
@@ -155,7 +155,7 @@ impl KubernetesSink {
     }
 
     /// Parses the error details of an unsuccessful response.
-    async fn read_status(&self, body: Pieces, owner: Owner) -> StatusBody {
+    async fn read_status(&self, body: Chunks, owner: Owner) -> StatusBody {
         let status_body = self.background.run_for(body.size(), owner, move || {
             let text = body.into_text().ok()?;
             serde_json::from_str(&text).ok()
@@ -239,12 +239,12 @@ fn generic(message: String) -> Fault {
     Fault::new(FaultKind::ResourceGeneric, message)
 }
 
-fn text(body: Pieces) -> Result<String, Fault> {
+fn text(body: Chunks) -> Result<String, Fault> {
     let text = body.into_text();
     text.map_err(|error| generic(format!("the server's response cannot be read: {error}")))
 }
 
-fn document(body: Pieces) -> Result<Document, Fault> {
+fn document(body: Chunks) -> Result<Document, Fault> {
     parsed(text(body)?)
 }
 

@@ -16,7 +16,7 @@ pub(super) struct SetFamilies {
     members: Family<MemberLabels, Gauge>,
     idle: Family<ConfiguratorLabels, Gauge>,
     repairs: Family<ConfiguratorLabels, Counter>,
-    fights: Family<ConfiguratorLabels, Counter>,
+    contentions: Family<ConfiguratorLabels, Counter>,
     prunes_refused: Family<ConfiguratorLabels, Counter>,
 }
 
@@ -103,9 +103,9 @@ impl SetFamilies {
             self.repairs.clone(),
         );
         registry.register(
-            "set_fights",
+            "set_contentions",
             "Members that others changed repeatedly, and whose corrections were delayed",
-            self.fights.clone(),
+            self.contentions.clone(),
         );
         registry.register(
             "set_prunes_refused",
@@ -166,8 +166,8 @@ impl SetMetrics {
     }
 
     /// Counts a member that another writer keeps changing.
-    pub(crate) fn fight_started(&self) {
-        let fights = self.families.fights.get_or_create(&self.configurator);
-        fights.inc();
+    pub(crate) fn contention_started(&self) {
+        let contentions = self.families.contentions.get_or_create(&self.configurator);
+        contentions.inc();
     }
 }

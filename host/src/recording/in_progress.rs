@@ -14,7 +14,7 @@ use futures::FutureExt as _;
 
 use super::parts::{self, Part};
 use super::recorder::Recorder;
-use super::stand_in::{ReplaceError, Replacer, StandIns};
+use super::placeholder::{ReplaceError, Replacer, Placeholders};
 use super::{RecordedCall, Recording, recorded_form};
 use crate::call_mode::CallMode;
 
@@ -25,7 +25,7 @@ const MAX_CALLS: usize = 128;
 /// later turn out to be secret.
 pub(crate) struct RecordingInProgress<M> {
     recorder: Arc<Recorder>,
-    stand_ins: StandIns,
+    placeholders: Placeholders,
     recording: Recording,
     calls: Vec<OriginalCall<M>>,
 }
@@ -43,7 +43,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     pub(super) fn new(recorder: Arc<Recorder>, key: [u8; 32], recording: Recording) -> Self {
         Self {
             recorder,
-            stand_ins: StandIns::new(key),
+            placeholders: Placeholders::new(key),
             recording,
             calls: Vec::new(),
         }
@@ -51,7 +51,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
 
     /// Collects the secrets in earlier responses from the secret store.
     pub(crate) fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
-        self.stand_ins.learn_responses(responses);
+        self.placeholders.learn_responses(responses);
     }
 
     /// Returns whether the recording cannot hold another call.
@@ -85,7 +85,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
-    /// Ends the recording and replaces all secrets with stand-ins. Returns `None` if the run called no handler, or if a secret cannot be
+    /// Ends the recording and replaces all secrets with placeholders. Returns `None` if the run called no handler, or if a secret cannot be
     /// replaced.
     pub(crate) async fn end(self, end: &str) -> Option<EndedRecording<M>> {
         if self.calls.is_empty() {
@@ -116,10 +116,10 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
                 .into_iter()
                 .chain(parts::of_results(&mut call.results))
                 .chain(output.map(parts::of_output).unwrap_or_default());
-            parts.for_each(|part| self.stand_ins.learn(&part));
+            parts.for_each(|part| self.placeholders.learn(&part));
             inputs.push(input);
         }
-        let replacer = self.stand_ins.into_replacer()?;
+        let replacer = self.placeholders.into_replacer()?;
         let mut waiting = VecDeque::new();
         let mut recording = self.recording;
         for (index, (mut call, mut input)) in self.calls.into_iter().zip(inputs).enumerate() {
@@ -129,10 +129,10 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             for part in parts::of_results(&mut call.results) {
                 replacer.replace(part)?;
             }
-            let has_stand_ins = repeated_editor(&recording.calls, &input).is_some()
+            let has_placeholders = repeated_editor(&recording.calls, &input).is_some()
                 || input != *call.input
                 || is_in_result(&replacer, &mut call.result);
-            let result = match has_stand_ins {
+            let result = match has_placeholders {
                 false => recorded_form(call.result),
                 true => {
                     // Change the seed, so that a replay cannot reproduce the handler's random values.
@@ -149,7 +149,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
                 input,
                 result,
                 results: call.results,
-                has_stand_ins,
+                has_placeholders,
             });
         }
         recording.end = end;
@@ -171,7 +171,7 @@ impl RecordingInProgress<Arc<Module>> {
             .await;
     }
 
-    /// Writes the recording. Calls that involved secrets are first repeated with stand-ins, each in a fresh instance.
+    /// Writes the recording. Calls that involved secrets are first repeated with placeholders, each in a fresh instance.
     async fn write(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let limits = CallLimits {
             instance_calls: 1,
@@ -199,7 +199,7 @@ impl RecordingInProgress<Arc<Module>> {
     }
 }
 
-/// Returns the previous call if it is repeated with stand-ins and this input contains its plan. That plan may hold values derived from a
+/// Returns the previous call if it is repeated with placeholders and this input contains its plan. That plan may hold values derived from a
 /// secret, which no search finds, so the recording rebuilds it.
 fn repeated_editor<'a>(
     earlier: &'a [RecordedCall],
@@ -208,7 +208,7 @@ fn repeated_editor<'a>(
     let has_edits = *input.plan.as_ref()? != PipelinePlan::default();
     earlier
         .last()
-        .filter(|call| has_edits && call.has_stand_ins)
+        .filter(|call| has_edits && call.has_placeholders)
 }
 
 /// Returns whether a handler's result contains a secret.
@@ -223,7 +223,7 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
     serde_json::to_value(result).map_or(true, |value| replacer.has_secret_in_value(&value))
 }
 
-/// A recording that has ended. Calls that involved secrets must be repeated with stand-ins. The recording keeps the repeated calls, which
+/// A recording that has ended. Calls that involved secrets must be repeated with placeholders. The recording keeps the repeated calls, which
 /// replay like any other call and do not depend on the secrets.
 pub(crate) struct EndedRecording<M> {
     recorder: Arc<Recorder>,
@@ -232,7 +232,7 @@ pub(crate) struct EndedRecording<M> {
     waiting: VecDeque<(usize, M)>,
 }
 
-/// A call that must be repeated with stand-ins.
+/// A call that must be repeated with placeholders.
 pub(crate) struct RepeatCall<M> {
     pub(crate) index: usize,
     pub(crate) handler: String,
@@ -287,7 +287,7 @@ impl<M: Send + 'static> EndedRecording<M> {
 }
 
 /// Returns whether a module chose a name that contains a secret. Names are never replaced, since handlers look up results by name. A name
-/// that the call with stand-ins also produces does not count as secret.
+/// that the call with placeholders also produces does not count as secret.
 fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
     let mut known = BTreeSet::new();
     for call in &mut *calls {

@@ -8,7 +8,7 @@ mod recorder;
 mod replay;
 mod ring;
 mod scenario;
-mod stand_in;
+mod placeholder;
 
 pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;
@@ -61,7 +61,7 @@ pub struct Recording {
 /// A handler call and the results of its requests.
 ///
 /// If the handler's input or output contained a secret, this records a second call instead. That call received a different seed, and
-/// stand-ins of the same length and character classes. Values that the handler writes to the secret store are recorded only as digests.
+/// placeholders of the same length and character classes. Values that the handler writes to the secret store are recorded only as digests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedCall {
@@ -76,8 +76,9 @@ pub struct RecordedCall {
     pub result: Result<HandlerOutput, CallFault>,
     /// The results of the handler's requests.
     pub results: Vec<RequestResult>,
-    /// True if stand-ins replace secrets in this call.
-    pub has_stand_ins: bool,
+    /// True if placeholders replace secrets in this call.
+    #[serde(rename = "hasStandIns")]
+    pub has_placeholders: bool,
 }
 
 impl RecordedCall {

@@ -41,7 +41,7 @@ pub struct RecordError {
 pub struct Recorder {
     ring: Mutex<Ring>,
     records_all: bool,
-    /// The key from which stand-ins for secrets are derived.
+    /// The key from which placeholders for secrets are derived.
     key: [u8; 32],
     sequence: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of failures.

@@ -48,7 +48,7 @@ impl Recording {
     /// Returns a scenario that reproduces the run: its objects, the data that its requests found, and the faults that they hit. The result
     /// is in the simulator's file format. `configurator` is the path of the Configurator's file, relative to the scenario.
     ///
-    /// The scenario omits everything that the run did not request. Stand-ins for secrets are unchanged.
+    /// The scenario omits everything that the run did not request. Placeholders for secrets are unchanged.
     #[must_use]
     pub fn to_scenario(&self, configurator: &str) -> Value {
         let mut world = World {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use configurator_core::backoff::doubled;
 use configurator_core::time::Timestamp;
 
-/// The number of consecutive corrections that counts as a fight with another writer.
-const FIGHT_THRESHOLD: u32 = 5;
+/// The number of consecutive corrections that counts as contention with another writer.
+const CONTENTION_THRESHOLD: u32 = 5;
 /// The quiet period after which the count of corrections resets. It is longer than any pause.
 const QUIET_PERIOD: Duration = Duration::from_mins(15);
-/// The pause before the next correction once a fight starts. Each further pause doubles.
+/// The pause before the next correction once contention starts. Each further pause doubles.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 const MAX_PAUSE: Duration = Duration::from_mins(5);
 
@@ -21,19 +21,19 @@ pub(super) struct Corrections {
 }
 
 impl Corrections {
-    /// Records a correction. Returns whether it starts a fight.
+    /// Records a correction. Returns whether it starts contention.
     pub(super) fn record(&mut self, now: Timestamp) -> bool {
         if now.since(self.last) > QUIET_PERIOD {
             self.count = 0;
         }
         self.count = self.count.saturating_add(1);
         self.last = now;
-        self.count == FIGHT_THRESHOLD
+        self.count == CONTENTION_THRESHOLD
     }
 
     /// Returns the earliest time of the next correction, or `None` if it may happen immediately.
     pub(super) fn next(&self) -> Option<Timestamp> {
-        let doublings = self.count.checked_sub(FIGHT_THRESHOLD)?;
+        let doublings = self.count.checked_sub(CONTENTION_THRESHOLD)?;
         let pause = doubled(FIRST_PAUSE, doublings, MAX_PAUSE);
         Some(self.last.after(pause))
     }

@@ -303,7 +303,7 @@ impl LiveSet {
         has_changed
     }
 
-    /// Records a correction of a drifted member. Returns whether it starts a fight, after which further corrections back off.
+    /// Records a correction of a drifted member. Returns whether it starts contention, after which further corrections back off.
     pub(crate) fn record_correction(&mut self, key: &MemberKey, now: Timestamp) -> bool {
         self.corrections.entry(key.clone()).or_default().record(now)
     }

@@ -245,8 +245,8 @@ impl SetRun<'_> {
             }
             ActionOutcome::Repaired(object, message) => {
                 set.observe(key, Some(&object), ReadSource::Write, now);
-                let is_fight = set.record_correction(key, now);
-                self.report_repair(key, message.as_deref(), is_fight);
+                let starts_contention = set.record_correction(key, now);
+                self.report_repair(key, message.as_deref(), starts_contention);
                 None
             }
             ActionOutcome::NoKind => {
@@ -296,7 +296,7 @@ impl SetRun<'_> {
     }
 
     /// Reports that a member was corrected, and which manager's fields were taken back.
-    fn report_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
+    fn report_repair(self, key: &MemberKey, conflict: Option<&str>, starts_contention: bool) {
         let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;
         };
@@ -320,8 +320,8 @@ impl SetRun<'_> {
             "DriftRepaired",
             format!("{key} was changed by others and is corrected:{conflicts}"),
         );
-        if is_fight {
-            self.sets.metrics.fight_started();
+        if starts_contention {
+            self.sets.metrics.contention_started();
             let advice = match key.partition() {
                 None => "list the fields in `ignored-paths` of the entry, or stop the other writer",
                 Some(_) => "stop the other writer, or remove the entry",

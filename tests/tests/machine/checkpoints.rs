@@ -100,7 +100,7 @@ async fn count_reads(requests: Value) -> Result<u64> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_within_the_interval_read_the_object_again_only_after_writing_it() -> Result<()> {
-    let patch = json!([{"name": "patch", "ask": {
+    let patch = json!([{"name": "patch", "kubernetes": {
         "verb": "patch", "group": "example.org", "plural": "things", "kind": "Thing",
         "namespace": "default", "name": "one", "body": {"spec": {"patched": true}},
     }}]);

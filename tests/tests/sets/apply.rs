@@ -285,7 +285,7 @@ on_both!(
 );
 
 on_both!(
-    /// The host reports a fight over a field, and corrects the field less and less often.
+    /// The host reports contention over a field, and corrects the field less and less often.
     repairs_of_a_contested_field_back_off,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -302,8 +302,8 @@ on_both!(
         }
         let events = scene.events("DriftContested").await?;
         assert!(events[0].contains("meddler"), "{events:?}");
-        let fights = scene.world.metric("configurator_set_fights_total");
-        assert!(fights.ends_with(" 1"), "{fights}");
+        let contentions = scene.world.metric("configurator_set_contentions_total");
+        assert!(contentions.ends_with(" 1"), "{contentions}");
         // The first backoff delay may have passed already, so keep changing the field. The next delay is twice as long.
         scene.world.until("a correction is delayed", || async {
             scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;

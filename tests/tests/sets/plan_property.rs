@@ -87,7 +87,7 @@ impl Generator {
             // An object uses either apply or create and patch, because an apply conflicts with the fields of a create.
             let verbs = if index % 2 == 0 { ["apply", "apply", "delete"] } else { ["create", "patch", "delete"] };
             let request = json!({"verb": verbs[self.below(3) as usize], "plural": plural, "kind": body["kind"], "namespace": namespace, "name": name, "body": body});
-            json!({"name": format!("r{index}"), "ask": request, "onError": "drop"})
+            json!({"name": format!("r{index}"), "kubernetes": request, "onError": "drop"})
         });
         requests.collect()
     }

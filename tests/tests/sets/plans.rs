@@ -239,7 +239,7 @@ async fn requests(scene: Scene) -> Result<()> {
     }
     let api_request = |name: &str, verb: &str, (kind, object): (&str, &str), body: Value| {
         let plural = format!("{}s", kind.to_lowercase());
-        json!({"name": name, "ask": {"verb": verb, "plural": plural, "kind": kind, "namespace": scene.name, "name": object, "body": body}})
+        json!({"name": name, "kubernetes": {"verb": verb, "plural": plural, "kind": kind, "namespace": scene.name, "name": object, "body": body}})
     };
     let preview_of = |requests: Value| {
         let rule = json!({"apiGroups": [""], "resources": ["configmaps", "secrets", "services"], "namespaces": ["*"], "verbs": ["get", "patch", "apply", "delete", "watch"]});

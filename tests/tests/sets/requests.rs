@@ -188,7 +188,7 @@ on_both!(
         scene.world.apply(&old).await?;
         let ready = json!([{"type": "Ready", "status": "True"}]);
         scene.set_status("sets.example/v1", "Thing", "thing", json!({"conditions": ready})).await?;
-        let thing = json!({"name": "thing", "readyWhen": "healthy", "ask": {
+        let thing = json!({"name": "thing", "readyWhen": "healthy", "kubernetes": {
             "verb": "apply", "group": "sets.example", "plural": "things", "kind": "Thing",
             "namespace": scene.name, "name": "thing", "body": {"spec": {"size": 1}},
         }});

@@ -156,7 +156,7 @@ fn a_stale_read_repeats_the_previous_response() {
 fn a_creation_is_matched_by_the_name_in_its_body_and_by_its_namespace() {
     let mut subject = parse(SUBJECT);
     subject["spec"]["parameters"]["root"]["requests"][3] = parse(
-        "{name: copy, ask: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: w, body: {$Map, metadata: {name: w}}}}",
+        "{name: copy, kubernetes: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: w, body: {$Map, metadata: {name: w}}}}",
     );
     let specs = ["shop", "other"].map(|namespace| {
         let fault = format!("match: {{verb: create, namespace: {namespace}, name: w}}, do: error");

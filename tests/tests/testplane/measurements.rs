@@ -27,7 +27,7 @@ spec:
         parameters:
           scripts:
             - {wait: {afterMs: 2000}}
-            - requests: [{name: ready, ask: {verb: patch, group: example.org, plural: widgets, kind: Widget, namespace: shop, name: "{name}", body: {status: {ready: true}}}}]
+            - requests: [{name: ready, kubernetes: {verb: patch, group: example.org, plural: widgets, kind: Widget, namespace: shop, name: "{name}", body: {status: {ready: true}}}}]
       - {name: Done, terminal: true}
   capabilities:
     kubernetes: [{apiGroups: [example.org], resources: [widgets], namespaces: ["*"], verbs: [patch]}]
@@ -220,7 +220,7 @@ spec:
   chain: {phases: [{name: root}]}
   parameters:
     root:
-      requests: [{name: again, ask: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: source, body: {$Map, metadata: {name: source}}}}]
+      requests: [{name: again, kubernetes: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: source, body: {$Map, metadata: {name: source}}}}]
   capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], verbs: [create]}]}
 "#;
     let policy = r#"

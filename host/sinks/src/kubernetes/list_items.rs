@@ -6,7 +6,7 @@ use bytes::{Buf, Bytes};
 use configurator_background::pause::pause_if_due;
 use memchr::memchr2;
 
-use super::pieces::NotUtf8;
+use super::chunks::NotUtf8;
 
 /// The name of the field that holds the items, as it appears in the text.
 const FIELD: &[u8] = b"\"items\"";

@@ -12,7 +12,7 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::list_items::ListItems;
-use super::pieces::Pieces;
+use super::chunks::Chunks;
 use super::{generic, parsed};
 
 /// A page without its items.
@@ -31,7 +31,7 @@ struct PageMetadata {
 
 /// Reads the objects of a page and the token of the next page. May pause between objects.
 pub(super) fn read_page(
-    page: Pieces,
+    page: Chunks,
     request: &KubernetesRequest,
 ) -> Result<(Vec<Document>, Option<String>), Fault> {
     let unreadable = |error: &dyn Display| {
@@ -112,11 +112,11 @@ mod tests {
 
     #[track_caller]
     fn check(page: &str, expected: Expect) {
-        let mut pieces = Pieces::default();
-        pieces.push(Bytes::copy_from_slice(page.as_bytes()));
+        let mut chunks = Chunks::default();
+        chunks.push(Bytes::copy_from_slice(page.as_bytes()));
         let mut request = KubernetesRequest::new(KubernetesVerb::List, "", "v1", "pods");
         request.kind = "Pod".into();
-        expected.assert_eq(&match read_page(pieces, &request) {
+        expected.assert_eq(&match read_page(chunks, &request) {
             Ok(read) => format!("{read:?}"),
             Err(fault) => fault.message,
         });

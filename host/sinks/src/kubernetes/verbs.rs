@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 
 use super::discovery::find_kind;
 use super::page::read_page;
-use super::pieces::Pieces;
+use super::chunks::Chunks;
 use super::versions::version_of;
 use super::{KubernetesSink, document, generic};
 use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
@@ -96,8 +96,8 @@ impl Sender<'_> {
     /// Reads a body, in the background if it is large.
     async fn read<T: Send + 'static>(
         &self,
-        body: Pieces,
-        read: impl FnOnce(Pieces) -> Result<T, Fault> + Send + 'static,
+        body: Chunks,
+        read: impl FnOnce(Chunks) -> Result<T, Fault> + Send + 'static,
     ) -> Result<T, Fault> {
         self.sink.read(self.call, body, self.owner, read).await
     }
@@ -241,7 +241,7 @@ impl Sender<'_> {
         }
     }
 
-    async fn write_response(&self, body: Pieces) -> Result<SinkResponse, Fault> {
+    async fn write_response(&self, body: Chunks) -> Result<SinkResponse, Fault> {
         let read = self.read(body, |body| {
             let object = document(body)?;
             let version = version_of(object.as_str());
@@ -256,14 +256,14 @@ impl Sender<'_> {
     }
 
     /// Fetches this path. `already_read` is the size of the earlier pages, in bytes.
-    async fn receive(&self, url: &str, already_read: usize) -> Result<Pieces, Fault> {
+    async fn receive(&self, url: &str, already_read: usize) -> Result<Chunks, Fault> {
         let outgoing = Request::get(url).body(Body::empty());
         let received = self.exchange(outgoing, false, already_read).await;
         received.map_err(|refusal| refusal.fault)
     }
 
     /// Sends the call itself.
-    async fn send(&self) -> Result<Pieces, Refusal> {
+    async fn send(&self) -> Result<Chunks, Refusal> {
         let body = self.call.body().unwrap_or_default().to_owned();
         let outgoing = Request::builder()
             .method(self.call.method().name())
@@ -279,7 +279,7 @@ impl Sender<'_> {
         outgoing: http::Result<Request<Body>>,
         is_mutating: bool,
         already_read: usize,
-    ) -> Result<Pieces, Refusal> {
+    ) -> Result<Chunks, Refusal> {
         let description = self.call.to_string();
         let mut outgoing = outgoing.map_err(|error| generic(format!("{description}: {error}")))?;
         outgoing.headers_mut().insert(

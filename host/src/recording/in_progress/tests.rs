@@ -224,8 +224,8 @@ fn a_secret_learned_later_is_replaced_in_earlier_calls() {
     let recording = finish(in_progress);
     let text = text_of(&recording);
     assert!(!text.contains(SECRET), "{text}");
-    assert!(recording.calls.iter().all(|call| call.has_stand_ins));
-    // The secret has the same stand-in everywhere, and each recorded input produces its recorded output.
+    assert!(recording.calls.iter().all(|call| call.has_placeholders));
+    // The secret has the same placeholder everywhere, and each recorded input produces its recorded output.
     let copy = |document: &Document| document.to_value().pointer("/data/copy").cloned();
     let first = recording.calls[0].result.as_ref().unwrap();
     let seen = copy(&first.pass_through_args[0].1);
@@ -353,7 +353,7 @@ fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
             .as_str()
             .contains("kubernetes")
     );
-    assert!(recorded_call.has_stand_ins);
+    assert!(recorded_call.has_placeholders);
 }
 
 #[tokio::test]
@@ -386,7 +386,7 @@ fn a_call_without_secrets_is_recorded_unchanged() {
         panic!("expected exactly one call")
     };
     assert_eq!(recorded_call.input, first);
-    assert!(!recorded_call.has_stand_ins);
+    assert!(!recorded_call.has_placeholders);
     assert_eq!(
         recorded_call.result.as_ref().unwrap().outcome,
         Outcome::Done

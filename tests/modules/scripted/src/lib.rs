@@ -125,7 +125,7 @@ enum ScriptedOperation {
     /// Lists the ConfigMaps of a namespace.
     ListConfigMaps(String),
     /// Sends any request to Kubernetes.
-    Ask(Box<KubernetesSpec>),
+    Kubernetes(Box<KubernetesSpec>),
     /// Writes a plain key.
     Put { key: String, value: String },
     /// Removes a plain key.
@@ -441,7 +441,7 @@ fn operation(scripted: ScriptedOperation, input: &Input) -> Result<Operation, Ha
             CONFIG_MAP.get((namespace, config_map)).into()
         }
         ScriptedOperation::ListConfigMaps(namespace) => CONFIG_MAP.list(namespace).into(),
-        ScriptedOperation::Ask(spec) => kubernetes_operation(*spec)?,
+        ScriptedOperation::Kubernetes(spec) => kubernetes_operation(*spec)?,
         ScriptedOperation::Put { key, value } => Basic::new(key).put(value).into(),
         ScriptedOperation::Remove(key) => Basic::new(key).delete().into(),
         ScriptedOperation::AppConf { key, value } => AppConf::new(name, key)

@@ -11,10 +11,10 @@ pub(crate) enum Misbehavior {
     Loop,
     Recurse,
     Allocate,
-    ReturnMuch,
+    LargeOutput,
     FloodLog,
     SameNames,
-    NoJson,
+    InvalidJson,
     DeepJson,
     /// A status of a megabyte.
     LargeStatus,
@@ -43,7 +43,7 @@ pub(crate) fn misbehave(misbehavior: &Misbehavior) -> Output {
                 std::hint::black_box(&blocks);
             }
         }
-        Misbehavior::ReturnMuch => Output::new().request(put("much", "x".repeat(40 << 20))),
+        Misbehavior::LargeOutput => Output::new().request(put("much", "x".repeat(40 << 20))),
         Misbehavior::FloodLog => {
             for _ in 0..100_000 {
                 log::warn(&"flood ".repeat(100));
@@ -53,7 +53,7 @@ pub(crate) fn misbehave(misbehavior: &Misbehavior) -> Output {
         Misbehavior::SameNames => Output::new()
             .request(put("twice", "1".into()))
             .request(put("twice", "2".into())),
-        Misbehavior::NoJson => Output::new().status("{\"phase\": "),
+        Misbehavior::InvalidJson => Output::new().status("{\"phase\": "),
         Misbehavior::LargeStatus => {
             let status = serde_json::json!({"message": "x".repeat(1_000_000)});
             Output::new().status(status)

@@ -19,7 +19,7 @@ pub const SCENARIOS: &[(&str, Scenario)] = scenarios![
     a_backup_is_restored,
     do_not_terminate_is_lifted,
     the_policy_changes_during_a_deletion,
-    drift_is_repaired_and_a_fighting_controller_is_named,
+    drift_is_repaired_and_a_competing_controller_is_named,
     a_definition_appears_late,
     a_step_that_traps_or_claims_a_foreign_object_changes_nothing,
 ];
@@ -273,7 +273,7 @@ async fn the_policy_changes_during_a_deletion(scene: &Scene) -> Result<()> {
     scene.until_gone().await
 }
 
-async fn drift_is_repaired_and_a_fighting_controller_is_named(scene: &Scene) -> Result<()> {
+async fn drift_is_repaired_and_a_competing_controller_is_named(scene: &Scene) -> Result<()> {
     create_minimal_cluster(scene, "Delete").await?;
     scene.delete("Service", "db-proxy-headless").await?;
     scene.until_names("Service", "db-proxy-headless").await?;
@@ -283,7 +283,7 @@ async fn drift_is_repaired_and_a_fighting_controller_is_named(scene: &Scene) -> 
     scene
         .until_field("Component", "db-proxy", "/spec/replicas", "1")
         .await?;
-    let fight = async || {
+    let contention = async || {
         scene
             .patch("ConfigMap", "db-proxy-env", "data: {COMPONENT_NAME: taken}")
             .await?;
@@ -297,7 +297,7 @@ async fn drift_is_repaired_and_a_fighting_controller_is_named(scene: &Scene) -> 
             .await?;
         scene.mentions("Event", "DriftContested").await
     };
-    scene.until("the host reports the fight", fight).await?;
+    scene.until("the host reports the contention", contention).await?;
     assert!(scene.mentions("Event", "rival").await?);
     scene.until_names("Pod", "db-proxy-0").await?;
     scene.until_phase("Running").await

@@ -1,4 +1,4 @@
-//! Stand-ins, which replace secrets in a recording. A stand-in has the same length and character classes as its secret.
+//! Placeholders, which replace secrets in a recording. A placeholder has the same length and character classes as its secret.
 
 use std::collections::BTreeMap;
 
@@ -22,15 +22,15 @@ const LAST_APPLIED: &str =
 #[error("a secret in it cannot be replaced")]
 pub struct ReplaceError;
 
-/// The secrets of one run and their stand-ins. Equal secrets get equal stand-ins.
+/// The secrets of one run and their placeholders. Equal secrets get equal placeholders.
 #[derive(Default)]
-pub struct StandIns {
+pub struct Placeholders {
     key: [u8; 32],
     pairs: BTreeMap<String, String>,
 }
 
-impl StandIns {
-    /// Creates an empty set. Without the key, a stand-in does not reveal its secret.
+impl Placeholders {
+    /// Creates an empty set. Without the key, a placeholder does not reveal its secret.
     #[must_use]
     pub fn new(key: [u8; 32]) -> Self {
         Self {
@@ -91,7 +91,7 @@ impl StandIns {
                     let bytes = binary.as_bytes();
                     self.pair(
                         base64_encodings(bytes),
-                        base64_encodings(&self.stand_in_for_bytes(bytes)),
+                        base64_encodings(&self.placeholder_for_bytes(bytes)),
                     );
                 }
                 None => self.collect(value),
@@ -103,14 +103,14 @@ impl StandIns {
         match value {
             Value::String(text) => {
                 if text.len() >= MIN_LENGTH {
-                    self.pair(encodings(text), encodings(&self.stand_in_for(text)));
+                    self.pair(encodings(text), encodings(&self.placeholder_for(text)));
                 }
                 if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
                 }
             }
             Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
-                self.pair([number.to_string()], [self.stand_in_for_number(number)]);
+                self.pair([number.to_string()], [self.placeholder_for_number(number)]);
             }
             Value::Array(items) => items.iter().for_each(|item| self.collect(item)),
             Value::Object(fields) => fields.values().for_each(|field| self.collect(field)),
@@ -121,15 +121,15 @@ impl StandIns {
     fn pair(
         &mut self,
         secret: impl IntoIterator<Item = String>,
-        stand_in: impl IntoIterator<Item = String>,
+        placeholder: impl IntoIterator<Item = String>,
     ) {
-        for (secret, stand_in) in secret.into_iter().zip(stand_in) {
-            self.pairs.entry(secret).or_insert(stand_in);
+        for (secret, placeholder) in secret.into_iter().zip(placeholder) {
+            self.pairs.entry(secret).or_insert(placeholder);
         }
     }
 
-    /// Returns a stand-in with the same length and character classes. JSON stays valid JSON.
-    fn stand_in_for(&self, secret: &str) -> String {
+    /// Returns a placeholder with the same length and character classes. JSON stays valid JSON.
+    fn placeholder_for(&self, secret: &str) -> String {
         if let Some(mut inner) = parse_embedded_json(secret) {
             self.replace_all(&mut inner);
             return inner.to_string();
@@ -159,20 +159,20 @@ impl StandIns {
             .collect()
     }
 
-    fn stand_in_for_bytes(&self, secret: &[u8]) -> Vec<u8> {
+    fn placeholder_for_bytes(&self, secret: &[u8]) -> Vec<u8> {
         let positions = 0_u32..;
         let pseudorandom =
             positions.map(|position| self.pseudorandom(secret, position).to_le_bytes()[0]);
         pseudorandom.take(secret.len()).collect()
     }
 
-    /// Returns a stand-in for a number, with the same order of magnitude.
-    fn stand_in_for_number(&self, number: &Number) -> String {
+    /// Returns a placeholder for a number, with the same order of magnitude.
+    fn placeholder_for_number(&self, number: &Number) -> String {
         let text = number.to_string();
         let mut is_exponent = false;
         let digits = text
             .chars()
-            .zip(self.stand_in_for(&text).chars().collect::<Vec<_>>());
+            .zip(self.placeholder_for(&text).chars().collect::<Vec<_>>());
         digits
             .map(|(original, substitute)| {
                 is_exponent |= original == 'e';
@@ -196,9 +196,9 @@ impl StandIns {
     /// Replaces every string and number, however short.
     fn replace_all(&self, value: &mut Value) {
         match value {
-            Value::String(text) => *text = self.stand_in_for(text),
+            Value::String(text) => *text = self.placeholder_for(text),
             Value::Number(number) => {
-                *value = serde_json::from_str(&self.stand_in_for_number(number))
+                *value = serde_json::from_str(&self.placeholder_for_number(number))
                     .unwrap_or(Value::from(0));
             }
             Value::Array(items) => items.iter_mut().for_each(|item| self.replace_all(item)),
@@ -217,10 +217,10 @@ impl StandIns {
         for value in data.into_iter().flat_map(Map::values_mut) {
             let decoded = value.as_str().and_then(|text| STANDARD.decode(text).ok());
             match decoded.map(String::from_utf8) {
-                Some(Ok(text)) => *value = STANDARD.encode(self.stand_in_for(&text)).into(),
+                Some(Ok(text)) => *value = STANDARD.encode(self.placeholder_for(&text)).into(),
                 Some(Err(binary)) => {
                     *value = STANDARD
-                        .encode(self.stand_in_for_bytes(binary.as_bytes()))
+                        .encode(self.placeholder_for_bytes(binary.as_bytes()))
                         .into();
                 }
                 None => self.replace_all(value),
@@ -239,14 +239,14 @@ impl StandIns {
             .map_err(|_| ReplaceError)?;
         Ok(Replacer {
             finder,
-            stand_ins: self,
+            placeholders: self,
         })
     }
 }
 
-/// Replaces secrets with stand-ins, once all secrets are known.
+/// Replaces secrets with placeholders, once all secrets are known.
 pub struct Replacer {
-    stand_ins: StandIns,
+    placeholders: Placeholders,
     finder: AhoCorasick,
 }
 
@@ -254,25 +254,25 @@ impl Replacer {
     /// Replaces the secrets in one part of a call.
     ///
     /// # Errors
-    /// Fails if a stand-in is not valid in that position.
+    /// Fails if a placeholder is not valid in that position.
     pub fn replace(&self, part: Part<'_>) -> Result<(), ReplaceError> {
-        let stand_ins = &self.stand_ins;
+        let placeholders = &self.placeholders;
         match part {
             Part::Document(document) => {
-                if stand_ins.pairs.is_empty() && !may_be_secret(document) {
+                if placeholders.pairs.is_empty() && !may_be_secret(document) {
                     return Ok(());
                 }
                 self.rewrite(document, |_| {})
             }
             Part::SecretResponse(response) => self.rewrite(response, |value| {
                 if let Some(secret) = value.get_mut("value") {
-                    stand_ins.replace_all(secret);
+                    placeholders.replace_all(secret);
                 }
             }),
-            Part::Secret(value) => self.rewrite(value, |value| stand_ins.replace_all(value)),
+            Part::Secret(value) => self.rewrite(value, |value| placeholders.replace_all(value)),
             Part::KubernetesSecret(document) => self.rewrite(document, |value| {
                 if let Value::Object(fields) = value {
-                    stand_ins.replace_data(fields);
+                    placeholders.replace_data(fields);
                 }
             }),
             Part::Text(text) => {
@@ -293,7 +293,7 @@ impl Replacer {
     /// original seed.
     #[must_use]
     pub fn seed(&self, seed: u64) -> u64 {
-        self.stand_ins.pseudorandom(&seed.to_be_bytes(), 0) >> 11
+        self.placeholders.pseudorandom(&seed.to_be_bytes(), 0) >> 11
     }
 
     /// Returns whether the text contains a secret.
@@ -348,7 +348,7 @@ impl Replacer {
             Value::Object(fields) => {
                 let is_secret = is_secret(fields);
                 if is_secret {
-                    self.stand_ins.replace_data(fields);
+                    self.placeholders.replace_data(fields);
                 }
                 if fields.keys().any(|name| self.has_secret(name)) {
                     let named = std::mem::take(fields).into_iter();
@@ -378,7 +378,7 @@ impl Replacer {
     }
 
     fn replacements(&self) -> Vec<&str> {
-        self.stand_ins.pairs.values().map(String::as_str).collect()
+        self.placeholders.pairs.values().map(String::as_str).collect()
     }
 }
 
@@ -417,10 +417,10 @@ mod tests {
     use super::*;
 
     fn replacer_for(value: &str) -> Replacer {
-        let mut stand_ins = StandIns::new([7; 32]);
+        let mut placeholders = Placeholders::new([7; 32]);
         let response = format!(r#"{{"name":"n","version":1,"value":{value}}}"#);
-        stand_ins.learn_responses([&Document::parse(response).unwrap()]);
-        stand_ins.into_replacer().unwrap()
+        placeholders.learn_responses([&Document::parse(response).unwrap()]);
+        placeholders.into_replacer().unwrap()
     }
 
     fn replaced(replacer: &Replacer, value: &Value) -> Value {
@@ -430,9 +430,9 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_has_the_same_length_and_character_classes() {
+    fn a_placeholder_has_the_same_length_and_character_classes() {
         let secret = "Hunter-22 né 日本🦀";
-        let other = StandIns::new([7; 32]).stand_in_for(secret);
+        let other = Placeholders::new([7; 32]).placeholder_for(secret);
         assert_ne!(other, secret);
         assert_eq!(other.len(), secret.len());
         for (original, substitute) in secret.chars().zip(other.chars()) {
@@ -452,8 +452,8 @@ mod tests {
                 "{original} {substitute}"
             );
         }
-        assert_eq!(StandIns::new([7; 32]).stand_in_for(secret), other);
-        assert_ne!(StandIns::new([8; 32]).stand_in_for(secret), other);
+        assert_eq!(Placeholders::new([7; 32]).placeholder_for(secret), other);
+        assert_ne!(Placeholders::new([8; 32]).placeholder_for(secret), other);
     }
 
     #[test]
@@ -494,7 +494,7 @@ mod tests {
     }
 
     #[test]
-    fn a_base64_secret_is_replaced_by_the_base64_stand_in() {
+    fn a_base64_secret_is_replaced_by_the_base64_placeholder() {
         let replacer = replacer_for(r#""hunter22-and""#);
         let other = replaced(&replacer, &json!(STANDARD.encode("hunter22-and")));
         let decoded = STANDARD.decode(other.as_str().unwrap()).unwrap();
@@ -521,9 +521,9 @@ mod tests {
             "data": {"password": STANDARD.encode("hunter22"), "pin": STANDARD.encode("1234"), "key": STANDARD.encode([255, 0, 254, 1, 253, 2])},
             "stringData": {"user": "administrator"},
         });
-        let mut stand_ins = StandIns::new([7; 32]);
-        stand_ins.learn(&Part::Document(&mut Document::of(&secret).unwrap()));
-        let replacer = stand_ins.into_replacer().unwrap();
+        let mut placeholders = Placeholders::new([7; 32]);
+        placeholders.learn(&Part::Document(&mut Document::of(&secret).unwrap()));
+        let replacer = placeholders.into_replacer().unwrap();
         let other = replaced(&replacer, &secret);
         let text = other.to_string();
         assert!(!text.contains("MTIzNA"), "{text}");

@@ -1,4 +1,4 @@
-//! A response body that arrives in pieces.
+//! A response body that arrives in chunks.
 
 use std::iter;
 use std::str::from_utf8;
@@ -9,10 +9,10 @@ use configurator_background::pause::pause_if_due;
 /// The size of the parts in which a response is read, in bytes.
 const PART_SIZE: usize = 256 << 10;
 
-/// The pieces of a body, in order.
+/// The chunks of a body, in order.
 #[derive(Debug, Default)]
-pub(super) struct Pieces {
-    pieces: Vec<Bytes>,
+pub(super) struct Chunks {
+    chunks: Vec<Bytes>,
     size: usize,
 }
 
@@ -21,11 +21,11 @@ pub(super) struct Pieces {
 #[error("it is not UTF-8")]
 pub(super) struct NotUtf8;
 
-impl Pieces {
-    /// Adds a piece to the end.
-    pub(super) fn push(&mut self, piece: Bytes) {
-        self.size += piece.len();
-        self.pieces.push(piece);
+impl Chunks {
+    /// Adds a chunk to the end.
+    pub(super) fn push(&mut self, chunk: Bytes) {
+        self.size += chunk.len();
+        self.chunks.push(chunk);
     }
 
     /// Returns the number of bytes.
@@ -33,11 +33,11 @@ impl Pieces {
         self.size
     }
 
-    /// Returns the body in parts of at most 256 KiB. The memory of each piece is freed when its last part is dropped.
+    /// Returns the body in parts of at most 256 KiB. The memory of each chunk is freed when its last part is dropped.
     pub(super) fn into_parts(self) -> impl Iterator<Item = Bytes> {
-        self.pieces.into_iter().flat_map(|mut piece| {
+        self.chunks.into_iter().flat_map(|mut chunk| {
             iter::from_fn(move || {
-                let part = piece.split_to(piece.len().min(PART_SIZE));
+                let part = chunk.split_to(chunk.len().min(PART_SIZE));
                 (!part.is_empty()).then_some(part)
             })
         })
@@ -84,10 +84,10 @@ mod tests {
     fn check(bytes: &[u8], expected: Result<&str, NotUtf8>) {
         for cut in 0..=bytes.len() {
             for second_cut in cut..=bytes.len() {
-                let pieces = [&bytes[..cut], &bytes[cut..second_cut], &bytes[second_cut..]];
-                let mut body = Pieces::default();
-                for piece in pieces {
-                    body.push(Bytes::copy_from_slice(piece));
+                let chunks = [&bytes[..cut], &bytes[cut..second_cut], &bytes[second_cut..]];
+                let mut body = Chunks::default();
+                for chunk in chunks {
+                    body.push(Bytes::copy_from_slice(chunk));
                 }
                 assert_eq!(body.size(), bytes.len());
                 let text = body.into_text();
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_may_span_pieces() {
+    fn a_character_may_span_chunks() {
         check("a€ä🦀".as_bytes(), Ok("a€ä🦀"));
         check(b"", Ok(""));
         check(b"a\xe2\x82", Err(NotUtf8));
