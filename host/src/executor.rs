@@ -144,7 +144,7 @@ impl Executor {
                         Some(culprit) => self.not_sent(step, culprit),
                         None => self.step(index, step, sending).await,
                     };
-                    note_culprit(&mut culprit, step, &result);
+                    record_culprit(&mut culprit, step, &result);
                     settled.push((index, result));
                 }
                 continue;
@@ -157,7 +157,7 @@ impl Executor {
                 futures::stream::iter(in_flight).buffer_unordered(sending.max_in_flight());
             while let Some((index, result)) = concurrent.next().await {
                 if let Some(step) = plan.steps.get(index) {
-                    note_culprit(&mut culprit, step, &result);
+                    record_culprit(&mut culprit, step, &result);
                 }
                 settled.push((index, result));
             }
@@ -346,7 +346,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&Member>, request_name: &str) 
     }
 }
 
-fn note_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &StepResult) {
+fn record_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &StepResult) {
     if culprit.is_none() && settled.result.error.is_some() && step.on_error == OnError::Fail {
         *culprit = Some(step.request.name.clone());
     }
@@ -359,7 +359,7 @@ fn own_write(
     run: &Run,
 ) -> Option<(ObjectRef, u64)> {
     #[derive(Deserialize)]
-    struct Written<'a> {
+    struct WrittenObject<'a> {
         kind: Option<&'a str>,
         #[serde(borrow)]
         metadata: WrittenMetadata<'a>,
@@ -376,7 +376,7 @@ fn own_write(
     if request.group != watch.group {
         return None;
     }
-    let written: Written<'_> =
+    let written: WrittenObject<'_> =
         serde_json::from_str(response.query_objects.first()?.as_str()).ok()?;
     if written.kind? != watch.kind {
         return None;

@@ -13,7 +13,7 @@ pub use self::builder::{
 };
 use crate::controller::host_context::HostContext;
 use crate::controller::parking::Prober;
-pub use crate::controller::policies::Unselected;
+pub use crate::controller::policies::DefaultPolicy;
 use crate::controller::report::HostReport;
 use crate::controller::supervisor::Supervisor;
 use crate::controller::{namespaces, partitions, policies, rbac_changes};

@@ -70,7 +70,7 @@ impl SuspectRequests {
         }
         tokio::select! {
             biased;
-            () = responses.obtained_reserve() => None,
+            () = responses.wait_for_reserve() => None,
             // The semaphore is never closed.
             permit = self.semaphore(sink).acquire() => permit.ok(),
         }

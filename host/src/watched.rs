@@ -9,7 +9,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::content::ContentDigest;
 use configurator_core::document::{Document, DocumentError};
 use configurator_core::field_manager;
-use configurator_core::queue::Observed;
+use configurator_core::queue::ObjectObservation;
 use configurator_core::request::{ObjectRef, api_version};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource;
@@ -102,13 +102,13 @@ impl LazyObject {
     pub fn owners(&self) -> Vec<OwnerReference> {
         #[derive(Deserialize)]
         #[serde(rename_all = "camelCase")]
-        struct Owned {
+        struct OwnerMetadata {
             #[serde(default)]
             owner_references: Vec<OwnerReference>,
         }
         let owned = self
             .field(METADATA)
-            .and_then(|text| serde_json::from_str::<Owned>(text).ok());
+            .and_then(|text| serde_json::from_str::<OwnerMetadata>(text).ok());
         owned
             .map(|owned| owned.owner_references)
             .unwrap_or_default()
@@ -173,7 +173,7 @@ impl LazyObject {
         mut self,
         configurator: &Configurator,
         finalizer: &str,
-    ) -> Result<Observed, WatchedError> {
+    ) -> Result<ObjectObservation, WatchedError> {
         let key = self.key();
         if key.name.is_empty() {
             return Err(WatchedError::Incomplete("a name"));
@@ -237,14 +237,14 @@ impl LazyObject {
             key: key.clone(),
             source,
         })?;
-        Ok(Observed {
+        Ok(ObjectObservation {
             key,
             uid,
             version,
             content,
             object,
             deleting_since,
-            appeared: None,
+            appeared_at: None,
         })
     }
 }

@@ -29,15 +29,15 @@ pub struct CrashPoints {
 struct Shared {
     host: Option<Child>,
     /// The number of times the current host has passed each point.
-    passed: BTreeMap<(String, Moment), usize>,
+    passed: BTreeMap<(String, KillTiming), usize>,
     /// The points at which hosts were killed.
-    killed: BTreeSet<(String, Moment, usize)>,
+    killed: BTreeSet<(String, KillTiming, usize)>,
     effects: BTreeMap<String, usize>,
 }
 
 /// The moment at which a host is killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Moment {
+pub enum KillTiming {
     /// The request has not arrived.
     Before,
     /// The request has taken effect, but the response has not arrived.
@@ -70,7 +70,7 @@ impl CrashPoints {
     }
 
     /// Returns when the host has been killed.
-    pub async fn died(&self) {
+    pub async fn until_killed(&self) {
         // The sender is part of `self`, so this cannot fail.
         let _ = self
             .is_alive
@@ -95,7 +95,7 @@ impl CrashPoints {
     ///
     /// # Errors
     /// Fails if this call killed the host. The caller must then send no response.
-    pub fn pass(&self, point: &str, moment: Moment) -> Result<()> {
+    pub fn pass(&self, point: &str, moment: KillTiming) -> Result<()> {
         let mut shared = self.shared();
         let times = shared.passed.entry((point.to_owned(), moment)).or_default();
         *times += 1;
@@ -202,10 +202,10 @@ impl Proxy {
         let Some(point) = point else {
             return Ok(self.api.send(request).await?);
         };
-        self.points.pass(&point, Moment::Before)?;
+        self.points.pass(&point, KillTiming::Before)?;
         let response = self.api.send(request).await?;
         self.points.count(&api_request, response.status());
-        self.points.pass(&point, Moment::After)?;
+        self.points.pass(&point, KillTiming::After)?;
         Ok(response)
     }
 }

@@ -110,7 +110,7 @@ impl CrashingHost {
             self.points.watch(self.program()?.spawn()?);
             let finished = until("the work is finished", || is_finished());
             tokio::select! {
-                () = self.points.died() => {}
+                () = self.points.until_killed() => {}
                 finished = finished => {
                     if let Some(mut host) = self.points.release() {
                         host.kill()?;

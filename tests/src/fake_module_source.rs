@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::ModuleSpec;
 
 /// A source that returns the same module for every spec. Clones share state.
@@ -44,7 +44,7 @@ impl FakeModuleSource {
 
 #[async_trait]
 impl ModuleSource for FakeModuleSource {
-    async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
         let state = self.state();
         let module = state.module.clone().map_err(SourceError::Unavailable)?;
         Ok(module.into())

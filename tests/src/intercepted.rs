@@ -21,12 +21,12 @@ pub trait Interceptor: Send + Sync + 'static {
 }
 
 /// A config store that reports its writes to an interceptor.
-pub struct Intercepted<I> {
+pub struct InterceptedStore<I> {
     inner: Arc<dyn ConfigStore>,
     interceptor: I,
 }
 
-impl<I: Interceptor> Intercepted<I> {
+impl<I: Interceptor> InterceptedStore<I> {
     /// Wraps a store and reports the writes to it.
     #[must_use]
     pub fn new(inner: Arc<dyn ConfigStore>, interceptor: I) -> Self {
@@ -47,7 +47,7 @@ impl<I: Interceptor> Intercepted<I> {
 }
 
 #[async_trait]
-impl<I: Interceptor> ConfigStore for Intercepted<I> {
+impl<I: Interceptor> ConfigStore for InterceptedStore<I> {
     async fn transact(&self, transaction: ConfigTransaction) -> Result<TransactionOutcome, Fault> {
         let fences = transaction.required_fences().to_vec();
         let write = self.inner.transact(transaction);

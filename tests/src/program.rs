@@ -159,12 +159,12 @@ fn printed(output: &Output) -> String {
 
 /// Returns the path of the program, which is next to the folder with the tests.
 fn path() -> PathBuf {
-    beside_tests("configurator")
+    target_path("configurator")
 }
 
 /// Returns the path of a file in cargo's output folder.
 #[must_use]
-pub fn beside_tests(name: &str) -> PathBuf {
+pub fn target_path(name: &str) -> PathBuf {
     let test = std::env::current_exe().unwrap_or_default();
     test.ancestors()
         .nth(2)

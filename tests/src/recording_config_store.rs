@@ -8,7 +8,7 @@ use configurator_core::layers::Write;
 use configurator_host::sinks::configstore::{ConfigStore, Fence};
 use tokio::sync::watch;
 
-use crate::intercepted::{Intercepted, Interceptor};
+use crate::intercepted::{InterceptedStore, Interceptor};
 
 /// Records the host's own writes to a config store, and can block writes that remove keys. Clones share state.
 #[derive(Clone)]
@@ -32,7 +32,7 @@ impl RecordingConfigStore {
     /// Returns the config store to pass to the host.
     #[must_use]
     pub fn store(&self) -> Arc<dyn ConfigStore> {
-        Arc::new(Intercepted::new(self.inner.clone(), self.clone()))
+        Arc::new(InterceptedStore::new(self.inner.clone(), self.clone()))
     }
 
     /// Starts blocking writes that remove keys.

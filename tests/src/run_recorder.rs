@@ -26,12 +26,12 @@ pub type Changes = BTreeMap<String, Vec<String>>;
 /// The observed runs and notices. Clones share state.
 #[derive(Clone, Default)]
 pub struct RunRecorder {
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<Observations>>,
     notices: watch::Sender<Vec<Notice>>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct Observations {
     /// The run in progress, by object.
     in_flight: HashMap<String, RecordedRun>,
     /// The module being called, by object.

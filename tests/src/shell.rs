@@ -8,13 +8,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use anyhow::{Context as _, Result, ensure};
 
 use crate::guests;
-use crate::program::beside_tests;
+use crate::program::target_path;
 
 const PRELUDE: &str = include_str!("prelude.bash");
 
 /// Runs a bash script in a folder, and returns its output. Fails at the first command that fails.
 pub fn run(folder: &Path, script: &str) -> Result<String> {
-    let program = beside_tests("configurator");
+    let program = target_path("configurator");
     let programs = program
         .parent()
         .context("the program has no folder")?

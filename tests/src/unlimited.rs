@@ -1,6 +1,6 @@
 //! Executes operations directly on a sink, without a handler and with all capabilities.
 
-use configurator_core::authorization::{Caller, Denied, authorize};
+use configurator_core::authorization::{Caller, AuthorizationError, authorize};
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::Fault;
@@ -29,6 +29,6 @@ pub async fn execute(
     };
     let everything = Capabilities::everything();
     let authorized = authorize(operation, caller, &everything, &Ceiling::unlimited())
-        .map_err(Denied::into_fault)?;
+        .map_err(AuthorizationError::into_fault)?;
     sink.execute(&authorized, scope).await
 }

@@ -10,7 +10,7 @@ use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::host::HostBuilder;
 use configurator_host::modules::{
-    Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
+    FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::ModuleSpec;
 use configurator_host::workloads;
@@ -29,7 +29,7 @@ use crate::world::{SCENE, Servers, StoreLocation, World, read};
 /// Reads each module once and never polls it, as the simulator does. Files do not change in virtual time.
 struct ReadOnce {
     directory: ModuleDirectory,
-    modules: Mutex<HashMap<Option<String>, Fetched>>,
+    modules: Mutex<HashMap<Option<String>, FetchedModule>>,
 }
 
 #[async_trait]
@@ -38,7 +38,7 @@ impl ModuleSource for ReadOnce {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         Ok(match self.modules.lock().await.entry(module.file.clone()) {
             Entry::Occupied(read) => read.get().clone(),
             Entry::Vacant(unread) => unread

@@ -10,7 +10,7 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::cluster::Cluster;
 use configurator_host::controller::report::HostReport;
-use configurator_host::host::{Host, HostBuilder, Unselected};
+use configurator_host::host::{Host, HostBuilder, DefaultPolicy};
 use configurator_host::metrics::Metrics;
 use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;
@@ -145,8 +145,8 @@ impl World {
         let client = cluster.client.clone();
         // The same policy as in the program.
         let unselected = match &server {
-            Some(_) => Unselected::Allowed,
-            None => Unselected::Denied,
+            Some(_) => DefaultPolicy::Allowed,
+            None => DefaultPolicy::Denied,
         };
         let builder = Host::builder()
             .client(cluster)

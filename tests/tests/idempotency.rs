@@ -19,7 +19,7 @@ use configurator_tests::configurator;
 use configurator_tests::endpoint::Endpoint;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests;
-use configurator_tests::intercepted::{Intercepted, Interceptor};
+use configurator_tests::intercepted::{InterceptedStore, Interceptor};
 use configurator_tests::world::{Servers, StoreLocation, World};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -244,7 +244,7 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
             is_after_write,
             has_crashed: has_crashed.clone(),
         };
-        let config = Arc::new(Intercepted::new(servers.config.clone(), crash));
+        let config = Arc::new(InterceptedStore::new(servers.config.clone(), crash));
         let world = start(
             &endpoint,
             Servers {

@@ -21,7 +21,7 @@ use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::{
-    DEFAULT_RECORDINGS_SIZE, Exactness, MODULES, Recorder, Recording, ReplayOutcome, module_path,
+    DEFAULT_RECORDINGS_SIZE, MatchMode, MODULES, Recorder, Recording, ReplayOutcome, module_path,
 };
 use configurator_tests::configurator;
 use configurator_tests::guests;
@@ -186,7 +186,7 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
         // Both calls saw the secret, the first before it was known to be one. Both are recorded with a placeholder of the same length.
         assert!(recording.calls.iter().all(|call| call.has_placeholders));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
-        let replayed = recording.replay(&guest, &module, Exactness::Bytes);
+        let replayed = recording.replay(&guest, &module, MatchMode::Bytes);
         assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(())
@@ -321,9 +321,9 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
         .build();
     for module in [endless, deep] {
         let module = guest.load_blocking(&module, "other")?;
-        let replayed = recording.replay(&guest, &module, Exactness::Values);
+        let replayed = recording.replay(&guest, &module, MatchMode::Values);
         assert_eq!((replayed.differences.len(), replayed.not_compared), (2, 0));
-        let same = recording.replay(&guest, &module, Exactness::Bytes);
+        let same = recording.replay(&guest, &module, MatchMode::Bytes);
         assert_eq!((same.differences.len(), same.not_compared), (0, 2));
         let mut limited = recording.clone();
         for call in &mut limited.calls {
@@ -334,7 +334,7 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
         }
         let other = fixture::Guest::new().build();
         let other = guest.load_blocking(&other, "another")?;
-        let replayed = limited.replay(&guest, &other, Exactness::Values);
+        let replayed = limited.replay(&guest, &other, MatchMode::Values);
         assert_eq!((replayed.differences.len(), replayed.not_compared), (0, 2));
     }
     Ok(())
@@ -349,7 +349,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     let recordings = found.iter().map(|path| Recording::read(path));
     let recordings: Vec<Recording> = recordings.collect::<Result<_, _>>()?;
     for recording in &recordings {
-        let replayed = recording.replay(&guest, &module, Exactness::Bytes);
+        let replayed = recording.replay(&guest, &module, MatchMode::Bytes);
         assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(recordings)

@@ -9,7 +9,7 @@ use crate::api::component::{Component, ComponentSpec};
 
 /// The [`Definitions`](crate::api::definition::Definitions), from `load-references`.
 pub const DEFINITIONS: &str = "definitions";
-/// The [`Existing`] Components, from `load-references`.
+/// The [`ExistingComponents`], from `load-references`.
 pub const EXISTING: &str = "existing";
 /// The list of [`Group`]s, from `normalization`. Later steps add to it.
 pub const GROUPS: &str = "groups";
@@ -17,7 +17,7 @@ pub const GROUPS: &str = "groups";
 pub const STATUSES: &str = "statuses";
 
 /// The Components that exist, by name.
-pub type Existing = BTreeMap<String, Component>;
+pub type ExistingComponents = BTreeMap<String, Component>;
 
 /// A component or a sharding, with its definition and version resolved.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ pub struct Group {
 
 impl Group {
     /// Returns the name of the first Component that is not ready. Checks each Component, because the phase of a group can be stale.
-    pub fn first_unready(&self, existing: &Existing) -> Option<&String> {
+    pub fn first_unready(&self, existing: &ExistingComponents) -> Option<&String> {
         let is_ready = |live: &Component| {
             live.has_observed(&self.spec) && live.status.phase == Some(self.spec.goal())
         };

@@ -73,7 +73,7 @@ impl Round {
             }
             ready!(
                 self.catch
-                    .advance("catch", &spec.catch, Order::Regardless, context)
+                    .advance("catch", &spec.catch, Order::ContinueOnFailure, context)
             );
         }
         let teardown = ready!(
@@ -105,7 +105,7 @@ fn final_step(spec: &Spec, context: &Context<'_>) -> Step {
             .expectations
             .timeout_seconds
             .or(Some(DEFAULT_FINAL_TIMEOUT)),
-        subjects: context.subjects_left_by(&spec.steps),
+        subjects: context.remaining_subjects(&spec.steps),
         ..Step::default()
     }
 }

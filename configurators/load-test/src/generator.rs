@@ -43,7 +43,7 @@ pub struct Generator {
     /// The objects that may be written again, oldest first.
     ready: VecDeque<u64>,
     /// The acknowledged writes whose objects are not ready, by object.
-    pending: BTreeMap<u64, Pending>,
+    pending: BTreeMap<u64, PendingWrite>,
     /// The number of writes that were skipped because no object was ready.
     skipped: u64,
     session: Option<String>,
@@ -73,7 +73,7 @@ struct Write {
 
 /// The revision, intended time and acknowledgment time of a write. A tuple keeps the notes small with thousands of writes.
 #[derive(Serialize, Deserialize)]
-struct Pending(u64, i64, i64);
+struct PendingWrite(u64, i64, i64);
 
 impl Generator {
     /// Advances the load. Returns its conclusion once it is over.
@@ -219,7 +219,7 @@ impl Generator {
             if let Some(revision) = write.revision {
                 self.statistics.lag.add(sent - write.intended);
                 self.pending
-                    .insert(write.index, Pending(revision, write.intended, answered));
+                    .insert(write.index, PendingWrite(revision, write.intended, answered));
             }
         }
         self.cursor += ready.events.len();
@@ -248,7 +248,7 @@ impl Generator {
             .next()
             .and_then(|index| index.parse().ok());
         if let Some(index) = index
-            && let Some(&Pending(revision, intended, acknowledged)) = self.pending.get(&index)
+            && let Some(&PendingWrite(revision, intended, acknowledged)) = self.pending.get(&index)
             && revision == event.revision
         {
             self.pending.remove(&index);

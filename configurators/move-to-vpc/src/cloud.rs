@@ -73,10 +73,10 @@ impl<'a> Cloud<'a> {
     /// a retry may fix.
     pub fn of(input: &'a Input) -> Result<Cloud<'a>, HandlerError> {
         #[derive(Deserialize)]
-        struct Stored {
+        struct StoredSecret {
             value: String,
         }
-        let key = input.answer(KEY).map(|result| result.object::<Stored>());
+        let key = input.answer(KEY).map(|result| result.object::<StoredSecret>());
         Ok(Cloud {
             input,
             spec: MoveToVpc::of(input)?.spec,

@@ -40,15 +40,16 @@ pub struct Notes {
 #[serde(rename_all = "camelCase")]
 enum Stage {
     /// The operation must be requested. Holds the number of failures so far.
-    Asked(u32),
+    #[serde(rename = "asked")]
+    Requested(u32),
     /// The cloud is executing the operation.
-    Running(Running),
+    Running(RunningOperation),
     /// The operation has finished with this result.
     Done(Value),
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Running {
+struct RunningOperation {
     operation: String,
     failures: u32,
     percent: u8,
@@ -112,13 +113,13 @@ pub fn execute(
         let stage = notes
             .objects
             .entry(job.object.clone())
-            .or_insert(Stage::Asked(0));
+            .or_insert(Stage::Requested(0));
         match cloud.cloud_response(&job.object)? {
             None => {}
             Some(Err(busy)) => delay = delay.max(Some(busy)),
             Some(Ok(response)) => {
                 let next = match stage.clone() {
-                    Stage::Asked(failures) => response
+                    Stage::Requested(failures) => response
                         .read()
                         .map(|body| stage_after_start(body, failures)),
                     Stage::Running(running) => response
@@ -129,7 +130,7 @@ pub fn execute(
                 *stage = next.unwrap_or_else(|error| {
                     let failures = stage.failures().saturating_add(1);
                     failure.get_or_insert(error);
-                    Stage::Asked(failures)
+                    Stage::Requested(failures)
                 });
             }
         }
@@ -182,7 +183,7 @@ pub fn execute(
     let mut has_started_any = false;
     for (job, stage) in jobs.iter().zip(&stages) {
         match stage {
-            Stage::Asked(failures) => {
+            Stage::Requested(failures) => {
                 let context = &cloud.input.context;
                 let key = format!(
                     "{}/{}/{}/{failures}",
@@ -224,7 +225,7 @@ pub fn step(
 
 fn stage_after_start(StartResponse { operation }: StartResponse, failures: u32) -> Stage {
     match operation {
-        Some(operation) => Stage::Running(Running {
+        Some(operation) => Stage::Running(RunningOperation {
             operation,
             failures,
             percent: 0,
@@ -233,11 +234,11 @@ fn stage_after_start(StartResponse { operation }: StartResponse, failures: u32) 
     }
 }
 
-fn stage_after_poll(running: Running, found: OperationStatus) -> Result<Stage, HandlerError> {
+fn stage_after_poll(running: RunningOperation, found: OperationStatus) -> Result<Stage, HandlerError> {
     match found.state.as_str() {
         "SUCCEEDED" => Ok(Stage::Done(found.result)),
         "FAILED" => Err(HandlerError::retry(found.message).code(found.code)),
-        _ => Ok(Stage::Running(Running {
+        _ => Ok(Stage::Running(RunningOperation {
             percent: found.percent,
             ..running
         })),
@@ -247,7 +248,7 @@ fn stage_after_poll(running: Running, found: OperationStatus) -> Result<Stage, H
 impl Stage {
     fn failures(&self) -> u32 {
         match self {
-            Stage::Asked(failures) => *failures,
+            Stage::Requested(failures) => *failures,
             Stage::Running(running) => running.failures,
             Stage::Done(_) => 0,
         }
@@ -255,7 +256,7 @@ impl Stage {
 
     fn percent(&self) -> usize {
         match self {
-            Stage::Asked(_) => 0,
+            Stage::Requested(_) => 0,
             Stage::Running(running) => usize::from(running.percent.min(100)),
             Stage::Done(_) => 100,
         }
@@ -263,8 +264,8 @@ impl Stage {
 
     fn description(&self) -> String {
         match self {
-            Stage::Asked(0) => "requested".to_owned(),
-            Stage::Asked(failures) => format!("requested again after {failures} failures"),
+            Stage::Requested(0) => "requested".to_owned(),
+            Stage::Requested(failures) => format!("requested again after {failures} failures"),
             Stage::Running(running) => format!("{} %", running.percent),
             Stage::Done(_) => "done".to_owned(),
         }

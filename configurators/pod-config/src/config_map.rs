@@ -4,7 +4,7 @@ use configurator_sdk::kubernetes::CONFIG_MAP;
 use configurator_sdk::{HandlerError, Json, Operation};
 use serde::Serialize;
 
-use crate::layers::{Effective, Values};
+use crate::layers::{EffectiveConfig, Values};
 use crate::names;
 use crate::pod::Metadata;
 
@@ -13,7 +13,7 @@ use crate::pod::Metadata;
 ///
 /// # Errors
 /// Fails fatally if the Pod's name is too long to append the suffix.
-pub fn apply(pod: &Metadata<'_>, effective: &Effective<'_>) -> Result<Operation, HandlerError> {
+pub fn apply(pod: &Metadata<'_>, effective: &EffectiveConfig<'_>) -> Result<Operation, HandlerError> {
     let name = names::config_map(pod)?;
     let owner = OwnerReference {
         api_version: "v1",

@@ -62,53 +62,53 @@ pub enum Source {
 
 /// An object that may carry a layer: a Node, a Namespace, a workload.
 #[derive(Debug, Default, Deserialize)]
-pub struct Layered<'a> {
+pub struct LayerSource<'a> {
     #[serde(borrow, default)]
-    metadata: LayeredMetadata<'a>,
+    metadata: LayerSourceMetadata<'a>,
 }
 
 #[derive(Debug, Default, Deserialize)]
-struct LayeredMetadata<'a> {
+struct LayerSourceMetadata<'a> {
     #[serde(borrow, default)]
     labels: Option<Layer<'a>>,
     #[serde(borrow, default)]
     annotations: Option<Layer<'a>>,
 }
 
-impl<'a> Layered<'a> {
+impl<'a> LayerSource<'a> {
     /// Parses the object in a result. Returns empty layers if the object is absent or was not requested.
     ///
     /// # Errors
     /// Fails if the request failed for a reason other than "not found", or the response is not a Kubernetes object.
-    pub fn of(result: Option<&'a RequestResult>) -> Result<Layered<'a>, HandlerError> {
+    pub fn of(result: Option<&'a RequestResult>) -> Result<LayerSource<'a>, HandlerError> {
         let Some(result) = result else {
-            return Ok(Layered::default());
+            return Ok(LayerSource::default());
         };
         match result.found()? {
             Some(_) => result.object(),
-            None => Ok(Layered::default()),
+            None => Ok(LayerSource::default()),
         }
     }
 }
 
 /// The effective configuration: for each key its value, and the layer that it comes from.
 #[derive(Debug, Default)]
-pub struct Effective<'a> {
+pub struct EffectiveConfig<'a> {
     keys: BTreeMap<&'a str, (&'a str, Source)>,
 }
 
-impl<'a> Effective<'a> {
+impl<'a> EffectiveConfig<'a> {
     /// Composes the layers.
     ///
     /// # Errors
     /// Fails fatally if there are more than [`MAX_KEYS`] keys.
     pub fn compose(
-        namespace: &'a Layered<'_>,
-        node: &'a Layered<'_>,
-        workload: &'a Layered<'_>,
+        namespace: &'a LayerSource<'_>,
+        node: &'a LayerSource<'_>,
+        workload: &'a LayerSource<'_>,
         pod: Option<&'a Layer<'_>>,
-    ) -> Result<Effective<'a>, HandlerError> {
-        let mut effective = Effective::default();
+    ) -> Result<EffectiveConfig<'a>, HandlerError> {
+        let mut effective = EffectiveConfig::default();
         effective.add(namespace.metadata.annotations.as_ref(), Source::Namespace);
         effective.add(node.metadata.labels.as_ref(), Source::Node);
         effective.add(node.metadata.annotations.as_ref(), Source::Node);
@@ -152,9 +152,9 @@ impl<'a> Effective<'a> {
     }
 }
 
-/// The map that [`Effective::values`] returns.
+/// The map that [`EffectiveConfig::values`] returns.
 #[derive(Clone, Copy, Debug)]
-pub struct Values<'a>(&'a Effective<'a>);
+pub struct Values<'a>(&'a EffectiveConfig<'a>);
 
 impl Serialize for Values<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -162,9 +162,9 @@ impl Serialize for Values<'_> {
     }
 }
 
-/// The map that [`Effective::sources`] returns.
+/// The map that [`EffectiveConfig::sources`] returns.
 #[derive(Clone, Copy, Debug)]
-pub struct Sources<'a>(&'a Effective<'a>);
+pub struct Sources<'a>(&'a EffectiveConfig<'a>);
 
 impl Serialize for Sources<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -178,7 +178,7 @@ mod tests {
 
     use super::*;
 
-    fn layered(text: &str) -> Layered<'_> {
+    fn layered(text: &str) -> LayerSource<'_> {
         serde_json::from_str(text).unwrap()
     }
 
@@ -196,7 +196,7 @@ mod tests {
             r#"{"metadata":{"annotations":{"config.configurator.dev/d":"4","other/d":"x"}}}"#,
         );
         let pod: Layer<'_> = serde_json::from_str(r#"{"config.configurator.dev/d":"5"}"#).unwrap();
-        let effective = Effective::compose(&namespace, &node, &workload, Some(&pod)).unwrap();
+        let effective = EffectiveConfig::compose(&namespace, &node, &workload, Some(&pod)).unwrap();
         assert_eq!(
             json!({"values": effective.values(), "sources": effective.sources()}),
             json!({
@@ -213,10 +213,10 @@ mod tests {
             r#"{"metadata":{}}"#,
             r#"{"metadata":{"annotations":null,"labels":null}}"#,
         ] {
-            let none = Layered::default();
+            let none = LayerSource::default();
             let object = layered(text);
             assert_eq!(
-                Effective::compose(&object, &none, &none, None)
+                EffectiveConfig::compose(&object, &none, &none, None)
                     .unwrap()
                     .iter()
                     .count(),
@@ -229,8 +229,8 @@ mod tests {
     fn escapes_in_keys_and_values_are_read() {
         let pod: Layer<'_> =
             serde_json::from_str(r#"{"config.configurator.dev\/a":"x\ny"}"#).unwrap();
-        let none = Layered::default();
-        let effective = Effective::compose(&none, &none, &none, Some(&pod)).unwrap();
+        let none = LayerSource::default();
+        let effective = EffectiveConfig::compose(&none, &none, &none, Some(&pod)).unwrap();
         assert_eq!(json!(effective.values()), json!({"a": "x\ny"}));
     }
 
@@ -240,8 +240,8 @@ mod tests {
             (0..97).map(|i| (format!("{PREFIX}k{i}"), "v")).collect();
         let text = json!(annotations).to_string();
         let pod: Layer<'_> = serde_json::from_str(&text).unwrap();
-        let none = Layered::default();
-        let error = Effective::compose(&none, &none, &none, Some(&pod)).unwrap_err();
+        let none = LayerSource::default();
+        let error = EffectiveConfig::compose(&none, &none, &none, Some(&pod)).unwrap_err();
         assert!(error.fatal);
         expect_test::expect![[r#"the Pod and its layers have 97 annotations `config.configurator.dev/…`; at most 96 are supported: remove some"#]].assert_eq(&error.message);
     }

@@ -45,8 +45,8 @@ impl<'a> Entry<'a> {
 
     /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, only the index is returned, because replacing the
     /// entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
-    pub fn previous(&self, uid: &str) -> Previous<'_> {
-        let mut previous: Previous<'_> = serde_json::from_str(&self.value).unwrap_or_default();
+    pub fn previous(&self, uid: &str) -> PreviousEntry<'_> {
+        let mut previous: PreviousEntry<'_> = serde_json::from_str(&self.value).unwrap_or_default();
         if !self.belongs_to(uid) {
             previous.config.clear();
         }
@@ -56,7 +56,7 @@ impl<'a> Entry<'a> {
 
 /// The value of an entry, as it is read back.
 #[derive(Debug, Default, Deserialize)]
-pub struct Previous<'a> {
+pub struct PreviousEntry<'a> {
     /// The configuration that was effective.
     #[serde(borrow)]
     pub config: BTreeMap<Text<'a>, Text<'a>>,

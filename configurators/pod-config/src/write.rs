@@ -4,11 +4,11 @@ use configurator_sdk::configstore::{AppConf, Entry, Transaction, TwoLayers};
 use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{HandlerError, Input, Json, Output, Request};
 
-use crate::layers::{Effective, Layered};
+use crate::layers::{EffectiveConfig, LayerSource};
 use crate::owner::Workload;
 use crate::pod::{Metadata, Pod};
 use crate::root::results;
-use crate::stored::{self, Previous, Value};
+use crate::stored::{self, PreviousEntry, Value};
 use crate::{config_map, names};
 
 /// The maximum number of operations that the config store accepts in one transaction.
@@ -26,13 +26,13 @@ const MAX_OPERATIONS: usize = 100;
 pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;
-    let namespace = Layered::of(input.result_opt(results::NAMESPACE))?;
-    let node = Layered::of(input.result_opt(results::NODE))?;
-    let workload = Layered::of(input.result_opt(results::WORKLOAD))?;
+    let namespace = LayerSource::of(input.result_opt(results::NAMESPACE))?;
+    let node = LayerSource::of(input.result_opt(results::NODE))?;
+    let workload = LayerSource::of(input.result_opt(results::WORKLOAD))?;
     let entry = stored::Entry::of(input.result(results::ENTRY)?)?;
 
     let effective =
-        Effective::compose(&namespace, &node, &workload, metadata.annotations.as_ref())?;
+        EffectiveConfig::compose(&namespace, &node, &workload, metadata.annotations.as_ref())?;
     let index = names::index(metadata, Workload::of(&pod).as_ref());
     let value = Value {
         config: effective.values(),
@@ -62,8 +62,8 @@ pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
 
 fn transaction(
     pod: &Metadata<'_>,
-    previous: Option<Previous<'_>>,
-    effective: &Effective<'_>,
+    previous: Option<PreviousEntry<'_>>,
+    effective: &EffectiveConfig<'_>,
     index: &str,
     value: String,
 ) -> Transaction {

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use self::script::{Reported, Script, State};
+use self::script::{ReportedStatus, Script, State};
 use crate::api::{Condition, Conditions, Container, Node, Object, PodSpec, after, is_default};
 use crate::node;
 use crate::reconcile::{Reconcile, read};
@@ -113,9 +113,9 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 
 impl Status {
     /// Reads the first container, because all containers have the same state.
-    fn reported(&self) -> Reported {
+    fn reported(&self) -> ReportedStatus {
         let field = |pointer: &str| self.container_statuses.first()?.pointer(pointer);
-        Reported {
+        ReportedStatus {
             is_running: self.phase == "Running",
             restarts: field("/restartCount").and_then(Value::as_i64).unwrap_or(0),
             exited_at: field("/lastState/terminated/finishedAt")

@@ -354,12 +354,12 @@ mod tests {
     #[test]
     fn a_wrong_shape_names_the_field() {
         #[derive(Debug, Deserialize)]
-        struct Named {
+        struct NamedObject {
             #[allow(dead_code, reason = "only its absence matters")]
             name: String,
         }
         check(
-            input().object::<Named>(),
+            input().object::<NamedObject>(),
             expect![
                 "cannot read the object as configurator_sdk::input::tests::a_wrong_shape_names_the_field::Named: missing field `name` at line 1 column 29"
             ],

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use configurator_schema::table::Table;
 use serde_json::{Value, json};
 
-use crate::resource::{Custom, NameRule, Resource, Rules, ScalePaths, SelectableField};
+use crate::resource::{CrdVersion, NameRule, Resource, Rules, ScalePaths, SelectableField};
 
 /// Returns the resources of an established CRD, one for each served version.
 pub(crate) fn served_resources(definition: &Value) -> Vec<Arc<Resource>> {
@@ -100,7 +100,7 @@ fn served_resource(
         },
         review: false,
         fields: fields.collect(),
-        custom: Some(Custom {
+        custom: Some(CrdVersion {
             compiled: OnceLock::new(),
             openapi: Arc::new(openapi),
             defaults_on_read: version.get("storage") == Some(&Value::Bool(true))

@@ -77,7 +77,7 @@ const LINE_END: &[u8] = b"}\n";
 
 /// The error for a watcher whose position is older than the ring buffer.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Compacted {
+pub(crate) struct CompactedError {
     /// The oldest revision from which a watcher can resume.
     pub(crate) oldest: u64,
 }
@@ -191,10 +191,10 @@ impl History {
 
 impl Channel {
     /// Returns at most `limit` changes after a revision.
-    pub(crate) fn since(&self, revision: u64, limit: usize) -> Result<Vec<Arc<Change>>, Compacted> {
+    pub(crate) fn since(&self, revision: u64, limit: usize) -> Result<Vec<Arc<Change>>, CompactedError> {
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
         if revision < ring.compacted {
-            return Err(Compacted {
+            return Err(CompactedError {
                 oldest: ring.compacted,
             });
         }
@@ -261,16 +261,16 @@ mod tests {
                     .collect::<Vec<_>>()
             })
         };
-        assert_eq!(revisions(9), Err(Compacted { oldest: 10 }));
+        assert_eq!(revisions(9), Err(CompactedError { oldest: 10 }));
         assert_eq!(revisions(10), Ok(vec![]));
         for revision in 11..=14 {
             history.publish(change(revision, 10));
         }
-        assert_eq!(revisions(10), Err(Compacted { oldest: 11 }));
+        assert_eq!(revisions(10), Err(CompactedError { oldest: 11 }));
         assert_eq!(revisions(11), Ok(vec![12, 13, 14]));
         history.publish(change(15, 95));
         assert_eq!(revisions(14), Ok(vec![15]));
-        assert_eq!(revisions(13), Err(Compacted { oldest: 14 }));
+        assert_eq!(revisions(13), Err(CompactedError { oldest: 14 }));
         assert_eq!(history.published(), 15);
     }
 }

@@ -33,13 +33,13 @@ pub(crate) enum Encoding {
 
 /// A response format that the client accepts and the API supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Accepted {
+pub(crate) struct AcceptedFormat {
     pub(crate) form: Form,
     pub(crate) encoding: Encoding,
 }
 
 /// Returns the first accepted media type that the API supports. For custom kinds, only metadata is available in protobuf.
-pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted> {
+pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<AcceptedFormat> {
     let mut has_accept_header = false;
     for range in ranges(headers) {
         has_accept_header = true;
@@ -69,12 +69,12 @@ pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted>
             }
             _ => continue,
         };
-        return Ok(Accepted { form, encoding });
+        return Ok(AcceptedFormat { form, encoding });
     }
     if has_accept_header {
         Err(not_acceptable())
     } else {
-        Ok(Accepted {
+        Ok(AcceptedFormat {
             form: Form::Object,
             encoding: Encoding::Json,
         })

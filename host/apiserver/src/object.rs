@@ -16,12 +16,12 @@ pub(crate) const ORPHAN: &str = "orphan";
 
 /// A stored object, parsed.
 #[derive(Debug, Clone)]
-pub(crate) struct Live {
+pub(crate) struct LiveObject {
     pub(crate) bytes: Bytes,
     pub(crate) value: Value,
 }
 
-impl Live {
+impl LiveObject {
     pub(crate) fn parse(bytes: Bytes) -> Result<Self> {
         let value = parse_stored(&bytes)?;
         Ok(Self { bytes, value })
@@ -202,12 +202,12 @@ pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
 /// The form is plain JSON in which `apiVersion`, `kind` and `metadata.resourceVersion` come first. In each entry of
 /// `metadata.managedFields`, the manager comes first.
 #[derive(Debug, Clone)]
-pub(crate) struct Encoded {
+pub(crate) struct EncodedObject {
     bytes: Vec<u8>,
     revision_offset: usize,
 }
 
-impl Encoded {
+impl EncodedObject {
     pub(crate) fn new(object: &Value, api_version: &str) -> Result<Self> {
         let mut bytes = Vec::with_capacity(4096);
         let empty = Map::new();
@@ -358,7 +358,7 @@ mod tests {
     #[test]
     fn the_revision_and_api_version_of_the_stored_form_can_be_set() {
         let object = json!({"kind": "Foo", "apiVersion": "a/v2", "metadata": {"name": "x", "resourceVersion": "7"}, "Zeta": 1, "alpha": [1]});
-        let bytes = Encoded::new(&object, "a/v1").unwrap().with_revision(42);
+        let bytes = EncodedObject::new(&object, "a/v1").unwrap().with_revision(42);
         assert_eq!(
             std::str::from_utf8(&bytes).unwrap(),
             r#"{"apiVersion":"a/v1","kind":"Foo","metadata":{"resourceVersion":"42","name":"x"},"Zeta":1,"alpha":[1]}"#
@@ -369,7 +369,7 @@ mod tests {
             SelectableFields::default()
         );
         let managed = json!({"kind": "Foo", "metadata": {"managedFields": [{"fieldsV1": {"f:a": {}}, "manager": "m"}, {"manager": "n"}]}});
-        let bytes = Encoded::new(&managed, "v1").unwrap().with_revision(1);
+        let bytes = EncodedObject::new(&managed, "v1").unwrap().with_revision(1);
         assert_eq!(
             std::str::from_utf8(&bytes).unwrap(),
             r#"{"apiVersion":"v1","kind":"Foo","metadata":{"resourceVersion":"1","managedFields":[{"manager":"m","fieldsV1":{"f:a":{}}},{"manager":"n"}]}}"#

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::call::{Call, Part, VerbResponse};
 use crate::create::{self, WriteKind};
 use crate::json_body::Purpose;
-use crate::object::{self, Live};
+use crate::object::{self, LiveObject};
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::WriteAction;
@@ -77,7 +77,7 @@ enum Kind {
 
 fn patched(
     call: &Call,
-    live: &Live,
+    live: &LiveObject,
     kind: Kind,
     (patch, duplicates): (&Value, &[String]),
     warnings: &mut Vec<String>,
@@ -138,7 +138,7 @@ impl Unchanged {
 }
 
 /// Applies a patch to the served form of an object.
-fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> {
+fn merged(call: &Call, live: &LiveObject, kind: Kind, patch: &Value) -> Result<Value> {
     let mut object = as_served(call, &live.value);
     let unprocessable = |error: patches::PatchError| {
         if !patch.is_array() {
@@ -288,7 +288,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     let schema = call.resource.schema().ok_or_else(|| unsupported(call))?;
     let api_version = call.resource.api_version();
     let mut first_attempt = Some(config);
-    let mut compute = |live: Option<&Live>| {
+    let mut compute = |live: Option<&LiveObject>| {
         // Retries are rare, so parse the body again instead of keeping a copy.
         let mut config = match first_attempt.take() {
             Some(config) => config,

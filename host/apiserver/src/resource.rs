@@ -36,7 +36,7 @@ pub(crate) struct Resource {
     /// The fields that field selectors support, besides name and namespace.
     pub(crate) fields: Vec<SelectableField>,
     /// The settings from the CRD. `None` for a built-in resource.
-    pub(crate) custom: Option<Custom>,
+    pub(crate) custom: Option<CrdVersion>,
     pub(crate) table: OnceLock<Arc<Table>>,
 }
 
@@ -84,8 +84,8 @@ pub(crate) struct SelectableField {
 
 /// The settings that a CRD specifies for one version.
 #[derive(Debug)]
-pub(crate) struct Custom {
-    /// The schema, which is compiled on first use. See [`Custom::schema`].
+pub(crate) struct CrdVersion {
+    /// The schema, which is compiled on first use. See [`CrdVersion::schema`].
     pub(crate) compiled: OnceLock<Option<Arc<Schema>>>,
     /// The OpenAPI document that the schema is compiled from.
     pub(crate) openapi: Arc<Value>,
@@ -96,7 +96,7 @@ pub(crate) struct Custom {
     pub(crate) deprecation: Option<String>,
 }
 
-impl Custom {
+impl CrdVersion {
     /// Returns the schema, or `None` if the stored definition is invalid. Compiles it on first use, because compiling is slow and many
     /// installed kinds never get an object.
     pub(crate) fn schema(&self) -> Option<&Arc<Schema>> {

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::call::{Call, Part, VerbResponse};
 use crate::create::WriteKind;
 use crate::json_body::Purpose;
-use crate::object::{self, Live};
+use crate::object::{self, LiveObject};
 use crate::resource::{Resource, ScalePaths};
 use crate::state::Inner;
 use crate::status::{Result, Status};
@@ -67,7 +67,7 @@ fn patched(call: &Call, mut scale: Value, patch: &Value) -> Result<Value> {
 }
 
 /// Returns the object with the replicas that the Scale requests.
-fn scaled(resource: &Resource, paths: &ScalePaths, live: &Live, scale: &Value) -> Result<Value> {
+fn scaled(resource: &Resource, paths: &ScalePaths, live: &LiveObject, scale: &Value) -> Result<Value> {
     let name = object::name(&live.value);
     let replicas = scale
         .pointer("/spec/replicas")

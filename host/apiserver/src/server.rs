@@ -19,7 +19,7 @@ use http_body_util::{BodyExt, Limited};
 use crate::body::ApiBody;
 use crate::call::{Call, Part, VerbResponse, refuse, respond};
 use crate::error::OpenServerError;
-use crate::media::{self, Accepted, Encoding};
+use crate::media::{self, AcceptedFormat, Encoding};
 use crate::options::ApiServerOptions;
 use crate::output::{Include, Output};
 use crate::chunks::Chunks;
@@ -194,7 +194,7 @@ async fn handle(
         return Err(Status::no_such_path());
     }
     let query = Query::parse(query, method)?;
-    let Accepted { form, encoding } = media::accepted(headers, resource.custom.is_some())?;
+    let AcceptedFormat { form, encoding } = media::accepted(headers, resource.custom.is_some())?;
     let output = Output {
         form,
         include: match query.include_object.as_str() {

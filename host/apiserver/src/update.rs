@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::call::{Call, Part, VerbResponse};
 use crate::create::{self, WriteKind};
-use crate::object::{self, Live};
+use crate::object::{self, LiveObject};
 use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
@@ -27,7 +27,7 @@ pub(crate) async fn replace(
     check_name(&document, name)?;
     let creates = call.resource.rules.create_on_update && part == Part::Main;
     let mut first_attempt = Some(document);
-    let compute = |live: Option<&Live>| {
+    let compute = |live: Option<&LiveObject>| {
         // Retries are rare, so parse the body again instead of keeping a copy.
         let document = match first_attempt.take() {
             Some(document) => document,
@@ -108,7 +108,7 @@ pub(crate) fn response(
 pub(crate) fn change(
     server: &Inner,
     call: &Call,
-    live: &Live,
+    live: &LiveObject,
     mut desired: Value,
     part: Part,
     write_kind: WriteKind,

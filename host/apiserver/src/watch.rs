@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
-use crate::history::{Change, ChangeKind, Channel, Compacted, line};
+use crate::history::{Change, ChangeKind, Channel, CompactedError, line};
 use crate::media::Form;
 use crate::output::Output;
 use crate::request::ResourcePath;
@@ -316,7 +316,7 @@ impl Watcher {
         Ok(())
     }
 
-    fn expire(&mut self, compacted: &Compacted) {
+    fn expire(&mut self, compacted: &CompactedError) {
         let message = format!(
             "too old resource version: {} ({})",
             self.cursor, compacted.oldest

@@ -12,7 +12,7 @@ use configurator_store::{Read, StoreError, Transaction, WriteError};
 use serde_json::{Value, json};
 
 use crate::history::{self, Change, ChangeKind};
-use crate::object::{self, Encoded, Live, SelectableFields};
+use crate::object::{self, EncodedObject, LiveObject, SelectableFields};
 use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
@@ -46,10 +46,10 @@ const MAX_ATTEMPTS: usize = 64;
 
 impl Inner {
     /// Returns the current state of the object.
-    pub(crate) fn live(&self, target: &Target) -> Result<Option<Live>> {
+    pub(crate) fn live(&self, target: &Target) -> Result<Option<LiveObject>> {
         self.store
             .get(target.key().as_bytes())?
-            .map(Live::parse)
+            .map(LiveObject::parse)
             .transpose()
     }
 
@@ -58,7 +58,7 @@ impl Inner {
         self: &Arc<Self>,
         target: &Target,
         dry_run: bool,
-        mut compute: impl FnMut(Option<&Live>) -> Result<WriteAction>,
+        mut compute: impl FnMut(Option<&LiveObject>) -> Result<WriteAction>,
     ) -> Result<Outcome> {
         for _ in 0..MAX_ATTEMPTS {
             let live = self.live(target)?;
@@ -83,7 +83,7 @@ impl Inner {
                         .and_then(|revision| revision.parse().ok())
                         .unwrap_or_default();
                     response_object = Some(
-                        Encoded::new(&value, &target.resource.stored_api_version)?
+                        EncodedObject::new(&value, &target.resource.stored_api_version)?
                             .with_revision(revision),
                     );
                     (live.value.clone(), true)
@@ -129,7 +129,7 @@ impl Inner {
     fn plan(
         &self,
         target: &Target,
-        live: Option<Live>,
+        live: Option<LiveObject>,
         value: &Value,
         remove: bool,
     ) -> Result<Plan> {
@@ -140,7 +140,7 @@ impl Inner {
             None => (None, None),
         };
         // Without conversion, an object does not record the version in which it was written.
-        let encoded = Encoded::new(value, &resource.stored_api_version)?;
+        let encoded = EncodedObject::new(value, &resource.stored_api_version)?;
         let old_owners = old.as_ref().map(object::owners).unwrap_or_default();
         let new_owners = if remove {
             Vec::new()
@@ -190,7 +190,7 @@ impl Inner {
         let before = old.as_ref().map(|old| SelectableFields::of(old, resource));
         let previous_object = match (&old, &before) {
             (Some(old), Some(before)) if !remove && *before != selectable => {
-                Some(Encoded::new(old, &resource.stored_api_version)?)
+                Some(EncodedObject::new(old, &resource.stored_api_version)?)
             }
             _ => None,
         };
@@ -234,7 +234,7 @@ impl Inner {
 }
 
 /// A change that has been written to the store.
-struct Written {
+struct StoredChange {
     change: Arc<Change>,
     has_tasks: bool,
 }
@@ -255,7 +255,7 @@ impl Publisher {
         }
     }
 
-    fn publish(self, written: &Written) {
+    fn publish(self, written: &StoredChange) {
         let change = &written.change;
         // Update the registry first, so that any client that sees the CRD can use it.
         if &*change.storage == crate::crd::STORAGE {
@@ -300,12 +300,12 @@ struct Plan {
     target: Target,
     key: String,
     expected: Option<Bytes>,
-    encoded: Encoded,
+    encoded: EncodedObject,
     remove: bool,
     uid: String,
     selectable: SelectableFields,
     before: Option<SelectableFields>,
-    previous_object: Option<Encoded>,
+    previous_object: Option<EncodedObject>,
     index_add: Vec<String>,
     index_remove: Vec<String>,
     claims_add: Vec<admission::Claim>,
@@ -359,7 +359,7 @@ impl Plan {
         Ok(())
     }
 
-    fn run(self, tx: &mut Transaction<'_>) -> Result<Written, Refusal> {
+    fn run(self, tx: &mut Transaction<'_>) -> Result<StoredChange, Refusal> {
         if tx.get(self.key.as_bytes())? != self.expected {
             return Err(Refusal::Stale);
         }
@@ -407,7 +407,7 @@ impl Plan {
                 .map(|previous_object| previous_object.with_revision(tx.revision())),
             line,
         });
-        Ok(Written { change, has_tasks })
+        Ok(StoredChange { change, has_tasks })
     }
 
     /// Returns the garbage collector's cleanup tasks for this change.

@@ -10,7 +10,7 @@ use wit_bindgen_core::Files;
 use crate::component::{self, Imports};
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{BuildContext, Compiled};
+use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::{contract, sdk, tool, venv};
 
@@ -66,7 +66,7 @@ fn sdk() -> PathBuf {
     "sdk".into()
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let manifest: Manifest = context.manifest("module.toml")?;
     let folder = context.folder.to_owned();
     let sources = sources(&folder, &manifest.sdk)?;
@@ -96,7 +96,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildErr
         .join(&manifest.sdk)
         .join("include/configurator_sdk.h");
     let sdk = sdk::of_sources([header], "#define CONFIGURATOR_SDK_VERSION ");
-    Ok(Compiled {
+    Ok(CompilerOutput {
         component: component.map_err(|message| context.component_error(&manifest.name, message))?,
         name: manifest.name,
         version: manifest.version,

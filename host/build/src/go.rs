@@ -11,7 +11,7 @@ use wit_component::StringEncoding;
 use crate::component::{self, Imports};
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{BuildContext, Compiled};
+use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::preinitialize::preinitialize;
 use crate::{contract, sdk, tool};
@@ -80,7 +80,7 @@ struct Module {
     path: String,
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let folder = context.folder.to_owned();
     let go = tool::require(
         Language::Go,
@@ -165,7 +165,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildErr
     )
     .map_err(|error| format!("{error:#}"))
     .and_then(|()| component::encode(&core, Imports::Wasi));
-    Ok(Compiled {
+    Ok(CompilerOutput {
         component: component.map_err(|message| context.component_error(&name, message))?,
         name,
         version: None,

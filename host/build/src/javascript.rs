@@ -11,7 +11,7 @@ use crate::component::{self, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{BuildContext, Compiled};
+use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::{sdk, tool};
 
@@ -35,7 +35,7 @@ struct Manifest {
     dependencies: HashMap<String, String>,
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let folder = context.folder.to_owned();
     let path = folder.join("package.json");
     let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
@@ -76,7 +76,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildErr
     let component = fs::read(&output).map_err(BuildError::file("read", &output))?;
     component::check(&component, Imports::Wasi)
         .map_err(|message| context.component_error(&manifest.name, message))?;
-    Ok(Compiled {
+    Ok(CompilerOutput {
         component,
         name: manifest.name,
         version: manifest.version,

@@ -51,7 +51,7 @@ mod venv;
 pub use error::BuildError;
 pub use language::Language;
 #[cfg(feature = "languages")]
-pub use module::{Build, Built, Progress, Tools};
+pub use module::{Build, BuiltModule, Progress, Tools};
 #[cfg(feature = "languages")]
 pub use scaffold::Scaffold;
 #[cfg(feature = "languages")]

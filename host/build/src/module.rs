@@ -61,7 +61,7 @@ pub enum Progress<'p> {
 
 /// A module that was built.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Built {
+pub struct BuiltModule {
     /// The component.
     pub path: PathBuf,
     /// The size of the component, in bytes.
@@ -73,7 +73,7 @@ pub struct Built {
 }
 
 /// The result of compiling the sources of one language.
-pub(crate) struct Compiled {
+pub(crate) struct CompilerOutput {
     pub(crate) component: Vec<u8>,
     pub(crate) name: String,
     pub(crate) version: Option<String>,
@@ -99,7 +99,7 @@ impl Build {
     ///
     /// # Errors
     /// Fails if the folder is not a module, a tool is missing, or the sources do not compile. Each error explains how to fix it.
-    pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<Built, BuildError> {
+    pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<BuiltModule, BuildError> {
         let folder = self
             .folder
             .canonicalize()
@@ -147,7 +147,7 @@ impl Build {
             Some(output) => output.clone(),
         };
         component::write(&path, &component)?;
-        Ok(Built {
+        Ok(BuiltModule {
             path,
             size: component.len() as u64,
             language,

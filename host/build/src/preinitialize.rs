@@ -75,7 +75,7 @@ pub(crate) fn preinitialize(
     if !readiness.is_ok_and(|readiness| readiness == 1) {
         return Ok((None, output));
     }
-    let mut state = Started { store, instance };
+    let mut state = StartedInstance { store, instance };
     let snapshot = pin!(wizer.snapshot(&context, &mut state));
     match snapshot.poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(module) => {
@@ -229,7 +229,7 @@ fn random_bytes(state: &mut u64, count: usize) -> Vec<u8> {
 }
 
 /// A module that has started.
-struct Started {
+struct StartedInstance {
     store: Store<HostState>,
     instance: Instance,
 }
@@ -238,7 +238,7 @@ struct Started {
     clippy::panic,
     reason = "the instrumentation guarantees these names and types"
 )]
-impl InstanceState for Started {
+impl InstanceState for StartedInstance {
     async fn global_get(&mut self, name: &str, _: wasmtime_wizer::ValType) -> SnapshotVal {
         let global = self.instance.get_global(&mut self.store, name);
         match global.map(|global| global.get(&mut self.store)) {

@@ -12,7 +12,7 @@ use crate::component::{self, Imports};
 use crate::contract::WORLD;
 use crate::error::BuildError;
 use crate::language::Language;
-use crate::module::{BuildContext, Compiled};
+use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::{sdk, tool, venv};
 
@@ -53,7 +53,7 @@ struct Settings {
     paths: Option<Vec<String>>,
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let Manifest {
         project,
         tool: Tools {
@@ -104,7 +104,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildErr
         .map_err(|message| context.component_error(&project.name, message))?;
     let component = immortal::immortalize(&component)
         .map_err(|message| context.component_error(&project.name, message))?;
-    Ok(Compiled {
+    Ok(CompilerOutput {
         component,
         name: project.name,
         version: project.version,

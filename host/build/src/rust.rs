@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::component::{self, Imports};
 use crate::error::BuildError;
-use crate::module::{BuildContext, Compiled};
+use crate::module::{BuildContext, CompilerOutput};
 use crate::rust_toolchain::Toolchain;
 use crate::sdk;
 
@@ -35,7 +35,7 @@ struct Message {
     filenames: Vec<PathBuf>,
 }
 
-pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildError> {
+pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, BuildError> {
     let folder = context.folder.to_owned();
     let path = folder.join("Cargo.toml");
     let manifest: Manifest = context.manifest("Cargo.toml")?;
@@ -77,7 +77,7 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<Compiled, BuildErr
     })?;
     let core = fs::read(&core).map_err(BuildError::file("read", &core))?;
     let component = component::encode(&core, Imports::Nothing);
-    Ok(Compiled {
+    Ok(CompilerOutput {
         component: component.map_err(|message| context.component_error(&package.name, message))?,
         name: package.name,
         version,

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Args;
-use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Template, Tools};
+use configurator_build::{Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools};
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};
@@ -79,7 +79,7 @@ pub(super) fn work_folder() -> PathBuf {
 }
 
 /// Runs a build, and prints its steps and the compiler output.
-pub(super) fn run_with_progress(build: &Build) -> Result<Built, BuildError> {
+pub(super) fn run_with_progress(build: &Build) -> Result<BuiltModule, BuildError> {
     let spinner = progress::spinner("building".into());
     build.run(&mut |progress| {
         spinner.suspend(|| match progress {
@@ -90,8 +90,8 @@ pub(super) fn run_with_progress(build: &Build) -> Result<Built, BuildError> {
 }
 
 /// Prints a summary of the built module.
-pub(super) fn print_built(built: &Built, started_at: Instant) {
-    let Built {
+pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
+    let BuiltModule {
         path,
         size,
         language,

@@ -16,7 +16,7 @@ use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD};
 
 /// The note shown for cache entries that this build of the host does not use.
-const OTHER_BUILD: &str = "not usable by this host";
+const INCOMPATIBLE_NOTE: &str = "not usable by this host";
 
 /// Manage the cache of compiled modules.
 #[derive(Args)]
@@ -106,7 +106,7 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             let mut code = ExitCode::SUCCESS;
             for module in &modules {
                 if module.module.is_some() && !module.is_compatible {
-                    anstream::println!("{FAINT}- {}: {OTHER_BUILD}{FAINT:#}", name_of(module));
+                    anstream::println!("{FAINT}- {}: {INCOMPATIBLE_NOTE}{FAINT:#}", name_of(module));
                     continue;
                 }
                 match cache.verify(module) {
@@ -173,7 +173,7 @@ fn row(module: &CachedModule) -> Row<5> {
     let note = if module.is_compatible {
         ""
     } else {
-        OTHER_BUILD
+        INCOMPATIBLE_NOTE
     };
     Row {
         item: json!({"module": name, "bytes": module.size, "lastUsed": used, "compatible": module.is_compatible, "file": module.file}),

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::Args;
-use configurator_build::{Build, BuildError, Built, Language, Tools};
+use configurator_build::{Build, BuildError, BuiltModule, Language, Tools};
 use configurator_core::count::counted;
 use configurator_guest::functions::CompiledFunctions;
 use notify::{EventKind, RecursiveMode, Watcher as _};
@@ -195,7 +195,7 @@ impl DevSession {
         has_changed
     }
 
-    fn run_scenarios(&self, built: &Built) {
+    fn run_scenarios(&self, built: &BuiltModule) {
         match self.runner.run_all(&self.build.folder) {
             Ok((0, 0)) => anstream::println!(
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
@@ -217,7 +217,7 @@ impl DevSession {
     fn wait(&self, changed: &mpsc::Receiver<notify::Result<notify::Event>>) -> bool {
         loop {
             match changed.recv() {
-                Ok(event) if self.concerns(&event) => break,
+                Ok(event) if self.is_relevant(&event) => break,
                 Ok(_) => {}
                 Err(mpsc::RecvError) => return false,
             }
@@ -226,7 +226,7 @@ impl DevSession {
         let mut until = Instant::now() + DEBOUNCE;
         while let Some(remaining) = until.checked_duration_since(Instant::now()) {
             match changed.recv_timeout(remaining) {
-                Ok(event) if self.concerns(&event) => {
+                Ok(event) if self.is_relevant(&event) => {
                     until = deadline.min(Instant::now() + DEBOUNCE)
                 }
                 Ok(_) => {}
@@ -237,7 +237,7 @@ impl DevSession {
     }
 
     /// Returns whether the event is a write to a source file of the module or its scenarios.
-    fn concerns(&self, event: &notify::Result<notify::Event>) -> bool {
+    fn is_relevant(&self, event: &notify::Result<notify::Event>) -> bool {
         let Ok(event) = event else {
             // Events were lost, so rebuild to be safe.
             return true;

@@ -13,7 +13,7 @@ use configurator_host::modules::oci::{
     Artifact, ArtifactMetadata, CaCertificates, Login, LoginError, Reference, Registry,
     RegistryError, RegistryOptions, Signer, SigningKey, is_signed,
 };
-use configurator_host::network::Reach;
+use configurator_host::network::EgressPolicy;
 use jiff::Timestamp;
 
 use crate::terminal::{FAINT, NAME};
@@ -197,7 +197,7 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,
         // The user of this command chooses the registry and can already connect to any address.
-        reach: Reach::Anywhere,
+        egress: EgressPolicy::Anywhere,
         plain_http: match access.plain_http {
             true => vec![reference.resolve_registry().to_owned()],
             false => Vec::new(),

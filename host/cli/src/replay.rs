@@ -11,7 +11,7 @@ use clap::Args;
 use configurator_core::count::counted;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{Difference, Exactness, Recording, ReplayOutcome, module_path};
+use configurator_host::recording::{Difference, MatchMode, Recording, ReplayOutcome, module_path};
 use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
@@ -106,12 +106,12 @@ fn replay_run(
     mut recorded: impl FnMut(&str) -> Result<Arc<Module>, String>,
 ) -> Result<ReplayOutcome, String> {
     let mut all = match other {
-        Some(module) => recording.replay(guest, module, Exactness::Values),
-        None => recording.replay(guest, &recorded(&recording.module)?, Exactness::Bytes),
+        Some(module) => recording.replay(guest, module, MatchMode::Values),
+        None => recording.replay(guest, &recorded(&recording.module)?, MatchMode::Bytes),
     };
     for digest in recording.step_modules() {
         let replayed =
-            recording.replay_calls_of(Some(digest), guest, &recorded(digest)?, Exactness::Bytes);
+            recording.replay_calls_of(Some(digest), guest, &recorded(digest)?, MatchMode::Bytes);
         all.differences.extend(replayed.differences);
         all.not_compared += replayed.not_compared;
     }

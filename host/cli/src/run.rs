@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use configurator_apiserver::{Endpoint, ServeOptions};
 use configurator_core::count::counted;
 use configurator_host::cluster::{self, Cluster};
-use configurator_host::host::Unselected;
+use configurator_host::host::DefaultPolicy;
 use configurator_host::modules::ModuleDirectory;
 use configurator_host::sinks::configstore::ConfigStore;
 use configurator_host::sinks::secretstore::SecretStore;
@@ -124,9 +124,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let policy = policy.unwrap_or_default();
     let modules = module_sources(settings, modules, policy.modules, &client)?;
     let unselected = match is_cluster {
-        true => Unselected::Denied,
+        true => DefaultPolicy::Denied,
         // The embedded API has no RBAC, so any client that reaches it has full access.
-        false => Unselected::Allowed,
+        false => DefaultPolicy::Allowed,
     };
     let host = builder(settings, cluster, args.functions.clone(), is_interactive)?
         .background(background)

@@ -39,12 +39,12 @@ pub struct AuthorizedOperation {
     /// The verb that a Kubernetes request needs, if it differs from the verb that is sent.
     required_verb: Option<KubernetesVerb>,
     namespace: String,
-    readable: Readable,
+    readable: ReadAccess,
 }
 
 /// The parts of a response that the `get` rules let a handler see.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Readable {
+enum ReadAccess {
     /// The whole response, including the result of a verb that is itself a read.
     All,
     /// The object's identity and version only.
@@ -55,20 +55,20 @@ enum Readable {
 
 /// The reason why an operation may not be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Denied {
+pub enum AuthorizationError {
     /// The operation is malformed, regardless of the rules. The handler is at fault.
     Invalid(String),
     /// No rule allows the operation.
     Forbidden(Fault),
 }
 
-impl From<Fault> for Denied {
+impl From<Fault> for AuthorizationError {
     fn from(fault: Fault) -> Self {
         Self::Forbidden(fault)
     }
 }
 
-impl Denied {
+impl AuthorizationError {
     /// Converts the denial into the fault of the unsent request.
     #[must_use]
     pub fn into_fault(self) -> Fault {
@@ -88,7 +88,7 @@ pub fn authorize(
     caller: Caller<'_>,
     capabilities: &Capabilities,
     ceiling: &Ceiling,
-) -> Result<AuthorizedOperation, Denied> {
+) -> Result<AuthorizedOperation, AuthorizationError> {
     authorize_as(operation, None, caller, capabilities, ceiling)
 }
 
@@ -103,9 +103,9 @@ pub fn authorize_handover(
     caller: Caller<'_>,
     capabilities: &Capabilities,
     ceiling: &Ceiling,
-) -> Result<AuthorizedOperation, Denied> {
+) -> Result<AuthorizedOperation, AuthorizationError> {
     let body = json!({"metadata": {"managedFields": managed_fields}});
-    let body = Document::of(&body).map_err(|error| Denied::Invalid(error.to_string()))?;
+    let body = Document::of(&body).map_err(|error| AuthorizationError::Invalid(error.to_string()))?;
     let patch = KubernetesRequest {
         verb: KubernetesVerb::Patch,
         patch_type: PatchType::Merge,
@@ -125,7 +125,7 @@ fn authorize_as(
     caller: Caller<'_>,
     capabilities: &Capabilities,
     ceiling: &Ceiling,
-) -> Result<AuthorizedOperation, Denied> {
+) -> Result<AuthorizedOperation, AuthorizationError> {
     let check_rules = |check: &dyn Fn(&Capabilities) -> Result<(), Fault>| {
         check_all_rules(capabilities, ceiling, check)
     };
@@ -134,7 +134,7 @@ fn authorize_as(
     let readable = match &mut operation {
         Operation::Kubernetes(request) => {
             let call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
-                .map_err(Denied::Invalid)?;
+                .map_err(AuthorizationError::Invalid)?;
             let verb = verb.unwrap_or(call.request().verb);
             check_rules(&|rules| rules.check_kubernetes(&call, verb))?;
             let may_read = check_rules(&|rules| rules.check_kubernetes(&call, KubernetesVerb::Get));
@@ -159,7 +159,7 @@ fn authorize_as(
                 allows(operation.verb())?;
                 readable_flags.push(allows(ConfigVerb::Get).is_ok());
             }
-            Readable::PerOperation(readable_flags)
+            ReadAccess::PerOperation(readable_flags)
         }
         Operation::Secret(request) => {
             normalize_partition(&mut request.partition, caller);
@@ -169,11 +169,11 @@ fn authorize_as(
         }
         Operation::Http(request) => {
             check_rules(&|rules| rules.check_http(request))?;
-            Readable::All
+            ReadAccess::All
         }
         Operation::Extension(request) => {
             check_rules(&|rules| rules.check_extension(request))?;
-            Readable::All
+            ReadAccess::All
         }
     };
     Ok(AuthorizedOperation {
@@ -191,10 +191,10 @@ fn normalize_partition(partition: &mut Option<String>, caller: Caller<'_>) {
     partition.take_if(|named| !own_partition.is_empty() && named == own_partition);
 }
 
-fn all_or_identity(is_all: bool) -> Readable {
+fn all_or_identity(is_all: bool) -> ReadAccess {
     match is_all {
-        true => Readable::All,
-        false => Readable::Identity,
+        true => ReadAccess::All,
+        false => ReadAccess::Identity,
     }
 }
 
@@ -248,7 +248,7 @@ impl AuthorizedOperation {
     /// # Errors
     /// Fails with [`FaultKind::ResourcePermission`]. The message names the rules that deny.
     pub fn check(&self, ceiling: &Ceiling) -> Result<(), Fault> {
-        let reads_all = self.readable == Readable::All;
+        let reads_all = self.readable == ReadAccess::All;
         match &self.operation {
             Operation::Kubernetes(_) => {
                 let Some(call) = self.kubernetes() else {
@@ -263,8 +263,8 @@ impl AuthorizedOperation {
             }
             Operation::Config(request) => {
                 let readable_flags = match &self.readable {
-                    Readable::PerOperation(readable_flags) => &readable_flags[..],
-                    Readable::All | Readable::Identity => &[],
+                    ReadAccess::PerOperation(readable_flags) => &readable_flags[..],
+                    ReadAccess::All | ReadAccess::Identity => &[],
                 };
                 let reads = readable_flags.iter().chain(std::iter::repeat(&false));
                 let partition = request.partition.as_deref();
@@ -297,7 +297,7 @@ impl AuthorizedOperation {
     /// Returns whether the handler may see the object's content. Otherwise it sees only the object's identity and version.
     #[must_use]
     pub fn may_read(&self) -> bool {
-        self.readable == Readable::All
+        self.readable == ReadAccess::All
     }
 }
 

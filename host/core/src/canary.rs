@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 use crate::fault::Reaction;
 use crate::plan::Failure;
 use crate::queue::CanaryObjects;
-use crate::run::{Departed, Finish};
+use crate::run::{DepartedMember, Finish};
 use crate::time::Timestamp;
 
 /// A fraction of the objects, chosen by their uids. It contains the same objects every time and on every host.
@@ -98,7 +98,7 @@ pub enum CanaryDecision {
 impl RunCounts {
     /// Counts a finished run, including the failures of objects that left it early. A run does not count if it failed for a reason outside
     /// the module, such as a conflict, a missing object, an unavailable server, or a failure of the host.
-    pub fn record(&mut self, finish: &Finish, departed: &[Departed]) {
+    pub fn record(&mut self, finish: &Finish, departed: &[DepartedMember]) {
         let failure = match finish {
             Finish::Succeeded | Finish::Idle { .. } => None,
             Finish::Restart { failure, .. }
@@ -330,7 +330,7 @@ mod tests {
 
     #[test]
     fn a_batch_that_lost_an_object_because_of_the_module_is_faulty() {
-        let departed = |kind| Departed {
+        let departed = |kind| DepartedMember {
             member: member("a"),
             failure: failure(kind),
         };

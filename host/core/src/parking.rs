@@ -84,7 +84,7 @@ impl fmt::Display for Server {
 
 /// The reason why a server counts as unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Unavailable {
+pub enum UnavailableReason {
     /// The server refuses several objects with the same status, but may serve others.
     Refusing,
     /// The probe fails, so the server serves no object.
@@ -120,7 +120,7 @@ struct Health {
     /// The time of the next probe.
     next_probe: Option<Timestamp>,
     is_probing: bool,
-    unavailable: Option<Unavailable>,
+    unavailable: Option<UnavailableReason>,
 }
 
 impl Health {
@@ -174,7 +174,7 @@ impl Parking {
         health.refusals.clear();
         let was_refusing = health
             .unavailable
-            .take_if(|reason| *reason == Unavailable::Refusing);
+            .take_if(|reason| *reason == UnavailableReason::Refusing);
         was_refusing.is_some()
     }
 
@@ -227,7 +227,7 @@ impl Parking {
         health.next_probe = Some(now.after(wait.max(requested)));
         // Ignore any probe in flight, because it started before these refusals were known.
         health.is_probing = false;
-        health.unavailable = Some(Unavailable::Refusing);
+        health.unavailable = Some(UnavailableReason::Refusing);
         true
     }
 
@@ -293,14 +293,14 @@ impl Parking {
             Err(retry_after) => {
                 let wait = retry_after.map_or(wait, |requested| requested.min(max_retry_after));
                 health.next_probe = Some(now.after(wait));
-                health.unavailable.replace(Unavailable::Down) != Some(Unavailable::Down)
+                health.unavailable.replace(UnavailableReason::Down) != Some(UnavailableReason::Down)
             }
         }
     }
 
     /// Returns the servers that are unavailable.
     #[must_use]
-    pub fn unavailable(&self) -> BTreeMap<Server, Unavailable> {
+    pub fn unavailable(&self) -> BTreeMap<Server, UnavailableReason> {
         let servers = self.servers.iter();
         let servers =
             servers.filter_map(|(server, health)| Some((server.clone(), health.unavailable?)));

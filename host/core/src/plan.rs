@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::authorization::{AuthorizedOperation, Caller, Denied, authorize};
+use crate::authorization::{AuthorizedOperation, Caller, AuthorizationError, authorize};
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
 use crate::ceiling::Ceiling;
@@ -116,7 +116,7 @@ impl PlanRules<'_> {
     ///
     /// # Errors
     /// Fails like [`authorize`].
-    pub(crate) fn authorize(&self, request: &Request) -> Result<AuthorizedOperation, Denied> {
+    pub(crate) fn authorize(&self, request: &Request) -> Result<AuthorizedOperation, AuthorizationError> {
         let effect = self.entry.effect(&request.name);
         let caller = Caller {
             field_manager: &field_manager::of_requests(self.configurator),
@@ -189,11 +189,11 @@ impl Plan {
                 .as_ref()
                 .and_then(|read| rules.unreadable(&request, read));
             let action = match (authorized, successes.get(&request.name)) {
-                (Err(Denied::Invalid(reason)), _) => {
+                (Err(AuthorizationError::Invalid(reason)), _) => {
                     let name = request.name;
                     return Err(InvalidRequest { name, reason });
                 }
-                (Err(Denied::Forbidden(fault)), _) => PlannedAction::Refuse(fault),
+                (Err(AuthorizationError::Forbidden(fault)), _) => PlannedAction::Refuse(fault),
                 (Ok(authorized), Some((operation, result))) if *operation == request.operation => {
                     match awaited {
                         None => PlannedAction::Keep(result.clone()),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::canary::Fraction;
 use crate::configurator::Configurator;
 use crate::handler::WatchEvent;
-use crate::parking::{Server, Unavailable};
+use crate::parking::{Server, UnavailableReason};
 use crate::plan::Failure;
 use crate::request::{ObjectRef, SinkName};
 use crate::retry::Attempts;
@@ -18,12 +18,12 @@ use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
 pub use canary::CanaryObjects;
-pub use counts::{Counts, Delayed};
-pub use objects::Observed;
+pub use counts::{Counts, DelayedObject};
+pub use objects::ObjectObservation;
 
 use batches::{Lane, OpenBatch};
 use object_state::{LiveObject, ObjectState, Work};
-use pace::Pace;
+use rate_limiter::RateLimiter;
 use timers::{Timer, TimerKey};
 use wait_queues::{Running, WaitQueues};
 
@@ -34,7 +34,7 @@ mod members;
 mod object_state;
 mod objects;
 mod outcomes;
-pub mod pace;
+pub mod rate_limiter;
 mod requeue;
 mod reruns;
 mod servers;
@@ -188,10 +188,10 @@ pub struct Queue<R> {
     last_regular_start: Option<Timestamp>,
     paused: BTreeMap<Ticket, PausedRun<R>>,
     /// The servers that are known to be unavailable.
-    unavailable: BTreeMap<Server, Unavailable>,
+    unavailable: BTreeMap<Server, UnavailableReason>,
     /// The sinks that this queue is known to need. A sink is added when it temporarily refuses a run or does not respond. It is removed
     /// when its server recovers.
-    relied_on: BTreeSet<SinkName>,
+    required_sinks: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,
     /// The objects that each listing in progress has returned so far, by namespace. An empty key stands for all namespaces.
@@ -201,7 +201,7 @@ pub struct Queue<R> {
     is_bootstrapped: bool,
     bootstrap_failures: usize,
     is_draining: bool,
-    pace: Option<Arc<dyn Pace>>,
+    rate_limiter: Option<Arc<dyn RateLimiter>>,
     /// The reserved start time of the next run, if any.
     reserved_start: Option<Timestamp>,
     actions: Vec<Action<R>>,
@@ -223,7 +223,7 @@ impl<R> Queue<R> {
             last_regular_start: None,
             paused: BTreeMap::new(),
             unavailable: BTreeMap::new(),
-            relied_on: BTreeSet::new(),
+            required_sinks: BTreeSet::new(),
             timers: BTreeMap::new(),
             sequence: 0,
             listing: BTreeMap::new(),
@@ -232,7 +232,7 @@ impl<R> Queue<R> {
             is_bootstrapped: false,
             bootstrap_failures: 0,
             is_draining: false,
-            pace: None,
+            rate_limiter: None,
             reserved_start: None,
             actions: Vec::new(),
         }
@@ -277,7 +277,7 @@ impl<R> Queue<R> {
         self.is_draining = true;
     }
 
-    /// Lends the slot of a run to another run, until [`reclaim`](Self::reclaim) or [`take_back`](Self::take_back).
+    /// Lends the slot of a run to another run, until [`reclaim`](Self::reclaim) or [`force_reclaim`](Self::force_reclaim).
     pub fn lend(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         let concurrency = self.configurator.concurrency;
         self.running.lend(ticket, concurrency, now);
@@ -295,9 +295,9 @@ impl<R> Queue<R> {
 
     /// Gives a slot back to a run immediately, even if all slots are taken. The queue then starts fewer runs until the total is back within
     /// `concurrency`.
-    pub fn take_back(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
+    pub fn force_reclaim(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         self.waiting.remove_ready(ticket);
-        self.running.give_back(ticket, now);
+        self.running.return_slot(ticket, now);
         self.finish_call(now)
     }
 

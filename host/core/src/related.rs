@@ -35,7 +35,7 @@ pub enum Relation {
 
 /// The watched objects that a change affects.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Affected {
+pub enum AffectedObjects {
     /// All objects.
     All,
     /// All objects in this namespace.

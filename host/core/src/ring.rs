@@ -244,7 +244,7 @@ impl Ring {
     ) {
         self.writing.remove(id);
         self.retry_at.remove(id);
-        let is_mine = lease
+        let is_own_lease = lease
             .as_ref()
             .is_some_and(|lease| lease.holder.as_deref() == Some(&self.options.host));
         match lease {
@@ -252,14 +252,14 @@ impl Ring {
             None => self.gone(id),
         }
         match id {
-            LeaseId::Host(_) if is_mine => self.host_renewed_at = Some(sent),
+            LeaseId::Host(_) if is_own_lease => self.host_renewed_at = Some(sent),
             LeaseId::Host(_) => {}
-            LeaseId::Shard(shard) if is_mine => {
+            LeaseId::Shard(shard) if is_own_lease => {
                 if let Some(held) = self.held.get_mut(shard) {
                     held.renewed_at = sent;
                 } else if self.busy.contains(shard) {
                     // The shard was lost during this renewal. It is claimed again when its runs have ended.
-                } else if now < sent.after(self.options.lease) && self.is_mine(id) {
+                } else if now < sent.after(self.options.lease) && self.is_own_lease(id) {
                     let is_draining = false;
                     let renewed_at = sent;
                     let held = HeldShard {
@@ -351,7 +351,7 @@ impl Ring {
             .iter()
             .filter(|(shard, held)| {
                 held.is_rolled_back
-                    || !self.is_mine(&LeaseId::Shard(**shard))
+                    || !self.is_own_lease(&LeaseId::Shard(**shard))
                     || now >= held.renewed_at.after(self.options.lease)
             })
             .map(|(shard, _)| *shard)
@@ -429,14 +429,14 @@ impl Ring {
             }
             return;
         }
-        let is_mine = self.is_mine(&id);
-        if self.is_leaving || self.busy.contains(&shard) || !(is_assigned || is_mine) {
+        let is_own_lease = self.is_own_lease(&id);
+        if self.is_leaving || self.busy.contains(&shard) || !(is_assigned || is_own_lease) {
             return;
         }
         let (seen, transitions) = match self.known.get(&id) {
             None => (None, 0),
             // The response to an earlier claim was lost.
-            Some(KnownLease { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
+            Some(KnownLease { lease, .. }) if is_own_lease => (Some(lease.clone()), lease.transitions),
             Some(KnownLease {
                 lease, observed_at, ..
             }) => {
@@ -458,7 +458,7 @@ impl Ring {
         }
     }
 
-    fn is_mine(&self, id: &LeaseId) -> bool {
+    fn is_own_lease(&self, id: &LeaseId) -> bool {
         let known = self.known.get(id);
         known.is_some_and(|known| known.lease.holder.as_ref() == Some(&self.options.host))
     }

@@ -30,7 +30,7 @@ use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 pub use failure::host_failure;
-pub use outcome::{Departed, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
+pub use outcome::{DepartedMember, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
 pub use set::SetRequest;
 pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
 
@@ -152,7 +152,7 @@ pub struct Run {
     applied: AppliedObjects,
     pending: Effects,
     effects: Effects,
-    departed: Vec<Departed>,
+    departed: Vec<DepartedMember>,
     secrets: Vec<Document>,
     leaf: Option<Box<LeafRun>>,
     module: RunModule,
@@ -286,7 +286,7 @@ impl Run {
     }
 
     /// Takes the objects that have left the batch since the last call.
-    pub fn take_departed(&mut self) -> Vec<Departed> {
+    pub fn take_departed(&mut self) -> Vec<DepartedMember> {
         std::mem::take(&mut self.departed)
     }
 

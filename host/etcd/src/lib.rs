@@ -408,7 +408,7 @@ fn text(bytes: &[u8]) -> String {
 }
 
 /// Stored values, by key without the prefix.
-type Stored = BTreeMap<String, String>;
+type StoredValues = BTreeMap<String, String>;
 
 #[cfg(test)]
 mod tests {

@@ -9,12 +9,12 @@ use etcd_client::{
 };
 
 use crate::commit::CommitOutcome;
-use crate::{Stored, text};
+use crate::{StoredValues, text};
 
 /// The values of the keys that were read, at one revision.
 pub struct Snapshot {
     /// Values by key, without the prefix.
-    pub stored: Stored,
+    pub stored: StoredValues,
     /// The revision at which each key was last written.
     revisions: BTreeMap<String, i64>,
     reads: Vec<Read>,

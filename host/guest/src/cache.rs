@@ -86,7 +86,7 @@ pub enum TrustViolation {
     },
     /// The file is not a regular file. It may be a symbolic link or a pipe.
     #[error("it is not a regular file")]
-    Irregular,
+    NotRegularFile,
 }
 
 /// The reason why a cache entry was rejected.
@@ -199,12 +199,12 @@ impl ModuleCache {
         let file = match rustix::fs::openat(&self.folder, name, flags, Mode::empty()) {
             Ok(file) => File::from(file),
             Err(Errno::NOENT) => return Ok(None),
-            Err(Errno::LOOP) => return Err(TrustViolation::Irregular.into()),
+            Err(Errno::LOOP) => return Err(TrustViolation::NotRegularFile.into()),
             Err(errno) => return Err(EntryError::Io(errno.into())),
         };
         let stat = rustix::fs::fstat(&file).map_err(std::io::Error::from)?;
         if !FileType::from_raw_mode(stat.st_mode).is_file() {
-            return Err(TrustViolation::Irregular.into());
+            return Err(TrustViolation::NotRegularFile.into());
         }
         check_owner(&stat)?;
         check_code(&file, source)?;

@@ -48,7 +48,7 @@ pub(crate) enum Start {
 
 /// The kind of instance that an attempt needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum InstanceNeed {
+pub(crate) enum InstanceRequirement {
     /// An instance that has served calls before, or a new one.
     Any,
     /// A new instance.
@@ -72,8 +72,8 @@ pub(crate) struct Caller {
 
 impl Caller {
     /// Returns an idle instance or free memory with which the call can start now. Evicts other idle instances to make room.
-    pub(crate) fn try_start(&self, call: &PendingCall<'_>, need: InstanceNeed) -> Option<Start> {
-        if need == InstanceNeed::Any && call.limits.instance_calls > 1 {
+    pub(crate) fn try_start(&self, call: &PendingCall<'_>, need: InstanceRequirement) -> Option<Start> {
+        if need == InstanceRequirement::Any && call.limits.instance_calls > 1 {
             let PendingCall { module, limits, .. } = call;
             if let Some(instance) = self.idle.take(module, limits.owner, limits.memory) {
                 return Some(Start::Reused(Box::new(instance)));
@@ -93,17 +93,17 @@ impl Caller {
     pub(crate) fn queue(
         &self,
         call: &PendingCall<'_>,
-        need: InstanceNeed,
+        need: InstanceRequirement,
     ) -> Result<Wait, CallFault> {
         self.wait_for(self.initial_memory(call, need))
     }
 
     /// Returns the memory that an attempt starts with, in bytes.
-    fn initial_memory(&self, call: &PendingCall<'_>, need: InstanceNeed) -> u64 {
+    fn initial_memory(&self, call: &PendingCall<'_>, need: InstanceRequirement) -> u64 {
         let max_memory = max_memory(call.limits, &self.budget);
         match need {
-            InstanceNeed::FullMemory => max_memory,
-            InstanceNeed::Any | InstanceNeed::New => {
+            InstanceRequirement::FullMemory => max_memory,
+            InstanceRequirement::Any | InstanceRequirement::New => {
                 call.module.memory.load(Ordering::Relaxed).min(max_memory)
             }
         }
@@ -129,7 +129,7 @@ impl Caller {
         &self,
         call: &PendingCall<'_>,
         start: Start,
-    ) -> Result<CallReport, InstanceNeed> {
+    ) -> Result<CallReport, InstanceRequirement> {
         let is_reused = matches!(start, Start::Reused(_));
         let report = self.call(call, start).await?;
         let has_crashed = matches!(
@@ -139,14 +139,14 @@ impl Caller {
         // State left by earlier calls must not cause a failure. A handler is a pure function, so it is safe to call it again in a new
         // instance.
         match is_reused && has_crashed {
-            true => Err(InstanceNeed::New),
+            true => Err(InstanceRequirement::New),
             false => Ok(report),
         }
     }
 
     /// Runs a call to completion on this thread.
     pub(crate) fn call_blocking(&self, call: &PendingCall<'_>) -> CallReport {
-        let mut need = InstanceNeed::Any;
+        let mut need = InstanceRequirement::Any;
         loop {
             let start = match self.try_start(call, need) {
                 Some(start) => start,
@@ -165,7 +165,7 @@ impl Caller {
     }
 
     /// Calls a handler in the given instance or a new one. Keeps the instance if it may serve more calls.
-    async fn call(&self, call: &PendingCall<'_>, start: Start) -> Result<CallReport, InstanceNeed> {
+    async fn call(&self, call: &PendingCall<'_>, start: Start) -> Result<CallReport, InstanceRequirement> {
         let PendingCall {
             module,
             handler,
@@ -214,7 +214,7 @@ impl Caller {
                 ))
             }
             Err(_) if store.data().limiter.budget_exhausted() => {
-                return Err(InstanceNeed::FullMemory);
+                return Err(InstanceRequirement::FullMemory);
             }
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, store.data())),
             Err(HandleError::Fault(fault)) => Err(fault),
@@ -257,7 +257,7 @@ impl Caller {
             match drive_blocking(Box::pin(described)).unwrap_or_else(|error| Ok(Err(error.into())))
             {
                 Ok(description) => return description,
-                Err(InstanceNeed::Any | InstanceNeed::New | InstanceNeed::FullMemory) => {
+                Err(InstanceRequirement::Any | InstanceRequirement::New | InstanceRequirement::FullMemory) => {
                     bytes = max_memory(&limits, &self.budget)
                 }
             }
@@ -269,7 +269,7 @@ impl Caller {
         pre: &PreparedModule,
         limits: &CallLimits,
         memory: Reservation,
-    ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceNeed> {
+    ) -> Result<Result<(ModuleDescription, u64), CallFault>, InstanceRequirement> {
         let log = CallLog::new(self.log_limits, no_log());
         let wasi = Wasi::new(Timestamp::default(), 0);
         let stopwatch = Stopwatch::start();
@@ -281,7 +281,7 @@ impl Caller {
         let state = store.data();
         Ok(match description {
             Ok(description) => Ok((description, state.limiter.peak())),
-            Err(_) if state.limiter.budget_exhausted() => return Err(InstanceNeed::FullMemory),
+            Err(_) if state.limiter.budget_exhausted() => return Err(InstanceRequirement::FullMemory),
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state)),
             Err(HandleError::Fault(fault)) => Err(fault),
         })

@@ -56,7 +56,7 @@ pub enum LoadError {
     #[error(
         "{name} is a component of another world: it does not export configurator:handler/handler. It exports: {exports}. A module implements the world {WORLD}"
     )]
-    OtherWorld {
+    WorldMismatch {
         /// The name of the file.
         name: String,
         /// The component's exports.
@@ -67,7 +67,7 @@ pub enum LoadError {
         "{name} is built for configurator:handler@{found}; this host runs {}.x. Build it against a supported version, or use a newer host",
         v0_1::VERSION
     )]
-    OtherVersion {
+    VersionMismatch {
         /// The name of the file.
         name: String,
         /// The version that it exports.
@@ -77,7 +77,7 @@ pub enum LoadError {
     #[error(
         "{name} does not implement {WORLD}: {message}. Build it against the wit folder of this version"
     )]
-    OtherTypes {
+    TypeMismatch {
         /// The name of the file.
         name: String,
         /// A description of the item that differs.
@@ -87,7 +87,7 @@ pub enum LoadError {
     #[error(
         "{name} imports {imports}, which the host does not offer: a module may import only logging and WASI 0.2, without file or network access"
     )]
-    NotOffered {
+    UnsupportedImports {
         /// The name of the file.
         name: String,
         /// The imports, separated by commas.
@@ -121,7 +121,7 @@ pub enum LoadError {
     },
     /// The component exceeds the resource limits of an instance.
     #[error("{name} does not fit into an instance of this host: {message}")]
-    DoesNotFit {
+    ExceedsLimits {
         /// The name of the file.
         name: String,
         /// The required amount and the limit.
@@ -269,7 +269,7 @@ impl Loader {
             let name = name.into();
             match error {
                 CompileError::Refused(message) if message.contains("exceeds the") => {
-                    LoadError::DoesNotFit { name, message }
+                    LoadError::ExceedsLimits { name, message }
                 }
                 CompileError::Refused(message) => LoadError::Invalid { name, message },
                 CompileError::TooExpensive(message) => LoadError::TooExpensive { name, message },
@@ -295,7 +295,7 @@ impl Loader {
         let pre = wasi::linker_for(component, &self.linker)
             .and_then(|linker| linker.instantiate_pre(component))
             .and_then(v0_1::PreparedModule::new)
-            .map_err(|error| LoadError::OtherTypes {
+            .map_err(|error| LoadError::TypeMismatch {
                 name: name.into(),
                 message: format!("{error:#}"),
             })?;
@@ -366,7 +366,7 @@ fn check_exports(component: &Component, name: &str) -> Result<String, LoadError>
             _ => None,
         });
     let Some(version) = version else {
-        return Err(LoadError::OtherWorld {
+        return Err(LoadError::WorldMismatch {
             name: name.into(),
             exports: if exports.is_empty() {
                 "nothing".into()
@@ -376,7 +376,7 @@ fn check_exports(component: &Component, name: &str) -> Result<String, LoadError>
         });
     };
     if !is_version(version, v0_1::VERSION) {
-        return Err(LoadError::OtherVersion {
+        return Err(LoadError::VersionMismatch {
             name: name.into(),
             found: version.into(),
         });
@@ -393,10 +393,10 @@ fn check_imports(component: &Component, name: &str) -> Result<Vec<String>, LoadE
     let refused: Vec<&str> = imports
         .iter()
         .map(String::as_str)
-        .filter(|import| !is_offered(import))
+        .filter(|import| !is_supported_import(import))
         .collect();
     if !refused.is_empty() {
-        return Err(LoadError::NotOffered {
+        return Err(LoadError::UnsupportedImports {
             name: name.into(),
             imports: refused.join(", "),
         });
@@ -404,7 +404,7 @@ fn check_imports(component: &Component, name: &str) -> Result<Vec<String>, LoadE
     Ok(imports)
 }
 
-fn is_offered(import: &str) -> bool {
+fn is_supported_import(import: &str) -> bool {
     let Some((interface, version)) = import.split_once('@') else {
         return false;
     };

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 
 use crate::bytes::ModuleBytes;
 use crate::cache::{CacheError, ModuleCache};
-use crate::call::{Caller, InstanceNeed, PendingCall, Start, check_call};
+use crate::call::{Caller, InstanceRequirement, PendingCall, Start, check_call};
 use crate::call_queue::{CallQueue, QueuedCall};
 use crate::drive::{DriveError, Fiber, Progress, run_until_yield};
 use crate::engine::engine;
@@ -245,7 +245,7 @@ impl GuestRuntime {
     ) -> CallReport {
         let inner = &self.inner;
         let mut queue_time = Duration::ZERO;
-        let mut need = InstanceNeed::Any;
+        let mut need = InstanceRequirement::Any;
         let checked = check_call(
             module,
             handler,
@@ -335,7 +335,7 @@ impl Inner {
     async fn admit(
         &self,
         call: &PendingCall<'_>,
-        need: InstanceNeed,
+        need: InstanceRequirement,
         queued: &mut QueuedCall<'_>,
     ) -> Result<Start, CallFault> {
         queued.take_turn().await;

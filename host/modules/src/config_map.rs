@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
 use kube::api::Api;
 
-use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use super::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 
 /// A source that reads modules from the binary data of ConfigMaps, which Kubernetes limits to 1 MiB.
 ///
@@ -27,7 +27,7 @@ impl ConfigMaps {
 
 #[async_trait]
 impl ModuleSource for ConfigMaps {
-    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
         let Some(location) = &module.config_map else {
             return Err(SourceError::NoSource {
                 known: "configMap".to_owned(),

@@ -12,7 +12,7 @@ use configurator_resource::ModuleSpec;
 use rustix::fs::OFlags;
 
 use super::file_threads::FileThreads;
-use super::{Fetched, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
+use super::{FetchedModule, MAX_MODULE_SIZE, ModulePolicies, ModuleSource, SourceError};
 
 /// A source that reads modules from files under a list of directories. A name cannot escape these directories.
 #[derive(Debug, Clone)]
@@ -69,7 +69,7 @@ fn no_file() -> SourceError {
 
 #[async_trait]
 impl ModuleSource for ModuleDirectory {
-    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
         let mut missing = no_file();
         for path in self.candidates(module)? {
             let owned_path = path.clone();
@@ -82,7 +82,7 @@ impl ModuleSource for ModuleDirectory {
                 Err(SourceError::Io { source, .. }) if source.kind() == ErrorKind::NotFound => {
                     missing = SourceError::Io { path, source };
                 }
-                read => return read.map(Fetched::from),
+                read => return read.map(FetchedModule::from),
             }
         }
         Err(missing)

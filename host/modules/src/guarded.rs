@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_resource::ModuleSpec;
 use futures::FutureExt as _;
 
-use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use super::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 
 /// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's reconciler.
 pub struct PanicGuard(pub Arc<dyn ModuleSource>);
@@ -32,7 +32,7 @@ impl ModuleSource for PanicGuard {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         catch_panic(self.0.fetch(module, policies)).await
     }
 
@@ -54,11 +54,11 @@ impl ModuleSource for PanicGuard {
 mod tests {
     use super::*;
 
-    struct Broken;
+    struct PanickingSource;
 
     #[async_trait]
-    impl ModuleSource for Broken {
-        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    impl ModuleSource for PanickingSource {
+        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
             panic!("s3cret")
         }
 
@@ -78,7 +78,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_source_that_panics_is_unavailable() {
-        let source = PanicGuard(Arc::new(Broken));
+        let source = PanicGuard(Arc::new(PanickingSource));
         let module = ModuleSpec::default();
         let policies = ModulePolicies::default();
         let fetched = source.fetch(&module, &policies).await.unwrap_err();

@@ -31,14 +31,14 @@ pub const MAX_MODULE_SIZE: u64 = 128 << 20;
 
 /// A module fetched from its source.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fetched {
+pub struct FetchedModule {
     /// The component.
     pub bytes: ModuleBytes,
     /// The reason why the source was unavailable, if the module is a cached copy that may be outdated.
     pub stale_reason: Option<String>,
 }
 
-impl From<ModuleBytes> for Fetched {
+impl From<ModuleBytes> for FetchedModule {
     /// Wraps a module that is current at the source.
     fn from(bytes: ModuleBytes) -> Self {
         Self {
@@ -48,7 +48,7 @@ impl From<ModuleBytes> for Fetched {
     }
 }
 
-impl From<Vec<u8>> for Fetched {
+impl From<Vec<u8>> for FetchedModule {
     /// Wraps a module that is current at the source.
     fn from(bytes: Vec<u8>) -> Self {
         ModuleBytes::from(bytes).into()
@@ -66,7 +66,7 @@ pub trait ModuleSource: Send + Sync + 'static {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError>;
+    ) -> Result<FetchedModule, SourceError>;
 
     /// Returns a version string for the module that [`fetch`](Self::fetch) would return now, without fetching it. A changed version tells
     /// the host to fetch again. The host calls this every [`interval`](Self::interval), so it must be cheap. The default returns `None`, and

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use configurator_core::capability::Capabilities;
 use configurator_resource::ModuleSpec;
 
-use super::{Fetched, ModulePolicies, ModuleSource, PolicyError, SourceError};
+use super::{FetchedModule, ModulePolicies, ModuleSource, PolicyError, SourceError};
 
 /// A source that first checks that the host's policy allows reading the objects that a module refers to. The author of a Configurator has
 /// no permissions of their own in the namespaces that `configMap` and `pullSecret` name.
@@ -38,7 +38,7 @@ impl ModuleSource for PolicyCheckedSource {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         self.check(module)?;
         self.source.fetch(module, policies).await
     }
@@ -70,7 +70,7 @@ mod tests {
 
     #[async_trait]
     impl ModuleSource for StubSource {
-        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
             Ok(Vec::new().into())
         }
     }

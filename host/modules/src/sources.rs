@@ -10,7 +10,7 @@ use configurator_resource::ModuleSpec;
 #[cfg(feature = "oci")]
 use super::oci::Registries;
 use super::{
-    ConfigMaps, Fetched, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
+    ConfigMaps, FetchedModule, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
     SourceError,
 };
 
@@ -135,7 +135,7 @@ impl ModuleSource for ModuleSources {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         let (kind, source) = self.source(module)?;
         // The registry source manages its own cache, because only it knows who signed the cached modules.
         if module.oci.is_some() {
@@ -144,7 +144,7 @@ impl ModuleSource for ModuleSources {
         policies.and(&self.policy).check_unsigned(module)?;
         let fetched = source.fetch(module, policies).await;
         let has_digest =
-            |fetched: &Fetched, digest: &String| fetched.bytes.digest().to_string() == *digest;
+            |fetched: &FetchedModule, digest: &String| fetched.bytes.digest().to_string() == *digest;
         let digest = match (&fetched, &module.digest) {
             (Err(SourceError::Policy(_) | SourceError::Outside { .. }), _) | (Err(_), None) => {
                 return fetched;

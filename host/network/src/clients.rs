@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::address::AddressClass;
 use super::names::{NameResolver, SystemResolver};
-use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, Reach};
+use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, EgressPolicy};
 
 /// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -38,10 +38,10 @@ pub struct Clients {
 /// The options for creating clients.
 pub struct ClientOptions {
     /// The addresses that clients may connect to.
-    pub reach: Reach,
+    pub egress: EgressPolicy,
     /// The name of the setting that permits internal addresses, for error messages.
     pub setting: &'static str,
-    /// The name resolver. Unused if `reach` is [`Reach::Anywhere`].
+    /// The name resolver. Unused if `egress` is [`EgressPolicy::Anywhere`].
     pub names: Arc<dyn NameResolver>,
     /// Certificate authorities to trust in addition to the system's.
     pub authorities: Vec<CertificateDer<'static>>,
@@ -92,7 +92,7 @@ struct Domain {
 impl Default for ClientOptions {
     fn default() -> Self {
         Self {
-            reach: Reach::default(),
+            egress: EgressPolicy::default(),
             setting: "",
             names: Arc::new(SystemResolver),
             authorities: Vec::new(),
@@ -203,9 +203,9 @@ impl Clients {
             .pool_max_idle_per_host(self.options.idle_connections)
             .http2_keep_alive_interval(PING_INTERVAL)
             .http2_keep_alive_timeout(PING_INTERVAL);
-        let builder = match self.options.reach {
-            Reach::Public(_) => builder.no_proxy().dns_resolver(guard),
-            Reach::Anywhere => builder,
+        let builder = match self.options.egress {
+            EgressPolicy::Public(_) => builder.no_proxy().dns_resolver(guard),
+            EgressPolicy::Anywhere => builder,
         };
         let client = (self.options.customize)(builder).build();
         client.map_err(NetworkError::Client)
@@ -257,9 +257,9 @@ struct Guard {
 impl Guard {
     fn check(&self, address: IpAddr) -> Result<(), NetworkError> {
         let class = AddressClass::of(address);
-        let is_permitted = match &self.options.reach {
-            Reach::Anywhere => true,
-            Reach::Public(inner) => {
+        let is_permitted = match &self.options.egress {
+            EgressPolicy::Anywhere => true,
+            EgressPolicy::Public(inner) => {
                 class == AddressClass::Public
                     || inner
                         .iter()

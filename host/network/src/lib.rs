@@ -25,7 +25,7 @@ pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The addresses that clients may connect to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Reach {
+pub enum EgressPolicy {
     /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
     /// proxies from the environment, since a proxy would resolve names itself.
     Public(Vec<InternalHost>),
@@ -33,7 +33,7 @@ pub enum Reach {
     Anywhere,
 }
 
-impl Default for Reach {
+impl Default for EgressPolicy {
     /// Public addresses only.
     fn default() -> Self {
         Self::Public(Vec::new())

@@ -25,7 +25,7 @@ use self::comparison::{difference, state};
 pub use self::report::{Coverage, ExplorationReport, Finding, FindingKind, VaryingHandler};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
-use crate::play::{FinalState, ScenarioResult, Unsettled, play_with_faults};
+use crate::play::{FinalState, ScenarioResult, SettleError, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
 
@@ -105,7 +105,7 @@ struct Explorer<'a> {
 /// The outcome of running a world with faults.
 enum WorldOutcome {
     /// The world ran to completion and made these requests.
-    Played(Vec<SeenRequest>),
+    Completed(Vec<SeenRequest>),
     /// The world could not be set up.
     SetupFailed,
     /// The call budget was exhausted before the world finished.
@@ -147,7 +147,7 @@ impl Explorer<'_> {
         let (mut singles, mut failed_setups) = (Vec::new(), 0);
         while let Some(fault) = waiting.pop_front() {
             match self.run_world(&baseline, std::slice::from_ref(&fault)) {
-                WorldOutcome::Played(requests) => {
+                WorldOutcome::Completed(requests) => {
                     // Requests that a handler makes in response to a fault can fail as well.
                     waiting.extend(self.faults_of(&requests, &mut known));
                     singles.push(fault);
@@ -183,7 +183,7 @@ impl Explorer<'_> {
                 continue;
             };
             match self.run_world(baseline, &[first.clone(), second.clone()]) {
-                WorldOutcome::Played(_) => worlds += 1,
+                WorldOutcome::Completed(_) => worlds += 1,
                 WorldOutcome::SetupFailed => {}
                 WorldOutcome::OutOfBudget => break,
             }
@@ -247,7 +247,7 @@ impl Explorer<'_> {
                 self.check_final_state(baseline, end, faults);
             }
         }
-        WorldOutcome::Played(played.requests)
+        WorldOutcome::Completed(played.requests)
     }
 
     /// Checks that nothing changes after all work is done.
@@ -265,7 +265,7 @@ impl Explorer<'_> {
                 "request {} changes something each time that the host starts, though nothing else has changed",
                 request.request
             );
-            self.add_finding(FindingKind::WritesAgain, description, faults);
+            self.add_finding(FindingKind::NotIdempotent, description, faults);
         }
     }
 
@@ -326,7 +326,7 @@ impl Explorer<'_> {
             self.check_call(call, faults);
         }
         let is_out_of_budget =
-            remaining < max_calls && matches!(played.end, Err(Unsettled::CallLimit(_)));
+            remaining < max_calls && matches!(played.end, Err(SettleError::CallLimit(_)));
         Ok((!is_out_of_budget).then_some((played, calls.len())))
     }
 

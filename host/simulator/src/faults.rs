@@ -22,7 +22,7 @@ use crate::responses::ScriptedResponses;
 use crate::scenario::{InjectedFault, InjectedResponse, ScriptedHttpResponse};
 
 /// The annotation that a simulated concurrent writer changes.
-pub(super) const TOUCHED: &str = "simulator.configurator.dev/touched";
+pub(super) const TOUCHED_ANNOTATION: &str = "simulator.configurator.dev/touched";
 
 /// The remaining faults of a scenario.
 pub(super) struct FaultScript {
@@ -138,7 +138,7 @@ impl FaultScript {
     async fn touch(&self, request: &KubernetesRequest) {
         let requests = lock(&self.requests).clone();
         let number: u64 = requests.iter().map(|seen| u64::from(seen.times)).sum();
-        let change = json!({"metadata": {"annotations": {TOUCHED: number.to_string()}}});
+        let change = json!({"metadata": {"annotations": {TOUCHED_ANNOTATION: number.to_string()}}});
         // Ignore the error for a missing object.
         let _ = self
             .objects(request)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use configurator_host::modules::{
-    Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
+    FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::{ConfiguratorSpec, ModuleSpec};
 use configurator_host::workloads;
@@ -15,7 +15,7 @@ use crate::scenario::Scenario;
 
 /// The modules of a scenario by file name, read before virtual time starts.
 #[derive(Clone)]
-pub(super) struct PreparedModules(Arc<HashMap<String, Result<Fetched, String>>>);
+pub(super) struct PreparedModules(Arc<HashMap<String, Result<FetchedModule, String>>>);
 
 impl PreparedModules {
     pub(super) async fn fetch(
@@ -64,7 +64,7 @@ impl PreparedModules {
 
 #[async_trait]
 impl ModuleSource for PreparedModules {
-    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
         let file = spec.display_name();
         let missing = || {
             Err(format!(

@@ -16,7 +16,7 @@ use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::host::{Host, Unselected};
+use configurator_host::host::{Host, DefaultPolicy};
 use configurator_host::resource;
 use configurator_host::resource::object_set::ObjectSet;
 use configurator_host::seal::StateKey;
@@ -61,7 +61,7 @@ pub(super) struct ScenarioResult {
     pub(super) is_machine: bool,
     /// The requests that reached the sinks.
     pub(super) requests: Vec<SeenRequest>,
-    pub(super) end: Result<FinalState, Unsettled>,
+    pub(super) end: Result<FinalState, SettleError>,
 }
 
 /// The final state of a scenario that settled.
@@ -73,7 +73,7 @@ pub(super) struct FinalState {
 
 /// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unsettled {
+pub(super) enum SettleError {
     #[error("it did not settle within {0:?} of virtual time")]
     TimeLimit(Duration),
     #[error("it did not settle within {0} calls of handlers")]
@@ -106,10 +106,10 @@ pub(super) fn play_with_faults(
         let limit: Duration = scenario.limit.into();
         let end = tokio::select! {
             end = tokio::time::timeout(limit, world.play(with_repeat_pass)) => {
-                end.map_or(Err(Unsettled::TimeLimit(limit)), Ok)
+                end.map_or(Err(SettleError::TimeLimit(limit)), Ok)
             }
-            max = recorder.too_many_calls() => Err(Unsettled::CallLimit(max)),
-            found = world.observer.loops.found_loop() => Err(Unsettled::NoProgress(found)),
+            max = recorder.too_many_calls() => Err(SettleError::CallLimit(max)),
+            found = world.observer.loops.found_loop() => Err(SettleError::NoProgress(found)),
         };
         Ok::<_, BoxError>(ScenarioResult {
             is_machine: world.is_machine(),
@@ -272,7 +272,7 @@ impl<'a> World<'a> {
             .secret_store(self.secrets.clone())
             .secret_generator(NamedSecrets)
             .state_key(StateKey::new([0; 32]))
-            .unselected(Unselected::Allowed)
+            .unselected(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {
                 true => break_ties(faults.decorate(sinks), seed),

@@ -20,7 +20,7 @@ const WAITS: &str = "waits for ";
 /// An observer that records runs, calls and notices.
 #[derive(Default)]
 pub(super) struct Recorder {
-    seen: Mutex<Seen>,
+    seen: Mutex<Observations>,
     calls: Option<Calls>,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct RecordedCall {
 
 /// The observations so far, with the runs in start order.
 #[derive(Default, Clone)]
-pub(super) struct Seen {
+pub(super) struct Observations {
     pub(super) runs: Vec<SeenRun>,
     pub(super) objects: BTreeMap<ObjectKey, String>,
     pub(super) notices: Vec<Notice>,
@@ -88,7 +88,7 @@ impl Recorder {
             .unwrap_or_default()
     }
 
-    pub(super) fn seen(&self) -> Seen {
+    pub(super) fn seen(&self) -> Observations {
         self.seen
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

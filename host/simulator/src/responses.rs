@@ -7,18 +7,18 @@ use configurator_host::tasks::mutex::lock;
 use crate::scenario::{ScriptedExtensionResponse, ScriptedHttpResponse};
 
 /// A response that can be used a limited or unlimited number of times.
-pub(super) trait Limited: Clone {
+pub(super) trait LimitedUse: Clone {
     /// Returns the number of remaining uses. `None` means unlimited.
     fn remaining(&mut self) -> &mut Option<u32>;
 }
 
-impl Limited for ScriptedHttpResponse {
+impl LimitedUse for ScriptedHttpResponse {
     fn remaining(&mut self) -> &mut Option<u32> {
         &mut self.times
     }
 }
 
-impl Limited for ScriptedExtensionResponse {
+impl LimitedUse for ScriptedExtensionResponse {
     fn remaining(&mut self) -> &mut Option<u32> {
         &mut self.times
     }
@@ -28,7 +28,7 @@ impl Limited for ScriptedExtensionResponse {
 #[derive(Clone)]
 pub(super) struct ScriptedResponses<A>(Arc<Mutex<Vec<A>>>);
 
-impl<A: Limited> ScriptedResponses<A> {
+impl<A: LimitedUse> ScriptedResponses<A> {
     pub(super) fn new(responses: &[A]) -> Self {
         Self(Arc::new(Mutex::new(responses.to_vec())))
     }

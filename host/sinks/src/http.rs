@@ -14,7 +14,7 @@ use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_network::{
     ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    InternalHost, NameResolver, NetworkError, Reach, SystemResolver, authority, describe_client_error,
+    InternalHost, NameResolver, NetworkError, EgressPolicy, SystemResolver, authority, describe_client_error,
 };
 use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
 
@@ -69,7 +69,7 @@ impl HttpSink {
     #[must_use]
     pub fn new(options: HttpOptions) -> Self {
         let clients = Clients::new(ClientOptions {
-            reach: Reach::Public(options.internal_hosts),
+            egress: EgressPolicy::Public(options.internal_hosts),
             setting: "http_internal_hosts",
             names: options.names,
             servers: options.servers,

@@ -144,7 +144,7 @@ impl RunResponses {
     }
 
     /// Completes when the run has the reserve.
-    pub async fn obtained_reserve(&self) {
+    pub async fn wait_for_reserve(&self) {
         loop {
             let mut changed = pin!(self.0.changed.notified());
             // Register before checking, so that no notification is missed.

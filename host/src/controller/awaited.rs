@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use configurator_core::machine::state::Seen;
+use configurator_core::machine::state::ObservedVersion;
 use configurator_core::request::{ObjectKey, ObjectRef, api_version};
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
@@ -63,7 +63,7 @@ pub(crate) struct AwaitedObject {
 }
 
 /// A woken machine and the object version that woke it.
-pub(crate) type Wakeup = (ObjectRef, Seen);
+pub(crate) type Wakeup = (ObjectRef, ObservedVersion);
 
 /// The objects that the machines of one Configurator wait for.
 pub(crate) struct AwaitedWatches {
@@ -167,8 +167,8 @@ impl AwaitedWatches {
 
 impl AwaitedObject {
     /// Returns the notification for this version, or `None` if the machine has already seen it.
-    fn notification(&self, version: &str) -> Option<Seen> {
-        (self.seen.as_deref() != Some(version)).then(|| Seen {
+    fn notification(&self, version: &str) -> Option<ObservedVersion> {
+        (self.seen.as_deref() != Some(version)).then(|| ObservedVersion {
             object: self.object.clone(),
             version: version.to_owned(),
         })

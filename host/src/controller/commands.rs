@@ -97,7 +97,7 @@ pub(crate) fn configurator_of(command: &Command) -> ObjectRef {
 }
 
 /// The completion time and TTL of a finished Command.
-pub(crate) struct Finished {
+pub(crate) struct FinishedCommand {
     /// The completion time from the status.
     pub(crate) time: Option<Timestamp>,
     /// The time to keep the Command after it finished.
@@ -105,11 +105,11 @@ pub(crate) struct Finished {
 }
 
 /// Returns the completion time and TTL of a Command that was executed or refused, or `None` if it is still pending.
-pub(crate) fn finished(command: &Command) -> Option<Finished> {
+pub(crate) fn finished(command: &Command) -> Option<FinishedCommand> {
     let status = command.status.as_ref()?;
     match status.phase? {
         CommandPhase::Pending => None,
-        CommandPhase::Done | CommandPhase::Refused => Some(Finished {
+        CommandPhase::Done | CommandPhase::Refused => Some(FinishedCommand {
             time: status.time.as_ref().and_then(|time| time.parse().ok()),
             ttl: command
                 .spec

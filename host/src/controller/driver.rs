@@ -142,7 +142,7 @@ impl Driver {
                 Step::Call(call) => self.call(&call).await,
                 Step::Execute(plan) => self.execute(&plan).await,
                 Step::Reconcile(request) => self.reconcile(&request).await,
-                Step::DeleteMembers => self.dismantle().await,
+                Step::DeleteMembers => self.delete_members().await,
                 Step::Pause(pause) => {
                     // Publish the handler's status now, so that it is visible while the run waits for other objects.
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
@@ -328,9 +328,9 @@ impl Driver {
     }
 
     /// Deletes the set of a deleted object.
-    async fn dismantle(&mut self) -> Step {
+    async fn delete_members(&mut self) -> Step {
         let outcome = match self.set_run() {
-            Some(set_run) => set_run.dismantle().await,
+            Some(set_run) => set_run.delete_members().await,
             None => SetOutcome::Failed(no_sets_failure()),
         };
         self.run.on_set(outcome, self.context.clock.now())
@@ -352,7 +352,7 @@ impl Driver {
             ..
         } = self;
         let fences = Permit::fences_of(permit.as_deref());
-        let module = context.rollout.chosen(run.module());
+        let module = context.rollout.module_for(run.module());
         context
             .effects
             .key(plan, run, &module, run_effects, fences)

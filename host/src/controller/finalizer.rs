@@ -86,7 +86,7 @@ impl Finalizer {
 
     /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores an observation
     /// that is not newer than the last release, so that [`place`](Self::place) queries the API instead.
-    pub fn note_placed(&self, uid: &str, version: Option<u64>) {
+    pub fn record_placed(&self, uid: &str, version: Option<u64>) {
         let mut state = self.state();
         let may_be_stale = state
             .released

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use configurator_core::machine::command::Command;
-use configurator_core::machine::state::Seen;
+use configurator_core::machine::state::ObservedVersion;
 use tokio::sync::Notify;
 
 use super::commands::CommandRef;
@@ -20,7 +20,7 @@ pub(crate) enum Wake {
     /// The object is being deleted.
     Deleted,
     /// An awaited object has changed.
-    Changed(Seen),
+    Changed(ObservedVersion),
     /// A reference to a Command, and the action that it requests.
     Command(CommandRef, Command),
 }

@@ -22,7 +22,7 @@ use configurator_core::machine::apply::{apply, awaited, deadline};
 use configurator_core::machine::command::Verb;
 use configurator_core::machine::event::Event;
 use configurator_core::machine::phase::{Machine, PhaseKind, When};
-use configurator_core::machine::state::{Seen, State};
+use configurator_core::machine::state::{ObservedVersion, State};
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
@@ -158,7 +158,7 @@ struct MachineRun {
     record_due: Timestamp,
     checkpoint: Checkpoint,
     /// Objects that changed while entries were in progress. An entry may still start to wait for one of these objects.
-    changed: Vec<Seen>,
+    changed: Vec<ObservedVersion>,
     writes: TurnWrites,
 }
 
@@ -208,7 +208,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
             has_written: writes.has_written,
             ..RunOutcome::new(end, PausedWork::Turn(attempts), start.members)
         },
-        memory: memory.filter(|memory| memory.is_worth_keeping()),
+        memory: memory.filter(|memory| memory.has_unstored_state()),
         awaited: awaited.unwrap_or_default(),
     }
 }

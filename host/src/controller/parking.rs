@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, Reaction};
-use configurator_core::parking::{Parking, Refusal, Server, Unavailable, refusal_is_per_object};
+use configurator_core::parking::{Parking, Refusal, Server, UnavailableReason, refusal_is_per_object};
 use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::SinkResponse;
 use futures::StreamExt as _;
@@ -24,7 +24,7 @@ pub struct Availability {
     parking: Mutex<Parking>,
     /// Wakes the prober.
     changed: Notify,
-    unavailable: watch::Sender<BTreeMap<Server, Unavailable>>,
+    unavailable: watch::Sender<BTreeMap<Server, UnavailableReason>>,
     clock: SharedClock,
     metrics: Arc<Metrics>,
 }
@@ -50,7 +50,7 @@ impl Availability {
 
     /// Subscribes to the set of unavailable servers.
     #[must_use]
-    pub fn unavailable(&self) -> watch::Receiver<BTreeMap<Server, Unavailable>> {
+    pub fn unavailable(&self) -> watch::Receiver<BTreeMap<Server, UnavailableReason>> {
         self.unavailable.subscribe()
     }
 
@@ -126,10 +126,10 @@ impl Availability {
     fn publish(&self, server: &Server, parking: &Parking) {
         let unavailable = parking.unavailable();
         match unavailable.get(server) {
-            Some(Unavailable::Down) => {
+            Some(UnavailableReason::Down) => {
                 tracing::warn!(%server, "the server is down; the runs that need it are parked");
             }
-            Some(Unavailable::Refusing) => {
+            Some(UnavailableReason::Refusing) => {
                 tracing::warn!(%server, "the server refuses several objects with the same status; their runs are parked");
             }
             None => tracing::info!(%server, "the server is available again; its runs resume"),

@@ -60,7 +60,7 @@ pub(crate) struct PendingCommands {
 
 /// An expired Command.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Expired {
+pub(crate) enum ExpiredCommand {
     /// A Command that has been pending for too long.
     Pending(PendingCommand),
     /// The name and uid of a finished Command whose TTL has expired.
@@ -194,7 +194,7 @@ impl PendingCommands {
     }
 
     /// Removes and returns the expired Commands.
-    pub(crate) fn expire(&mut self, now: Timestamp) -> Vec<Expired> {
+    pub(crate) fn expire(&mut self, now: Timestamp) -> Vec<ExpiredCommand> {
         let mut expired = Vec::new();
         while let Some(entry) = self.expiries.first_entry() {
             if entry.key().0 > now {
@@ -202,8 +202,8 @@ impl PendingCommands {
             }
             let ((_, uid), key) = entry.remove_entry();
             expired.push(match self.remove(&uid) {
-                Some(command) => Expired::Pending(command),
-                None => Expired::Finished(key, uid),
+                Some(command) => ExpiredCommand::Pending(command),
+                None => ExpiredCommand::Finished(key, uid),
             });
         }
         expired
@@ -299,9 +299,9 @@ mod tests {
         pending.record_finished(key("done"), "done".into(), at(-30), None);
         assert_eq!(pending.next_deadline(), Some(at(30)));
         assert_eq!(pending.expire(at(29)), []);
-        let done = Expired::Finished(key("done"), "done".into());
+        let done = ExpiredCommand::Finished(key("done"), "done".into());
         assert_eq!(pending.expire(at(30)), [done]);
-        let waits = Expired::Pending(command("waits", "one"));
+        let waits = ExpiredCommand::Pending(command("waits", "one"));
         assert_eq!(pending.expire(at(60)), [waits]);
         assert_eq!(pending.take(&key("one")), []);
         assert_eq!(pending.next_deadline(), None);
@@ -330,7 +330,7 @@ mod tests {
             at(0),
             Some(Duration::from_secs(5)),
         );
-        let soon = Expired::Finished(key("soon"), "soon".into());
+        let soon = ExpiredCommand::Finished(key("soon"), "soon".into());
         assert_eq!(pending.expire(at(5)), [soon]);
         assert_eq!(pending.next_deadline(), None);
     }

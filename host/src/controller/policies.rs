@@ -36,7 +36,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The effect if no ConfiguratorPolicy selects a namespace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Unselected {
+pub enum DefaultPolicy {
     /// The Configurators of the namespace do not run.
     Denied,
     /// The Configurators of the namespace run, limited only by the host's policy.
@@ -165,13 +165,13 @@ struct PolicySnapshot {
 #[derive(Clone)]
 pub(crate) struct Policies {
     host: Arc<NamespacePolicy>,
-    unselected: Unselected,
+    unselected: DefaultPolicy,
     snapshot: watch::Sender<Arc<PolicySnapshot>>,
 }
 
 impl Policies {
     /// Creates an evaluator that denies everything in all namespaces until the policies are listed. `host` is the policy of the host.
-    pub(crate) fn new(host: Ceiling, unselected: Unselected) -> Self {
+    pub(crate) fn new(host: Ceiling, unselected: DefaultPolicy) -> Self {
         let unknown_reason = "the ConfiguratorPolicies are not listed yet".to_owned();
         Self {
             host: Arc::new(NamespacePolicy::of_host(Arc::new(host))),
@@ -268,8 +268,8 @@ impl Policies {
         }
         if policies.is_empty() {
             return match self.unselected {
-                Unselected::Allowed => NamespacePolicy::of_host(host.clone()),
-                Unselected::Denied => {
+                DefaultPolicy::Allowed => NamespacePolicy::of_host(host.clone()),
+                DefaultPolicy::Denied => {
                     let reason = format!(
                         "no ConfiguratorPolicy selects the namespace {namespace}: an administrator of the cluster can create one"
                     );

@@ -15,13 +15,13 @@ use super::namespace_changes::{NamespaceChanges, NamespaceReceiver};
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The creation time of a Configurator, and its uid as a tiebreaker within the same second.
-type Age = (Option<Timestamp>, String);
+type CreationOrder = (Option<Timestamp>, String);
 
 /// The usage of all namespaces. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct QuotaUsage {
     /// The number of objects of each Configurator.
-    objects: Arc<Mutex<HashMap<String, BTreeMap<Age, u64>>>>,
+    objects: Arc<Mutex<HashMap<String, BTreeMap<CreationOrder, u64>>>>,
     is_listed: Arc<watch::Sender<bool>>,
     changes: NamespaceChanges,
 }
@@ -101,12 +101,12 @@ impl QuotaUsage {
         self.changes.subscribe(namespace)
     }
 
-    fn objects(&self) -> MutexGuard<'_, HashMap<String, BTreeMap<Age, u64>>> {
+    fn objects(&self) -> MutexGuard<'_, HashMap<String, BTreeMap<CreationOrder, u64>>> {
         self.objects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn age(metadata: &ObjectMeta) -> Age {
+fn age(metadata: &ObjectMeta) -> CreationOrder {
     let created = metadata.creation_timestamp.as_ref().map(|time| time.0);
     (created, metadata.uid.clone().unwrap_or_default())
 }

@@ -54,7 +54,7 @@ use crate::tasks::{TaskKind, Tasks};
 pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
 
 /// The Configurator resource that a reconciler keeps running.
-pub type Desired = watch::Receiver<Arc<resource::Configurator>>;
+pub type ResourceReceiver = watch::Receiver<Arc<resource::Configurator>>;
 
 /// A handle that shows whether a reconciler is still running.
 #[derive(Debug)]
@@ -76,7 +76,7 @@ impl ReconcilerHandle {
 pub(crate) struct Reconciler {
     host: Arc<HostContext>,
     tasks: Tasks,
-    desired: Desired,
+    desired: ResourceReceiver,
     /// Canceled when the resource leaves the scope of the host.
     leaving: CancellationToken,
     reporter: Reporter,
@@ -144,7 +144,7 @@ impl Reconciler {
     pub(crate) fn new(
         host: Arc<HostContext>,
         tasks: Tasks,
-        desired: Desired,
+        desired: ResourceReceiver,
         host_statuses: HostStatuses,
         reporter: Reporter,
         leaving: CancellationToken,
@@ -406,7 +406,7 @@ fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
 pub(crate) fn start(
     host: &Arc<HostContext>,
     tasks: &Tasks,
-    desired: Desired,
+    desired: ResourceReceiver,
     host_statuses: HostStatuses,
     reporter: Reporter,
     leaving: CancellationToken,

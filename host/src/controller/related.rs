@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::task::Poll;
 use std::time::Duration;
 
-use configurator_core::related::{Affected, RelatedKind, Relation};
+use configurator_core::related::{AffectedObjects, RelatedKind, Relation};
 use configurator_core::request::{ObjectRef, group_of};
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
@@ -24,7 +24,7 @@ const EVENTS_PER_POLL: usize = 256;
 const MAX_BATCH: usize = 10_000;
 
 /// The objects that a batch of changes affects, or the reason why a watch failed. The watch retries.
-pub(super) type RelatedChanges = Result<BTreeSet<Affected>, String>;
+pub(super) type RelatedChanges = Result<BTreeSet<AffectedObjects>, String>;
 
 /// A related kind as the API serves it.
 #[derive(Debug, Clone)]
@@ -47,14 +47,14 @@ impl RelatedWatch {
         let interval = self.kind.interval;
         let changes = events.map(move |event| match event {
             Ok(Event::Init | Event::InitApply(_)) => Ok(BTreeSet::new()),
-            Ok(Event::InitDone) => Ok([Affected::All].into()),
+            Ok(Event::InitDone) => Ok([AffectedObjects::All].into()),
             Ok(Event::Apply(object) | Event::Delete(object)) => Ok(self.affected_by(&object)),
             Err(error) => Err(format!("{}: {error}", self.resource.plural)),
         });
         throttle(changes, interval, clock)
     }
 
-    fn affected_by(&self, object: &LazyObject) -> BTreeSet<Affected> {
+    fn affected_by(&self, object: &LazyObject) -> BTreeSet<AffectedObjects> {
         let namespace = match self.is_owner_namespaced {
             true => object.key().namespace,
             false => String::new(),
@@ -64,7 +64,7 @@ impl RelatedWatch {
             Relation::Adoptable => Some(object.owners())
                 .filter(|owners| owners.iter().any(|owner| owner.controller == Some(true))),
             Relation::SameName => {
-                return [Affected::Object(ObjectRef {
+                return [AffectedObjects::Object(ObjectRef {
                     namespace,
                     ..object.key()
                 })]
@@ -73,8 +73,8 @@ impl RelatedWatch {
             Relation::Any => None,
         };
         match owners {
-            None if namespace.is_empty() => [Affected::All].into(),
-            None => [Affected::Namespace(namespace)].into(),
+            None if namespace.is_empty() => [AffectedObjects::All].into(),
+            None => [AffectedObjects::Namespace(namespace)].into(),
             Some(owners) => owners
                 .into_iter()
                 .filter(|owner| {
@@ -82,7 +82,7 @@ impl RelatedWatch {
                         && group_of(&owner.api_version) == self.owner.group
                 })
                 .map(|owner| {
-                    Affected::Object(ObjectRef {
+                    AffectedObjects::Object(ObjectRef {
                         namespace: namespace.clone(),
                         name: owner.name,
                     })
@@ -112,7 +112,7 @@ fn throttle(
             }
         }
         if batch.len() > MAX_BATCH {
-            batch = [Affected::All].into();
+            batch = [AffectedObjects::All].into();
         }
         pause.take_if(|pause| pause.poll_unpin(context).is_ready());
         if batch.is_empty() || pause.is_some() {
@@ -139,7 +139,7 @@ mod tests {
         let mut batches = throttle(changes, Duration::from_secs(1), clock.clone());
         for (changed, size, at) in [(1, 1, 0), (1000, 1000, 1000), (MAX_BATCH + 1, 1, 2000)] {
             for number in 0..changed {
-                let change = [Affected::Namespace(number.to_string())].into();
+                let change = [AffectedObjects::Namespace(number.to_string())].into();
                 sender.unbounded_send(Ok(change)).unwrap();
             }
             let batch = batches.next().await.unwrap().unwrap();

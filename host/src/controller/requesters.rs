@@ -101,7 +101,7 @@ impl Requesters {
     }
 
     /// Returns all objects of a kind that are not being deleted, or `None` if they cannot be listed.
-    async fn list_all<K>(&self) -> Option<Vec<Stored>>
+    async fn list_all<K>(&self) -> Option<Vec<AdmissionObject>>
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Serialize,
     {
@@ -116,7 +116,7 @@ impl Requesters {
             let name = object.name_any();
             let mut object = serde_json::to_value(object).ok()?;
             let spec = object.get_mut("spec")?.take();
-            (!is_deleted).then_some(Stored {
+            (!is_deleted).then_some(AdmissionObject {
                 name,
                 created,
                 spec,
@@ -127,7 +127,7 @@ impl Requesters {
 }
 
 /// A stored policy or binding.
-struct Stored {
+struct AdmissionObject {
     name: String,
     created: Timestamp,
     spec: Value,

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use configurator_core::canary::{Fraction, RunCounts};
 use configurator_core::module::RunModule;
-use configurator_core::run::{Departed, Finish, Member};
+use configurator_core::run::{DepartedMember, Finish, Member};
 use configurator_guest::module::Module;
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
@@ -60,7 +60,7 @@ impl Rollout {
 
     /// Returns the module that was chosen for a run, or the stable module as a fallback.
     #[must_use]
-    pub fn chosen(&self, module: &RunModule) -> Arc<Module> {
+    pub fn module_for(&self, module: &RunModule) -> Arc<Module> {
         module.get().unwrap_or_else(|| self.stable())
     }
 
@@ -139,7 +139,7 @@ impl Rollout {
     }
 
     /// Counts a finished run if it used the canary.
-    pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[Departed]) {
+    pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[DepartedMember]) {
         let modules = self.modules.read();
         let modules = modules.unwrap_or_else(PoisonError::into_inner);
         if modules.is_canary(module.digest()) {

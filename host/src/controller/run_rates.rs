@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use configurator_core::queue::pace::Pace;
+use configurator_core::queue::rate_limiter::RateLimiter;
 use configurator_core::time::Timestamp;
 
 use super::policies::Policies;
@@ -57,13 +57,13 @@ impl RunRates {
 }
 
 /// The rate limit of one Configurator, according to the current policies for its namespace.
-pub(crate) struct NamespacePace {
+pub(crate) struct NamespaceRateLimiter {
     pub(crate) rates: RunRates,
     pub(crate) policies: Policies,
     pub(crate) namespace: String,
 }
 
-impl fmt::Debug for NamespacePace {
+impl fmt::Debug for NamespaceRateLimiter {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut formatter = formatter.debug_struct("NamespacePace");
         formatter.field("namespace", &self.namespace);
@@ -71,7 +71,7 @@ impl fmt::Debug for NamespacePace {
     }
 }
 
-impl Pace for NamespacePace {
+impl RateLimiter for NamespaceRateLimiter {
     fn reserve(&self, now: Timestamp) -> Timestamp {
         let quotas = self.policies.of(&self.namespace).quotas;
         match quotas.runs_per_second {

@@ -58,7 +58,7 @@ pub(crate) enum SlotEvent {
     /// The run needs a slot again. It continues when the sender is used or dropped.
     Reclaimed(Ticket, oneshot::Sender<()>),
     /// The run has continued, whether or not a slot was free.
-    TakenBack(Ticket),
+    ForceReclaimed(Ticket),
 }
 
 impl Slot {
@@ -77,7 +77,7 @@ impl Slot {
     pub(crate) fn enter(self: &Arc<Self>) -> SlotUser {
         let mut state = self.state();
         state.active = state.active.saturating_add(1);
-        self.take_back(&mut state);
+        self.force_reclaim(&mut state);
         SlotUser(Arc::clone(self))
     }
 
@@ -103,10 +103,10 @@ impl Slot {
     }
 
     /// Takes the slot back immediately. Users that wait for the slot also continue.
-    fn take_back(&self, state: &mut State) {
+    fn force_reclaim(&self, state: &mut State) {
         if !matches!(state.slot, SlotState::Held) {
             state.slot = SlotState::Held;
-            self.mailbox.post(SlotEvent::TakenBack(self.ticket));
+            self.mailbox.post(SlotEvent::ForceReclaimed(self.ticket));
         }
     }
 
@@ -135,10 +135,10 @@ struct LentSlot<'a>(&'a Slot);
 
 impl LentSlot<'_> {
     /// Takes the slot back at once.
-    fn take_back(self) {
+    fn force_reclaim(self) {
         let slot = self.0;
         drop(self);
-        slot.take_back(&mut slot.state());
+        slot.force_reclaim(&mut slot.state());
     }
 
     /// Waits until the slot is free.
@@ -181,7 +181,7 @@ impl SlotUser {
         let is_long = async { clock.sleep(LONG_CALL).await };
         let (output, lent) = self.lend_if(is_long, call).await;
         match lent {
-            Some(lent) if has_reserve() => lent.take_back(),
+            Some(lent) if has_reserve() => lent.force_reclaim(),
             Some(lent) => lent.reclaim().await,
             None => {}
         }
@@ -197,7 +197,7 @@ impl SlotUser {
     ) -> T {
         let (response, lent) = self.lend_if(slow, sending).await;
         if let Some(lent) = lent {
-            lent.take_back();
+            lent.force_reclaim();
         }
         response
     }
@@ -227,7 +227,7 @@ impl Drop for SlotUser {
         slot.lend_if_unused(&mut state);
         // The last user was stopped while it did not need the slot. The machine's turn continues and needs the slot.
         if state.active == 0 && state.lenders == 0 {
-            slot.take_back(&mut state);
+            slot.force_reclaim(&mut state);
         }
     }
 }
@@ -255,7 +255,7 @@ mod tests {
         for event in mailbox.take() {
             names.push(match event {
                 SlotEvent::Lent(_) => "lent",
-                SlotEvent::TakenBack(_) => {
+                SlotEvent::ForceReclaimed(_) => {
                     // The worker does the same.
                     grants.clear();
                     "taken back"
@@ -324,7 +324,7 @@ mod tests {
         Lend,
         /// Waits for the slot.
         Reclaim,
-        TakeBack,
+        ForceReclaim,
         /// Ends the entry, in any state.
         End,
     }
@@ -341,7 +341,7 @@ mod tests {
             match action {
                 Action::Enter => users[*entry] = Some(slot.enter()),
                 Action::Lend => lent[*entry] = Some(slot.lend()),
-                Action::TakeBack => lent[*entry].take().unwrap().take_back(),
+                Action::ForceReclaim => lent[*entry].take().unwrap().force_reclaim(),
                 Action::Reclaim => {
                     let mut wait = lent[*entry].take().unwrap().reclaim().boxed();
                     if wait.as_mut().now_or_never().is_none() {
@@ -377,7 +377,7 @@ mod tests {
 
     #[test]
     fn entries_lend_their_slot_while_none_of_them_needs_it() {
-        use Action::{End, Enter, Lend, Reclaim, TakeBack};
+        use Action::{End, Enter, Lend, Reclaim, ForceReclaim};
         let both = [(0, Enter), (1, Enter)];
         let with = |actions: &[(usize, Action)]| [&both, actions].concat();
         check(&with(&[(0, Lend)]), &[], &[]);
@@ -386,7 +386,7 @@ mod tests {
         let reclaimed = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, Reclaim)]);
         check(&reclaimed, &["lent", "reclaimed"], &[0, 1]);
         // An entry that must not wait lets the others continue.
-        let taken = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, TakeBack)]);
+        let taken = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, ForceReclaim)]);
         check(&taken, &["lent", "reclaimed", "taken back"], &[]);
         // A new entry needs the slot.
         let entered = with(&[(0, Lend), (1, Lend), (2, Enter)]);

@@ -255,7 +255,7 @@ impl StateStore {
             return Ok(false);
         };
         let mut machine = self.machine.lock().unwrap_or_else(PoisonError::into_inner);
-        Arc::make_mut(&mut machine).remember(digest.to_owned(), tree);
+        Arc::make_mut(&mut machine).register_tree(digest.to_owned(), tree);
         Ok(true)
     }
 
@@ -465,14 +465,14 @@ impl StateStore {
         let Some(object) = self.object(&handle.key, &handle.uid).await? else {
             return Ok(false);
         };
-        self.note_version(handle, &object);
+        self.adopt_version(handle, &object);
         handle.object = object;
         Ok(true)
     }
 
     /// Adopts the resource version of a newer object, so that the next state write does not conflict. Ignores an object that holds a
     /// different state, because the write must detect that.
-    pub(crate) fn note_version(&self, handle: &mut StateHandle, object: &Value) {
+    pub(crate) fn adopt_version(&self, handle: &mut StateHandle, object: &Value) {
         if let StateLocation::Status { memento, .. } = &self.location
             && value_at(object, memento).and_then(Value::as_str) == handle.stored.as_deref()
         {

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, DeletionDetection};
-use configurator_core::parking::{Server, Unavailable};
+use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::queue::{Queue, Ticket};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::run::Member;
@@ -44,7 +44,7 @@ use super::related::{RelatedChanges, RelatedWatch};
 use super::report::Reporter;
 use super::requesters::Requesters;
 use super::round_robin::RoundRobin;
-use super::run_rates::{NamespacePace, RunRates};
+use super::run_rates::{NamespaceRateLimiter, RunRates};
 use super::slots::SlotMailbox;
 use crate::declarative::DeclarativeRequests;
 use crate::resource::FailureStatus;
@@ -109,7 +109,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let configurator = parts.configurator.clone();
     let resource = parts.context.resource.clone();
     let tasks = parts.tasks.clone();
-    let pace = NamespacePace {
+    let rate_limiter = NamespaceRateLimiter {
         rates: parts.run_rates.clone(),
         policies: parts.policies.clone(),
         namespace: parts.configurator.key.namespace.clone(),
@@ -121,7 +121,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
                 .as_ref()
                 .map_or(1, ConfiguratorClaim::shard_count),
         )
-        .paced(Arc::new(pace));
+        .with_rate_limiter(Arc::new(rate_limiter));
     // A future stores its arguments twice, so pass a box.
     let worker = Box::new(Worker {
         queue,
@@ -218,7 +218,7 @@ struct Worker {
     failures: VecDeque<FailureStatus>,
     looping: BTreeSet<ObjectRef>,
     /// The servers that are unavailable.
-    unavailable: watch::Receiver<BTreeMap<Server, Unavailable>>,
+    unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
     /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
     refused: BTreeMap<SinkName, String>,
     /// The reason why the record of previously handled objects cannot be read.
@@ -338,7 +338,7 @@ impl Worker {
     async fn wake_machine(&mut self, key: &ObjectRef, wake: Wake) {
         self.inboxes.entry(key.clone()).or_default().put(wake);
         let now = self.now();
-        let actions = self.queue.nudge(key, now);
+        let actions = self.queue.schedule_now(key, now);
         self.execute(actions).await;
     }
 
@@ -363,10 +363,10 @@ impl Worker {
         let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);
         let mode = self.parts.configurator.machine.as_ref();
         let actions = match mode.map(|mode| mode.machine.has_upkeep()) {
-            None | Some(true) => self.queue.renew(is_changed, now),
+            None | Some(true) => self.queue.rerun_matching(is_changed, now),
             Some(false) => {
                 let mut actions = self.queue.retry_failed(now);
-                actions.extend(self.queue.renew_waiting(is_changed, now));
+                actions.extend(self.queue.rerun_waiting(is_changed, now));
                 actions
             }
         };

@@ -36,7 +36,7 @@ pub(crate) struct DryRunKubernetes {
     client: Client,
     journal: Arc<Journal>,
     /// The planned objects and subresources.
-    planned: Mutex<HashMap<Key, Planned>>,
+    planned: Mutex<HashMap<Key, PlannedObject>>,
     /// The keys whose writes changed something.
     changed: Mutex<HashSet<Key>>,
 }
@@ -45,7 +45,7 @@ pub(crate) struct DryRunKubernetes {
 type Key = [String; 5];
 
 #[derive(Clone)]
-enum Planned {
+enum PlannedObject {
     Created(Value),
     Updated(Value),
     Deleted,
@@ -82,18 +82,18 @@ impl DryRunKubernetes {
         ]
         .map(str::to_owned);
         let planned = if is_new {
-            Planned::Created(object)
+            PlannedObject::Created(object)
         } else {
-            Planned::Updated(object)
+            PlannedObject::Updated(object)
         };
         self.planned.lock().await.insert(key, planned);
     }
 
     /// Returns the planned subresource of a request, or else the planned object.
-    async fn planned(&self, request: &KubernetesRequest) -> Option<Planned> {
+    async fn planned(&self, request: &KubernetesRequest) -> Option<PlannedObject> {
         let planned = self.planned.lock().await;
         match planned.get(&key_of(request, None)) {
-            Some(Planned::Deleted) => Some(Planned::Deleted),
+            Some(PlannedObject::Deleted) => Some(PlannedObject::Deleted),
             object => planned
                 .get(&key_of(request, request.subresource.as_deref()))
                 .or(object)
@@ -132,18 +132,18 @@ impl DryRunKubernetes {
         operation: &AuthorizedOperation,
         call: &KubernetesCall,
         scope: &Scope,
-        planned: Option<Planned>,
+        planned: Option<PlannedObject>,
     ) -> Result<SinkResponse, Fault> {
         let request = call.request();
         self.learn_secrets(request, request.body.iter().map(Document::to_value));
-        let is_created = matches!(planned, Some(Planned::Created(_)));
+        let is_created = matches!(planned, Some(PlannedObject::Created(_)));
         let effect = match (planned, request.verb) {
-            (Some(Planned::Deleted), KubernetesVerb::Delete) => return Ok(SinkResponse::default()),
-            (Some(Planned::Deleted), KubernetesVerb::Patch | KubernetesVerb::Replace) => {
+            (Some(PlannedObject::Deleted), KubernetesVerb::Delete) => return Ok(SinkResponse::default()),
+            (Some(PlannedObject::Deleted), KubernetesVerb::Patch | KubernetesVerb::Replace) => {
                 return Err(deleted_fault(call));
             }
-            (Some(Planned::Deleted), _) => predict(call, None, Approximation::EarlierWrite),
-            (Some(Planned::Created(object) | Planned::Updated(object)), KubernetesVerb::Create) => {
+            (Some(PlannedObject::Deleted), _) => predict(call, None, Approximation::EarlierWrite),
+            (Some(PlannedObject::Created(object) | PlannedObject::Updated(object)), KubernetesVerb::Create) => {
                 return match request.precheck_exist {
                     true => response(Some(&object), false),
                     false => Err(Fault::new(
@@ -152,10 +152,10 @@ impl DryRunKubernetes {
                     )),
                 };
             }
-            (Some(Planned::Created(object)), _) => {
+            (Some(PlannedObject::Created(object)), _) => {
                 predict(call, Some(object), Approximation::EarlierWrite)
             }
-            (Some(Planned::Updated(object)), _) => {
+            (Some(PlannedObject::Updated(object)), _) => {
                 self.query_effect(operation, call, scope, Some(object))
                     .await?
             }
@@ -164,9 +164,9 @@ impl DryRunKubernetes {
         let changed = self.record(call, &effect);
         self.learn_secrets(request, effect.before.iter().chain(&effect.after).cloned());
         let planned = match effect.after.clone() {
-            None => Planned::Deleted,
-            Some(object) if is_created || effect.before.is_none() => Planned::Created(object),
-            Some(object) => Planned::Updated(object),
+            None => PlannedObject::Deleted,
+            Some(object) if is_created || effect.before.is_none() => PlannedObject::Created(object),
+            Some(object) => PlannedObject::Updated(object),
         };
         let key = key_of(request, request.subresource.as_deref());
         self.changed
@@ -346,8 +346,8 @@ impl Sink for DryRunKubernetes {
                 .await;
         }
         match (request.verb, self.planned(request).await) {
-            (KubernetesVerb::Get, Some(Planned::Deleted)) => Err(deleted_fault(call)),
-            (KubernetesVerb::Get, Some(Planned::Created(object) | Planned::Updated(object)))
+            (KubernetesVerb::Get, Some(PlannedObject::Deleted)) => Err(deleted_fault(call)),
+            (KubernetesVerb::Get, Some(PlannedObject::Created(object) | PlannedObject::Updated(object)))
                 if subresource.is_none() =>
             {
                 response(Some(&object), false)

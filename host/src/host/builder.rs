@@ -26,7 +26,7 @@ use crate::controller::namespaces::Namespaces;
 use crate::controller::object_watches::ObjectWatches;
 use crate::controller::parking::{Availability, Prober};
 use crate::controller::pending::CommandLimits;
-use crate::controller::policies::{Policies, Unselected};
+use crate::controller::policies::{Policies, DefaultPolicy};
 use crate::controller::quota_usage::QuotaUsage;
 use crate::controller::report::HostReport;
 use crate::controller::requesters::Requesters;
@@ -100,7 +100,7 @@ pub struct HostBuilder {
     modules: Option<Arc<dyn ModuleSource>>,
     clock: Option<SharedClock>,
     policy: Option<Capabilities>,
-    unselected: Option<Unselected>,
+    unselected: Option<DefaultPolicy>,
     guest: Option<GuestRuntime>,
     guest_options: Option<GuestOptions>,
     response_memory: Option<u64>,
@@ -233,9 +233,9 @@ impl HostBuilder {
     }
 
     /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
-    /// [`Unselected::Denied`]. Consider [`Unselected::Allowed`] for an API without RBAC, such as the embedded one.
+    /// [`DefaultPolicy::Denied`]. Consider [`DefaultPolicy::Allowed`] for an API without RBAC, such as the embedded one.
     #[must_use]
-    pub fn unselected(mut self, unselected: Unselected) -> Self {
+    pub fn unselected(mut self, unselected: DefaultPolicy) -> Self {
         self.unselected = Some(unselected);
         self
     }
@@ -446,7 +446,7 @@ impl HostBuilder {
         let availability = Availability::new(seed, max_retry_after, clock.clone(), metrics.clone());
         let sinks = availability.observe(sinks);
         let policy = Arc::new(self.policy.unwrap_or_else(Capabilities::everything));
-        let unselected = self.unselected.unwrap_or(Unselected::Denied);
+        let unselected = self.unselected.unwrap_or(DefaultPolicy::Denied);
         let policies = Policies::new(Ceiling::of_host(policy.clone()), unselected);
         let sinks = policies.enforce(sinks);
         let tasks = Tasks::default();

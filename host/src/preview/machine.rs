@@ -15,7 +15,7 @@ use configurator_schema::cel::Condition;
 
 use super::Approximation;
 use super::owners::Owner;
-use super::runner::{Halt, Runner};
+use super::runner::{StopReason, Runner};
 use crate::controller::missing_handler;
 use crate::controller::state_store::{LoadedState, StateStore};
 use crate::watched::is_marked_cancelled;
@@ -41,7 +41,7 @@ pub(super) async fn preview(
     runner: &Runner<'_>,
     owner: &Owner,
     mut start: RunStart,
-) -> Result<(), Halt> {
+) -> Result<(), StopReason> {
     let (resource, key) = (runner.loaded.resource.clone(), runner.key.clone());
     let Some(store) = StateStore::new(
         runner.client.clone(),
@@ -55,11 +55,11 @@ pub(super) async fn preview(
     let state = match store
         .load(&owner.key(), owner.uid())
         .await
-        .map_err(Halt::of)?
+        .map_err(StopReason::of)?
     {
         LoadedState::Gone => State::default(),
         LoadedState::Untrusted(_, reason) => {
-            return Err(Halt::of(format!(
+            return Err(StopReason::of(format!(
                 "the stored state is not trusted: {reason}"
             )));
         }
@@ -68,7 +68,7 @@ pub(super) async fn preview(
             for member in &mut start.members {
                 member.object = store
                     .handler_view(&handle, &start.configurator)
-                    .map_err(Halt::of)?;
+                    .map_err(StopReason::of)?;
             }
             *state
         }
@@ -91,7 +91,7 @@ pub(super) async fn preview(
 }
 
 impl MachinePreview<'_> {
-    async fn run(mut self) -> Result<(), Halt> {
+    async fn run(mut self) -> Result<(), StopReason> {
         let now = self.runner.host.clock.now();
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
@@ -130,7 +130,7 @@ impl MachinePreview<'_> {
         Ok(())
     }
 
-    async fn execute(&mut self, action: Action) -> Result<Option<Event>, Halt> {
+    async fn execute(&mut self, action: Action) -> Result<Option<Event>, StopReason> {
         match action {
             Action::Enter(entry) => return self.enter(*entry).await.map(Some),
             Action::Check { token, index } => {
@@ -148,7 +148,7 @@ impl MachinePreview<'_> {
         Ok(None)
     }
 
-    async fn enter(&mut self, mut entry: Entry) -> Result<Event, Halt> {
+    async fn enter(&mut self, mut entry: Entry) -> Result<Event, StopReason> {
         let (token, path) = (entry.token, entry.path.clone());
         if let Some((last, results)) = entry.last.as_mut().zip(self.results.get(&path)) {
             last.request_results.clone_from(results);
@@ -170,7 +170,7 @@ impl MachinePreview<'_> {
         Ok(Event::Ended { token, end })
     }
 
-    async fn check(&self, token: u64, index: usize) -> Result<bool, Halt> {
+    async fn check(&self, token: u64, index: usize) -> Result<bool, StopReason> {
         let Some(phase) = self.machine.phase(&self.state.phase) else {
             return Ok(false);
         };
@@ -194,9 +194,9 @@ impl MachinePreview<'_> {
         })
     }
 
-    async fn call(&self, entry: Entry, results: Results) -> Result<(EntryResult, Results), Halt> {
+    async fn call(&self, entry: Entry, results: Results) -> Result<(EntryResult, Results), StopReason> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
-            return Err(Halt::of(message));
+            return Err(StopReason::of(message));
         }
         let (mut run, step) = Run::enter_leaf(
             self.start.clone(),
@@ -207,6 +207,6 @@ impl MachinePreview<'_> {
         );
         self.runner.drive(&mut run, step, self.owner).await?;
         run.take_entry_result()
-            .ok_or_else(|| Halt::of("the handler has no outcome"))
+            .ok_or_else(|| StopReason::of("the handler has no outcome"))
     }
 }

@@ -53,13 +53,13 @@ pub(super) struct Runner<'a> {
 }
 
 /// The reason why a run ends early.
-pub(super) enum Halt {
+pub(super) enum StopReason {
     /// The preview stopped, and a note in the journal explains why.
     Stopped,
     Failed(Vec<String>),
 }
 
-impl Halt {
+impl StopReason {
     pub(super) fn of(error: impl ToString) -> Self {
         Self::Failed(vec![error.to_string()])
     }
@@ -150,8 +150,8 @@ impl<'a> Runner<'a> {
 
     pub(super) async fn run(&self, owner: &Owner) -> OwnerPreview {
         let errors = match Box::pin(self.try_run(owner)).await {
-            Ok(()) | Err(Halt::Stopped) => Vec::new(),
-            Err(Halt::Failed(errors)) => errors,
+            Ok(()) | Err(StopReason::Stopped) => Vec::new(),
+            Err(StopReason::Failed(errors)) => errors,
         };
         let redactor = self.journal.redactor();
         let (changes, notes) = self.journal.take();
@@ -166,7 +166,7 @@ impl<'a> Runner<'a> {
         preview
     }
 
-    async fn try_run(&self, owner: &Owner) -> Result<(), Halt> {
+    async fn try_run(&self, owner: &Owner) -> Result<(), StopReason> {
         let PreviewConfigurator {
             configurator,
             resource,
@@ -218,7 +218,7 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    fn start(&self, owner: &Owner) -> Result<RunStart, Halt> {
+    fn start(&self, owner: &Owner) -> Result<RunStart, StopReason> {
         let PreviewConfigurator {
             configurator,
             ceiling,
@@ -226,10 +226,10 @@ impl<'a> Runner<'a> {
             ..
         } = self.loaded;
         let watched: LazyObject =
-            serde_json::from_str(&owner.object.to_string()).map_err(Halt::of)?;
+            serde_json::from_str(&owner.object.to_string()).map_err(StopReason::of)?;
         let observed = watched
             .observe(configurator, &finalizer_name(&configurator.key))
-            .map_err(Halt::of)?;
+            .map_err(StopReason::of)?;
         let (chain, event) =
             match observed.deleting_since.is_some() || owner.event == WatchEvent::Deleted {
                 true => (Chain::Deletion, WatchEvent::Deleted),
@@ -259,7 +259,7 @@ impl<'a> Runner<'a> {
         run: &mut Run,
         mut step: Step,
         owner: &Owner,
-    ) -> Result<(), Halt> {
+    ) -> Result<(), StopReason> {
         let HostContext {
             clock,
             response_budget,
@@ -290,7 +290,7 @@ impl<'a> Runner<'a> {
             step = match step {
                 Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
                 Step::Execute(plan) => {
-                    ReadyConditions::of(&plan).map_err(Halt::of)?;
+                    ReadyConditions::of(&plan).map_err(StopReason::of)?;
                     let sending = SendContext {
                         run,
                         keys: &IdempotencyKeys::new(),
@@ -314,11 +314,11 @@ impl<'a> Runner<'a> {
                     run.on_set(outcome, clock.now())
                 }
                 Step::DeleteMembers => {
-                    let outcome = set_run.dismantle().await;
+                    let outcome = set_run.delete_members().await;
                     run.on_set(outcome, clock.now())
                 }
                 Step::Pause(Pause::Members { .. } | Pause::Unready { .. }) => {
-                    return Err(Halt::Stopped);
+                    return Err(StopReason::Stopped);
                 }
                 Step::Finish(Finish::Succeeded | Finish::Idle { .. }) => {
                     break run.take_departed().pop().map(|departed| departed.failure);
@@ -335,13 +335,13 @@ impl<'a> Runner<'a> {
         failure.map_or(Ok(()), |failure| Err(failed(&failure, &refusals)))
     }
 
-    async fn call(&self, run: &Run, call: &Call) -> Result<Result<HandlerOutput, CallFault>, Halt> {
+    async fn call(&self, run: &Run, call: &Call) -> Result<Result<HandlerOutput, CallFault>, StopReason> {
         if self.journal.has_unsent() {
             self.journal.note(format!(
                 "the plan ends before {}, which needs the response to a request that was not sent",
                 call.input.context.node
             ));
-            return Err(Halt::Stopped);
+            return Err(StopReason::Stopped);
         }
         if !self.journal.is_empty() {
             self.journal.approximate_from_now(Approximation::LaterPhase);
@@ -349,7 +349,7 @@ impl<'a> Runner<'a> {
         let module = run
             .called_module()
             .get()
-            .ok_or_else(|| Halt::of("the module is not loaded"))?;
+            .ok_or_else(|| StopReason::of("the module is not loaded"))?;
         // Calls of real runs take priority.
         let (guest, limits) = (
             &self.host.guest,
@@ -397,12 +397,12 @@ impl<'a> Runner<'a> {
 }
 
 /// Reports a failure, together with every other permission that the same plan lacks.
-fn failed(failure: &Failure, refusals: &[Fault]) -> Halt {
+fn failed(failure: &Failure, refusals: &[Fault]) -> StopReason {
     let others = refusals.iter().filter(|fault| {
         fault.kind == FaultKind::ResourcePermission
             && !failure.fault.message.contains(&fault.message)
     });
-    Halt::Failed(
+    StopReason::Failed(
         [&failure.fault]
             .into_iter()
             .chain(others)

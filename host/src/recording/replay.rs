@@ -15,7 +15,7 @@ use super::{MODULES, RecordedCall, Recording, VERSION, recorded_form};
 
 /// The precision with which a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Exactness {
+pub enum MatchMode {
     /// The outputs must match byte for byte. Use this for the recorded module.
     Bytes,
     /// The values must be equal, but documents may be formatted differently. Use this for a different module.
@@ -114,7 +114,7 @@ impl Recording {
         &self,
         guest: &GuestRuntime,
         module: &Arc<Module>,
-        exactness: Exactness,
+        exactness: MatchMode,
     ) -> ReplayOutcome {
         self.replay_calls_of(None, guest, module, exactness)
     }
@@ -135,7 +135,7 @@ impl Recording {
         digest: Option<&str>,
         guest: &GuestRuntime,
         module: &Arc<Module>,
-        exactness: Exactness,
+        exactness: MatchMode,
     ) -> ReplayOutcome {
         let mut replayed = ReplayOutcome::default();
         let limits = CallLimits {
@@ -157,11 +157,11 @@ impl Recording {
             let report = guest.call_blocking(module, handler, input, &limits, no_log());
             let found = recorded_form(report.result);
             let (is_compared, is_same) = match exactness {
-                Exactness::Bytes => (
+                MatchMode::Bytes => (
                     !is_hardware_dependent(result) && !is_hardware_dependent(&found),
                     *result == found,
                 ),
-                Exactness::Values => (
+                MatchMode::Values => (
                     !is_hardware_dependent(result),
                     result_as_json(result) == result_as_json(&found),
                 ),

@@ -10,7 +10,7 @@ use configurator_core::desired::{DesiredEntry, OnConflict};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Found, MemberOwner};
+use configurator_core::graph::observation::{Presence, MemberOwner};
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
@@ -121,8 +121,8 @@ impl PreparedAction {
         let known = live.members.get(key);
         let member = known.and_then(|known| known.member.as_ref());
         let present = known.and_then(|known| match &known.observation.found {
-            Found::Present(present) => Some(present),
-            Found::Unknown | Found::NoKind | Found::Absent => None,
+            Presence::Present(present) => Some(present),
+            Presence::Unknown | Presence::NoKind | Presence::Absent => None,
         });
         let is_marked = present.is_some_and(|present| present.is_marked);
         let step = match action {
@@ -287,7 +287,7 @@ impl MemberActions<'_> {
                 let live = live.filter(|_| ignores);
                 let target = Target::Present(uid, live.as_ref());
                 // A repair is first sent without force, because only a conflict names the other field manager.
-                let operation = self.apply(member, entry, target, entry.forces() && !is_drift)?;
+                let operation = self.apply(member, entry, target, entry.forces_conflicts() && !is_drift)?;
                 match self.send(key, &operation).await {
                     Err(fault) if is_field_conflict(&fault) && *is_drift => {
                         let operation = self.apply(member, entry, target, true)?;
@@ -347,7 +347,7 @@ impl MemberActions<'_> {
         entry: &Entry,
         start: impl Future<Output = ()>,
     ) -> Result<ActionOutcome, Fault> {
-        let operation = self.apply(member, entry, Target::Absent, entry.forces());
+        let operation = self.apply(member, entry, Target::Absent, entry.forces_conflicts());
         start.await;
         match self.fetch_object(member.0, &operation?).await {
             Ok(Some(object)) => Ok(ActionOutcome::Created(object)),
@@ -491,7 +491,7 @@ impl Entry {
     }
 
     /// Returns whether the entry takes fields from other managers.
-    fn forces(&self) -> bool {
+    fn forces_conflicts(&self) -> bool {
         self.declared()
             .is_some_and(|entry| entry.on_conflict == OnConflict::Force)
     }

@@ -10,7 +10,7 @@ use super::policy::policy_of;
 use super::pre_terminate::{POLL_INTERVAL, Preparation};
 use super::reconcile::{SetRun, failed};
 use super::registry::TakenSet;
-use super::turn::{Goal, Hold};
+use super::turn::{Goal, HoldReason};
 use crate::cluster::faults::fault_of;
 use crate::events::HostEvent;
 use crate::objects;
@@ -19,14 +19,14 @@ use crate::shards::Permit;
 impl SetRun<'_> {
     /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
     /// unless its Configurator is being deleted.
-    pub(crate) async fn dismantle(self) -> SetOutcome {
+    pub(crate) async fn delete_members(self) -> SetOutcome {
         let Some(owner) = self.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
         };
-        self.outcome(self.try_dismantle(owner).await)
+        self.outcome(self.try_delete_members(owner).await)
     }
 
-    async fn try_dismantle(self, member: &Member) -> Result<SetOutcome, Fault> {
+    async fn try_delete_members(self, member: &Member) -> Result<SetOutcome, Fault> {
         let api = objects::api_for(self.client.clone(), self.resource, &member.key.namespace);
         let live = api.get_opt(&member.key.name).await;
         let description = format!("the owner {}", member.key);
@@ -61,7 +61,7 @@ impl SetRun<'_> {
             None => self.load(&owner).await?,
         };
         let policy = policy_of(&set.stored.termination_policy, &object);
-        let hold = Hold::of(&object);
+        let hold = HoldReason::of(&object);
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
             false => self.pre_terminate(&mut set, &object).await?,

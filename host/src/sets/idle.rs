@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Found, Health, MemberOwner, Present};
+use configurator_core::graph::observation::{Presence, Health, MemberOwner, PresentMember};
 use configurator_core::time::Timestamp;
 use serde_json::Value;
 
@@ -195,7 +195,7 @@ impl IdleSet {
             let Some(uid) = record.uid.clone() else {
                 continue;
             };
-            member.observation.found = Found::Present(Box::new(Present {
+            member.observation.found = Presence::Present(Box::new(PresentMember {
                 uid,
                 owner: MemberOwner::ThisSet {
                     nonce: record.nonce.clone(),

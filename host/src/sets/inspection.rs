@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::Found;
+use configurator_core::graph::observation::Presence;
 use configurator_core::graph::plan::{Action, Pruning};
 use configurator_core::plan::Failure;
 
@@ -13,7 +13,7 @@ use super::live::LiveSet;
 use super::policy::policy_of;
 use super::reconcile::{SetRun, change_of};
 use super::registry::TakenSet;
-use super::turn::{Goal, Hold};
+use super::turn::{Goal, HoldReason};
 use crate::events::HostEvent;
 
 impl SetRun<'_> {
@@ -41,7 +41,7 @@ impl SetRun<'_> {
             {
                 let policy = policy_of(&set.stored.termination_policy, &object);
                 let goal = Goal::Desired(policy, Pruning::Suspended, &checked, &change);
-                let hold = Hold::of(&object).unwrap_or(Hold::Unattended);
+                let hold = HoldReason::of(&object).unwrap_or(HoldReason::Unmanaged);
                 self.turn(&mut set, &inbox, goal, Some(hold)).await?;
             }
             if !self.sets.put(set, &inbox, self.clock.now()) {
@@ -67,7 +67,7 @@ impl SetRun<'_> {
         for key in drifted.difference(&set.drifted) {
             let found = set.members.get(key).map(|known| &known.observation.found);
             let verb = match found {
-                Some(Found::Absent) => "deleted",
+                Some(Presence::Absent) => "deleted",
                 _ => "changed",
             };
             if let Some(owner) = self.run.members().first() {

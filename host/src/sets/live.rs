@@ -12,7 +12,7 @@ use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
-    Found, Health, MemberOwner, Present, Rejection, RejectionKind,
+    Presence, Health, MemberOwner, PresentMember, Rejection, RejectionKind,
 };
 use configurator_core::request::Readiness;
 use configurator_core::retry::Attempts;
@@ -209,9 +209,9 @@ impl LiveSet {
             let known = self.members.get_mut(&graph_entry.key);
             known.observation.found = match &known.member {
                 // The readiness rules may have changed, and the object was not kept, so it must be read again.
-                Some(_) => Found::Unknown,
+                Some(_) => Presence::Unknown,
                 // Assume that the object is absent. If it exists, the server rejects the creation and the host reads it.
-                None => Found::Absent,
+                None => Presence::Absent,
             };
             known.observation.rejection = None;
             self.attempts.remove(&graph_entry.key);
@@ -236,8 +236,8 @@ impl LiveSet {
         let Some(object) = object else {
             self.seen.remove(key);
             let known = self.members.get_mut(key);
-            let has_changed = known.observation.found != Found::Absent;
-            known.observation.found = Found::Absent;
+            let has_changed = known.observation.found != Presence::Absent;
+            known.observation.found = Presence::Absent;
             self.completed.take_if(|_| has_changed);
             return has_changed;
         };
@@ -246,7 +246,7 @@ impl LiveSet {
         let is_older = before.is_some_and(|before| before.version > seen.version);
         let uid = text(object, "/metadata/uid");
         let known_uid = match self.members.get(key).map(|known| &known.observation.found) {
-            Some(Found::Present(present)) => present.uid.as_str(),
+            Some(Presence::Present(present)) => present.uid.as_str(),
             _ => "",
         };
         if is_older && known_uid == uid {
@@ -273,14 +273,14 @@ impl LiveSet {
         }
         let known = self.members.get_mut(key);
         let unready_since = match &known.observation.found {
-            Found::Present(before)
+            Presence::Present(before)
                 if source == ReadSource::Read && before.health != Health::Ready =>
             {
                 before.unready_since
             }
             _ => now,
         };
-        let present = Present {
+        let present = PresentMember {
             uid: uid.to_owned(),
             owner: self.id.owner_of(object),
             is_terminating: field::at(object, "/metadata/deletionTimestamp").is_some(),
@@ -289,7 +289,7 @@ impl LiveSet {
             health,
             unready_since,
         };
-        let found = Found::Present(Box::new(present));
+        let found = Presence::Present(Box::new(present));
         let has_changed = !is_same(&known.observation.found, &found);
         if has_changed {
             known.observation.rejection = None;
@@ -297,7 +297,7 @@ impl LiveSet {
         known.observation.found = found;
         self.completed.take_if(|_| has_changed);
         self.seen.insert(key.clone(), seen);
-        if let Some(contested) = self.contested(key) {
+        if let Some(contested) = self.contention_backoff(key) {
             self.members.get_mut(key).observation.rejection = Some(contested);
         }
         has_changed
@@ -309,10 +309,10 @@ impl LiveSet {
     }
 
     /// Returns the reason to delay the correction of a member that others keep changing.
-    fn contested(&self, key: &MemberKey) -> Option<Rejection> {
+    fn contention_backoff(&self, key: &MemberKey) -> Option<Rejection> {
         let next = self.corrections.get(key)?.next()?;
         let found = &self.members.get(key)?.observation.found;
-        let differs = matches!(found, Found::Present(present) if present.differs);
+        let differs = matches!(found, Presence::Present(present) if present.differs);
         let (_, desired) = self.desired.as_ref()?.entry_of(key)?;
         // An entry that has changed is written at once.
         (differs && self.is_applied(key, desired)).then(|| Rejection {
@@ -332,23 +332,23 @@ impl LiveSet {
     /// Returns whether the request that creates a member is in flight.
     pub(super) fn is_creating(&self, key: &MemberKey) -> bool {
         let observation = self.members.get(key).map(|known| &known.observation);
-        observation.is_some_and(|seen| seen.is_busy && seen.found == Found::Absent)
+        observation.is_some_and(|seen| seen.is_busy && seen.found == Presence::Absent)
     }
 
     /// Marks the state of a member as unknown, so that it is read again.
     pub(crate) fn invalidate(&mut self, key: &MemberKey) {
         self.completed = None;
         let observation = &mut self.members.get_mut(key).observation;
-        observation.found = Found::Unknown;
+        observation.found = Presence::Unknown;
         if observation.is_busy {
             self.invalidated.insert(key.clone());
         }
     }
 
     /// Records that the API does not serve the kind of a member.
-    pub(crate) fn lose_kind(&mut self, key: &MemberKey) {
+    pub(crate) fn mark_kind_unserved(&mut self, key: &MemberKey) {
         self.completed = None;
-        self.members.get_mut(key).observation.found = Found::NoKind;
+        self.members.get_mut(key).observation.found = Presence::NoKind;
         self.seen.remove(key);
         if let Some(desired) = &mut self.desired
             && let Some(index) = desired.by_key.get(key)
@@ -368,7 +368,7 @@ impl LiveSet {
     pub(crate) fn retry_unserved_kinds(&mut self) {
         let keys: Vec<MemberKey> = self.without_kind().cloned().collect();
         for key in keys {
-            self.members.get_mut(&key).observation.found = Found::Unknown;
+            self.members.get_mut(&key).observation.found = Presence::Unknown;
         }
     }
 
@@ -382,10 +382,10 @@ impl LiveSet {
             if observation.rejection.take_if(is_final).is_some() {
                 self.attempts.remove(&key);
             }
-            if let Found::Present(present) = &observation.found
+            if let Presence::Present(present) = &observation.found
                 && !matches!(present.owner, MemberOwner::ThisSet { .. })
             {
-                observation.found = Found::Unknown;
+                observation.found = Presence::Unknown;
             }
         }
     }
@@ -395,8 +395,8 @@ impl LiveSet {
         let Some(desired) = &self.desired else {
             return false;
         };
-        let is_settled = |found: &Found| {
-            matches!(found, Found::Present(present)
+        let is_settled = |found: &Presence| {
+            matches!(found, Presence::Present(present)
                 if !present.differs && !present.is_terminating && !present.is_marked && present.health == Health::Ready)
         };
         let mut members = self.members.iter();
@@ -416,19 +416,19 @@ impl LiveSet {
 
     fn without_kind(&self) -> impl Iterator<Item = &MemberKey> {
         let known = self.members.iter();
-        let lost = known.filter(|(_, known)| matches!(known.observation.found, Found::NoKind));
+        let lost = known.filter(|(_, known)| matches!(known.observation.found, Presence::NoKind));
         lost.map(|(key, _)| key)
     }
 
     /// Ends the action of a member, after its response was processed.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
         let is_invalidated = self.invalidated.remove(key);
-        let rejection = rejection.or_else(|| self.contested(key).filter(|_| !is_invalidated));
+        let rejection = rejection.or_else(|| self.contention_backoff(key).filter(|_| !is_invalidated));
         let observation = &mut self.members.get_mut(key).observation;
         observation.is_busy = false;
         observation.rejection = rejection;
         if is_invalidated {
-            observation.found = Found::Unknown;
+            observation.found = Presence::Unknown;
         }
     }
 
@@ -440,10 +440,10 @@ impl LiveSet {
             .is_some_and(|desired| desired.has_store_members);
         let members = has_any.then(|| self.members.iter()).into_iter().flatten();
         let polled = members.filter(move |(key, known)| match &known.observation.found {
-            Found::Present(present) => {
+            Presence::Present(present) => {
                 key.partition().is_some() && (all || present.health != Health::Ready)
             }
-            Found::Unknown | Found::NoKind | Found::Absent => false,
+            Presence::Unknown | Presence::NoKind | Presence::Absent => false,
         });
         polled.map(|(key, _)| key)
     }
@@ -457,9 +457,9 @@ impl LiveSet {
 }
 
 /// Returns whether both observations lead to the same plan. Ignores their timestamps.
-fn is_same(before: &Found, after: &Found) -> bool {
+fn is_same(before: &Presence, after: &Presence) -> bool {
     match (before, after) {
-        (Found::Present(before), Found::Present(after)) => {
+        (Presence::Present(before), Presence::Present(after)) => {
             before.uid == after.uid
                 && before.owner == after.owner
                 && before.is_terminating == after.is_terminating
@@ -540,11 +540,11 @@ mod tests {
         );
         set.end_action(&key, None);
         let observation = &set.members.get_mut(&key).observation;
-        assert_eq!(observation.found, Found::Unknown);
+        assert_eq!(observation.found, Presence::Unknown);
         assert!(!observation.is_busy);
         // The next response is trusted.
         set.observe(&key, None, ReadSource::Read, Timestamp::default());
         set.end_action(&key, None);
-        assert_eq!(set.members.get_mut(&key).observation.found, Found::Absent);
+        assert_eq!(set.members.get_mut(&key).observation.found, Presence::Absent);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Found, Health, RejectionKind};
+use configurator_core::graph::observation::{Presence, Health, RejectionKind};
 use configurator_core::graph::plan::Action;
 
 use super::actions::{ActionOutcome, PreparedAction, PreparedStep};
@@ -13,7 +13,7 @@ use super::live::LiveSet;
 use super::outcome::{AttemptEnd, outcome_and_status};
 use super::reconcile::SetRun;
 use super::snapshot::ReadSource;
-use super::turn::{Goal, Hold};
+use super::turn::{Goal, HoldReason};
 use crate::dry_run::Journal;
 use crate::dry_run::change::ChangeAction;
 use crate::objects::text;
@@ -23,7 +23,7 @@ impl SetRun<'_> {
         self,
         set: &mut LiveSet,
         goal: Goal<'_>,
-        hold: Option<Hold>,
+        hold: Option<HoldReason>,
         journal: &Journal,
     ) -> Result<AttemptEnd, Fault> {
         if hold.is_some() {
@@ -132,7 +132,7 @@ fn end_waits(set: &mut LiveSet, written: &HashSet<MemberKey>, journal: &Journal)
             .and_then(|desired| desired.entry_of(&key))
             .map(|(entry, _)| entry.on_existing);
         let found = &mut set.members.get_mut(&key).observation.found;
-        let Found::Present(present) = found else {
+        let Presence::Present(present) = found else {
             continue;
         };
         let is_leaving = present.is_terminating && on_existing.is_none();
@@ -147,7 +147,7 @@ fn end_waits(set: &mut LiveSet, written: &HashSet<MemberKey>, journal: &Journal)
         };
         journal.wait(key.to_string(), reason.to_owned());
         match is_leaving {
-            true => *found = Found::Absent,
+            true => *found = Presence::Absent,
             false => present.health = Health::Ready,
         }
         has_waited = true;

@@ -33,7 +33,7 @@ use super::live::{CompiledSet, LiveSet};
 use super::outcome::AttemptEnd;
 use super::policy::{policy_of, policy_text};
 use super::registry::{Inbox, Sets, TakenSet};
-use super::turn::{Goal, Hold};
+use super::turn::{Goal, HoldReason};
 use super::{abandonment, pre_terminate, permissions};
 use crate::clock::SharedClock;
 use crate::dry_run::Journal;
@@ -166,7 +166,7 @@ impl<'a> SetRun<'a> {
             (checked.as_ref()).map_or_else(|| Digests::of(key, request), CompiledSet::digests);
         let termination = policy_text(request.set.termination_policy.as_ref());
         let policy = policy_of(&termination, &object);
-        let hold = Hold::of(&object);
+        let hold = HoldReason::of(&object);
         let completed = CompletedInputs {
             digest: digests.all.clone(),
             termination_policy: termination.clone(),

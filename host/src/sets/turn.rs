@@ -41,7 +41,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 const NONCE_SIZE: usize = 12;
 
 /// The next actions for a set.
-pub(super) struct Planned<'a> {
+pub(super) struct PlannedActions<'a> {
     pub(super) actions: Vec<Action>,
     wake_at: Option<Timestamp>,
     pub(super) state: PlannedState<'a>,
@@ -58,14 +58,14 @@ pub(super) enum Goal<'a> {
 
 /// The reason why a set is only read, not written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Hold {
+pub(super) enum HoldReason {
     /// The owner suspends the set.
     Suspended,
     /// No handler currently maintains the set.
-    Unattended,
+    Unmanaged,
 }
 
-impl Hold {
+impl HoldReason {
     /// Returns the hold that the owner's annotation requests, if any.
     pub(super) fn of(owner: &Value) -> Option<Self> {
         marks::is_true(owner, marks::SUSPEND).then_some(Self::Suspended)
@@ -79,7 +79,7 @@ impl SetRun<'_> {
         set: &mut LiveSet,
         inbox: &Inbox,
         goal: Goal<'_>,
-        hold: Option<Hold>,
+        hold: Option<HoldReason>,
     ) -> Result<AttemptEnd, Fault> {
         if let Some(journal) = self.journal {
             return Box::pin(self.preview_turn(set, goal, hold, journal)).await;
@@ -124,13 +124,13 @@ impl SetRun<'_> {
                 self.watch(set).await?;
                 let (mut end, mut status) = outcome_and_status(&planned.state, &set.members);
                 match (hold, goal) {
-                    (Some(Hold::Suspended), _) => status::mark_suspended(&mut status),
-                    (Some(Hold::Unattended), Goal::Desired(_, _, checked, _)) => {
+                    (Some(HoldReason::Suspended), _) => status::mark_suspended(&mut status),
+                    (Some(HoldReason::Unmanaged), Goal::Desired(_, _, checked, _)) => {
                         if self.report_drift(set, checked, &withheld) {
                             status::mark_drifted(&mut status);
                         }
                     }
-                    (Some(Hold::Unattended), Goal::Empty(..)) | (None, _) => {}
+                    (Some(HoldReason::Unmanaged), Goal::Empty(..)) | (None, _) => {}
                 }
                 if hold.is_some() && !matches!(end, AttemptEnd::Complete) {
                     end = AttemptEnd::Waiting(None);
@@ -188,7 +188,7 @@ impl SetRun<'_> {
         set: &mut LiveSet,
         goal: Goal<'g>,
         parallel: usize,
-    ) -> Planned<'g> {
+    ) -> PlannedActions<'g> {
         let now = self.clock.now();
         match goal {
             Goal::Desired(policy, pruning, checked, change) => {
@@ -201,7 +201,7 @@ impl SetRun<'_> {
                     now,
                 };
                 let mut plan = plan(&input, &mut set.members);
-                Planned {
+                PlannedActions {
                     actions: std::mem::take(&mut plan.actions),
                     wake_at: plan.wake_at,
                     state: PlannedState::Desired(plan, checked, change),
@@ -215,7 +215,7 @@ impl SetRun<'_> {
                     parallel,
                     now,
                 });
-                Planned {
+                PlannedActions {
                     actions: std::mem::take(&mut deletion.actions),
                     wake_at: deletion.wake_at,
                     state: PlannedState::Deletion(deletion, blocked_reason),
@@ -250,7 +250,7 @@ impl SetRun<'_> {
                 None
             }
             ActionOutcome::NoKind => {
-                set.lose_kind(key);
+                set.mark_kind_unserved(key);
                 None
             }
             ActionOutcome::Rejected(fault) => Some(fault),

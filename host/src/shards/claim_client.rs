@@ -129,7 +129,7 @@ impl ClaimClient {
         let result = retry_on_conflict(|| self.try_claim(key, uid, joins)).await;
         match &result {
             Ok(()) if joins => claim.join(tenure),
-            Ok(()) => claim.stand_by(),
+            Ok(()) => claim.enter_standby(),
             Err(ClaimFault::Elsewhere(_)) => claim.lose(),
             Err(ClaimFault::Api(_) | ClaimFault::Store(_)) => {}
         }
@@ -180,7 +180,7 @@ impl ClaimClient {
     ) -> Result<(), ClaimFault> {
         let released = retry_on_conflict(|| self.try_release(uid)).await;
         if released.is_ok() {
-            claim.stand_by();
+            claim.enter_standby();
         }
         released
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::watch;
 
-use super::{Claim, Elsewhere, Permit, Shards};
+use super::{Claim, ShardNotHeld, Permit, Shards};
 
 /// The claim has not been read yet.
 const UNKNOWN: u64 = 0;
@@ -59,7 +59,7 @@ impl ConfiguratorClaim {
     }
 
     /// Records that no other group has claimed the Configurator, and that this host is not in the claim.
-    pub(super) fn stand_by(&self) {
+    pub(super) fn enter_standby(&self) {
         self.set(STANDBY);
     }
 
@@ -111,7 +111,7 @@ impl ConfiguratorClaim {
     ///
     /// # Errors
     /// Fails if the object belongs to another host, or the Configurator to another group.
-    pub(crate) fn permit(claim: Option<&Self>, uid: &str) -> Result<Option<Permit>, Elsewhere> {
+    pub(crate) fn permit(claim: Option<&Self>, uid: &str) -> Result<Option<Permit>, ShardNotHeld> {
         Claim::permit(claim.map(|claim| claim.claim([uid])))
     }
 }

@@ -61,7 +61,7 @@ enum Completion {
     Written {
         lease: LeaseId,
         sent: (Instant, Timestamp),
-        outcome: Result<Written, WriteError>,
+        outcome: Result<WrittenLease, WriteError>,
     },
     /// The current state of a Lease, read after a write failed with a conflict.
     Fetched {
@@ -82,7 +82,7 @@ enum Completion {
 }
 
 /// A Lease that was written.
-struct Written {
+struct WrittenLease {
     /// `None` if the Lease was deleted.
     lease: Option<api::Lease>,
     /// The previous fence, if a shard was claimed.
@@ -179,7 +179,7 @@ impl Election {
             for action in self.ring.act(now) {
                 self.execute(action);
             }
-            self.shards.note_members(&self.ring.members(now));
+            self.shards.record_members(&self.ring.members(now));
             tokio::select! {
                 biased;
                 () = drain.cancelled(), if !is_leaving => {
@@ -235,7 +235,7 @@ impl Election {
                 sent,
                 outcome,
             } => match outcome {
-                Ok(Written {
+                Ok(WrittenLease {
                     lease: written,
                     previous_fence,
                 }) => {
@@ -244,7 +244,7 @@ impl Election {
                         .and_then(|written| written.spec.as_ref()?.holder_identity.as_deref())
                         == Some(self.shards.identity());
                     if let (LeaseId::Shard(shard), true) = (&lease, is_mine) {
-                        self.shards.note_renewal(*shard, sent);
+                        self.shards.record_renewal(*shard, sent);
                         if let Some(previous_fence) = previous_fence {
                             self.previous_fences.insert(*shard, previous_fence);
                         }
@@ -399,7 +399,7 @@ impl Election {
                             serde_json::from_value(body).map_err(kube::Error::SerdeError)?;
                         leases.create(&PostParams::default(), &lease).await?
                     };
-                    Ok(Written {
+                    Ok(WrittenLease {
                         lease: Some(lease),
                         previous_fence,
                     })
@@ -415,7 +415,7 @@ impl Election {
                 self.write(lease, async move {
                     let params = PatchParams::default();
                     let lease = leases.patch(&name, &params, &Patch::Merge(&body)).await?;
-                    Ok(Written {
+                    Ok(WrittenLease {
                         lease: Some(lease),
                         previous_fence: None,
                     })
@@ -426,7 +426,7 @@ impl Election {
                 let name = self.name_of(&lease);
                 self.write(lease, async move {
                     leases::delete(&leases, &name, Some(version)).await?;
-                    Ok(Written {
+                    Ok(WrittenLease {
                         lease: None,
                         previous_fence: None,
                     })
@@ -518,7 +518,7 @@ impl Election {
     fn write(
         &self,
         lease: LeaseId,
-        write: impl Future<Output = Result<Written, WriteError>> + Send + 'static,
+        write: impl Future<Output = Result<WrittenLease, WriteError>> + Send + 'static,
     ) {
         let sent = (Instant::now(), self.clock.now());
         let timeout = self.shards.sharding.lease / 3;

@@ -131,7 +131,7 @@ enum ShardOwnership {
 
 /// The shard belongs to another host, or is being released.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Elsewhere;
+pub(crate) struct ShardNotHeld;
 
 #[derive(Debug)]
 struct Shard {
@@ -232,7 +232,7 @@ impl Shards {
         members.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn note_members(&self, members: &BTreeSet<&str>) {
+    fn record_members(&self, members: &BTreeSet<&str>) {
         let mut known = self.members.lock().unwrap_or_else(PoisonError::into_inner);
         if !known.iter().map(String::as_str).eq(members.iter().copied()) {
             *known = members.iter().map(|&member| member.to_owned()).collect();
@@ -285,7 +285,7 @@ impl Shards {
     pub(crate) fn permit(
         shards: Option<&Arc<Self>>,
         uid: &str,
-    ) -> Result<Option<Permit>, Elsewhere> {
+    ) -> Result<Option<Permit>, ShardNotHeld> {
         Claim::permit(shards.map(|shards| shards.claim([uid])))
     }
 
@@ -309,7 +309,7 @@ impl Shards {
     }
 
     /// Records that the renewal sent at this time succeeded.
-    fn note_renewal(&self, number: u16, sent: (Instant, Timestamp)) {
+    fn record_renewal(&self, number: u16, sent: (Instant, Timestamp)) {
         self.change(number, |shard| shard.renewed = sent);
         self.renewed.send_replace(());
     }

@@ -8,7 +8,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio_util::sync::CancellationToken;
 
-use super::{ConfiguratorClaim, Elsewhere, ShardOwnership, Shards};
+use super::{ConfiguratorClaim, ShardNotHeld, ShardOwnership, Shards};
 use crate::sinks::Scope;
 use crate::sinks::configstore::Fence;
 
@@ -49,8 +49,8 @@ impl Claim {
     ///
     /// # Errors
     /// Fails if [`acquire`](Self::acquire) returns no permit.
-    pub(super) fn permit(claim: Option<Self>) -> Result<Option<Permit>, Elsewhere> {
-        let permit = claim.map(|claim| claim.acquire().ok_or(Elsewhere));
+    pub(super) fn permit(claim: Option<Self>) -> Result<Option<Permit>, ShardNotHeld> {
+        let permit = claim.map(|claim| claim.acquire().ok_or(ShardNotHeld));
         permit.transpose()
     }
 

@@ -39,7 +39,7 @@ pub enum ErrorHint {
     /// The token has reached its maximum lifetime.
     MaxTtlReached,
     /// The text adds nothing to the status.
-    Unspecific,
+    Generic,
 }
 
 /// The purpose of a request.
@@ -106,7 +106,7 @@ impl ErrorHint {
         } else if errors.contains("past the max TTL") {
             Self::MaxTtlReached
         } else {
-            Self::Unspecific
+            Self::Generic
         }
     }
 }
@@ -139,13 +139,13 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 | ErrorHint::MaxTtlReached,
             ) => FaultKind::SecretstoreUnavailable,
             (_, ErrorHint::CheckAndSet) => FaultKind::ResourceConflict,
-            (401 | 403, ErrorHint::Unspecific) => FaultKind::ResourcePermission,
-            (404, ErrorHint::Unspecific) => FaultKind::ResourceNotFound,
-            (405 | 406 | 415, ErrorHint::Unspecific) => FaultKind::UnsupportedResourceOperation,
-            (409, ErrorHint::Unspecific) => FaultKind::ResourceConflict,
+            (401 | 403, ErrorHint::Generic) => FaultKind::ResourcePermission,
+            (404, ErrorHint::Generic) => FaultKind::ResourceNotFound,
+            (405 | 406 | 415, ErrorHint::Generic) => FaultKind::UnsupportedResourceOperation,
+            (409, ErrorHint::Generic) => FaultKind::ResourceConflict,
             // 412: this node has not yet seen another node's write. 429: a quota. 472, 473: a replica that does not serve this request. 501:
             // not initialized. 503: sealed. Success and redirect statuses get here only if they are unexpected.
-            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Unspecific) => {
+            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Generic) => {
                 FaultKind::SecretstoreUnavailable
             }
             (
@@ -160,7 +160,7 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 | 426..=428
                 | 430..=471
                 | 474..=499,
-                ErrorHint::Unspecific,
+                ErrorHint::Generic,
             ) => FaultKind::ResourceGeneric,
         },
     }
@@ -195,7 +195,7 @@ mod tests {
         ];
         for cause in plain
             .into_iter()
-            .map(|status| Cause::Status(status, ErrorHint::Unspecific))
+            .map(|status| Cause::Status(status, ErrorHint::Generic))
             .chain(causes)
         {
             let kind = kind_of(Step::Request, cause);
@@ -206,27 +206,27 @@ mod tests {
             );
         }
         expect![[r#"
-            Status(200, Unspecific): SecretstoreUnavailable
-            Status(301, Unspecific): SecretstoreUnavailable
-            Status(307, Unspecific): SecretstoreUnavailable
-            Status(400, Unspecific): ResourceGeneric
-            Status(401, Unspecific): ResourcePermission
-            Status(403, Unspecific): ResourcePermission
-            Status(404, Unspecific): ResourceNotFound
-            Status(405, Unspecific): UnsupportedResourceOperation
-            Status(408, Unspecific): SecretstoreUnavailable
-            Status(409, Unspecific): ResourceConflict
-            Status(412, Unspecific): SecretstoreUnavailable
-            Status(413, Unspecific): ResourceGeneric
-            Status(422, Unspecific): ResourceGeneric
-            Status(429, Unspecific): SecretstoreUnavailable
-            Status(472, Unspecific): SecretstoreUnavailable
-            Status(473, Unspecific): SecretstoreUnavailable
-            Status(500, Unspecific): SecretstoreUnavailable
-            Status(501, Unspecific): SecretstoreUnavailable
-            Status(502, Unspecific): SecretstoreUnavailable
-            Status(503, Unspecific): SecretstoreUnavailable
-            Status(504, Unspecific): SecretstoreUnavailable
+            Status(200, Generic): SecretstoreUnavailable
+            Status(301, Generic): SecretstoreUnavailable
+            Status(307, Generic): SecretstoreUnavailable
+            Status(400, Generic): ResourceGeneric
+            Status(401, Generic): ResourcePermission
+            Status(403, Generic): ResourcePermission
+            Status(404, Generic): ResourceNotFound
+            Status(405, Generic): UnsupportedResourceOperation
+            Status(408, Generic): SecretstoreUnavailable
+            Status(409, Generic): ResourceConflict
+            Status(412, Generic): SecretstoreUnavailable
+            Status(413, Generic): ResourceGeneric
+            Status(422, Generic): ResourceGeneric
+            Status(429, Generic): SecretstoreUnavailable
+            Status(472, Generic): SecretstoreUnavailable
+            Status(473, Generic): SecretstoreUnavailable
+            Status(500, Generic): SecretstoreUnavailable
+            Status(501, Generic): SecretstoreUnavailable
+            Status(502, Generic): SecretstoreUnavailable
+            Status(503, Generic): SecretstoreUnavailable
+            Status(504, Generic): SecretstoreUnavailable
             Connect: SecretstoreUnavailable
             Throttled: SecretstoreUnavailable
             Timeout: SecretstoreUnavailable

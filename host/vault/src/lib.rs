@@ -68,7 +68,7 @@ struct Data<T> {
 }
 
 #[derive(Deserialize)]
-struct Stored<'a> {
+struct StoredSecret<'a> {
     #[serde(borrow)]
     data: &'a RawValue,
     metadata: Metadata,
@@ -175,8 +175,8 @@ impl VaultSecretStore {
         let failed = |failure: VaultFailure| failure.fault(Step::Request, subject);
         match response.status {
             200 => {
-                let stored: Data<Stored<'_>> = response.read().map_err(failed)?;
-                let Some(Stored { data, metadata }) = stored.data else {
+                let stored: Data<StoredSecret<'_>> = response.read().map_err(failed)?;
+                let Some(StoredSecret { data, metadata }) = stored.data else {
                     return Err(failed(response.unreadable()));
                 };
                 Ok(Lookup::Secret(Secret {
@@ -305,7 +305,7 @@ impl VaultSecretStore {
             ErrorHint::Upgrading
             | ErrorHint::NoActiveNode
             | ErrorHint::MaxTtlReached
-            | ErrorHint::Unspecific => Err(refusal(subject, &response)),
+            | ErrorHint::Generic => Err(refusal(subject, &response)),
         }
     }
 

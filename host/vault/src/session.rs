@@ -94,12 +94,12 @@ impl Grant {
 }
 
 #[derive(Deserialize)]
-struct LoggedIn {
+struct LoginResponse {
     auth: Grant,
 }
 
 #[derive(Deserialize)]
-struct LookedUp {
+struct LookupResponse {
     data: Grant,
 }
 
@@ -260,7 +260,7 @@ impl Sessions {
             }
             return Err(fault);
         }
-        let looked_up: LookedUp = response.read().map_err(|failure| failed(&failure))?;
+        let looked_up: LookupResponse = response.read().map_err(|failure| failed(&failure))?;
         Ok((token, looked_up.data))
     }
 
@@ -297,7 +297,7 @@ impl Sessions {
             return Err(fault);
         }
         let grant = response
-            .read::<LoggedIn>()
+            .read::<LoginResponse>()
             .map_err(|failure| failed(&failure))?
             .auth;
         let token = grant
@@ -346,7 +346,7 @@ impl Sessions {
             body: Some("{}"),
         };
         let result = match self.client.send(request).await {
-            Ok(response) if response.is_success() => response.read::<LoggedIn>(),
+            Ok(response) if response.is_success() => response.read::<LoginResponse>(),
             Ok(response)
                 if matches!(response.status, 400..=404)
                     || response.error_hint() == ErrorHint::MaxTtlReached =>
@@ -360,7 +360,7 @@ impl Sessions {
             return;
         };
         let lease = match result {
-            Ok(LoggedIn { auth }) => {
+            Ok(LoginResponse { auth }) => {
                 tracing::debug!(
                     seconds = auth.lease_duration,
                     "the login at Vault was renewed"

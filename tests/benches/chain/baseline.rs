@@ -14,12 +14,12 @@ const TOLERANCE: f64 = 0.1;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 struct Baseline {
     figure: f64,
-    better: Better,
+    better: Direction,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Better {
+enum Direction {
     Higher,
     Lower,
 }
@@ -28,8 +28,8 @@ impl Baseline {
     /// Returns the fraction by which `figure` is worse than this baseline. The result is negative if `figure` is better.
     fn worse_by(self, figure: f64) -> f64 {
         match self.better {
-            Better::Higher => self.figure / figure - 1.0,
-            Better::Lower => figure / self.figure - 1.0,
+            Direction::Higher => self.figure / figure - 1.0,
+            Direction::Lower => figure / self.figure - 1.0,
         }
     }
 }

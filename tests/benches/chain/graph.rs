@@ -9,7 +9,7 @@ use configurator_core::graph::entry::{Entry, OnDelete, OnExisting, OnImmutable, 
 use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
-    Found, Health, MemberOwner, Observation, Observations, Present,
+    Presence, Health, MemberOwner, Observation, Observations, PresentMember,
 };
 use configurator_core::graph::plan::{PlanInput, Pruning, SetState, plan};
 use configurator_core::time::Timestamp;
@@ -80,7 +80,7 @@ fn set(size: usize) -> (Vec<Entry>, Members) {
     let mut observations = Observations::new();
     for (index, entry) in entries.iter().enumerate() {
         let (nonce, uid) = (format!("nonce {index}"), format!("uid {index}"));
-        let present = Present {
+        let present = PresentMember {
             uid: uid.clone(),
             owner: MemberOwner::ThisSet {
                 nonce: nonce.clone(),
@@ -92,7 +92,7 @@ fn set(size: usize) -> (Vec<Entry>, Members) {
             unready_since: Timestamp::default(),
         };
         let observation = Observation {
-            found: Found::Present(Box::new(present)),
+            found: Presence::Present(Box::new(present)),
             ..Observation::default()
         };
         observations.insert(entry.key.clone(), observation);

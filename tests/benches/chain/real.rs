@@ -17,7 +17,7 @@ use kube::Client;
 use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
 
-use self::bare::Bare;
+use self::bare::BareClient;
 use self::host::Host;
 use self::request_logs::RequestLogs;
 use crate::measure::{cpu_time, median};
@@ -57,7 +57,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         }
         eprintln!("bench: {side}: created {} Pods", (ROUNDS + 1) * PODS);
     }
-    let bare = Bare::connect(info).await?;
+    let bare = BareClient::connect(info).await?;
     let host = Host::start(info).await?;
     let mut logs = RequestLogs::new(info, bare.etcd.clone());
     let mut rounds = [Vec::new(), Vec::new()];

@@ -7,7 +7,7 @@ use std::time::Instant;
 use anyhow::{Context as _, Result, ensure};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
-use configurator_tests::program::beside_tests;
+use configurator_tests::program::target_path;
 use serde_json::{Value, json};
 
 use crate::measure::{children_cpu_time, descendants_cpu_time};
@@ -37,7 +37,7 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         write_suite(suite, count)?;
     }
     let run_virtual = |suite: &Path| {
-        let mut command = Command::new(beside_tests("configurator"));
+        let mut command = Command::new(target_path("configurator"));
         command
             .arg("test")
             .arg(suite.join("converted"))
@@ -137,7 +137,7 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
             serde_saphyr::to_string(&test)?,
         )?;
     }
-    let mut convert = Command::new(beside_tests("configurator"));
+    let mut convert = Command::new(target_path("configurator"));
     run(convert
         .args(["test", "convert", "chainsaw", "-o", "converted"])
         .current_dir(folder))

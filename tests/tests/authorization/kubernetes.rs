@@ -10,7 +10,7 @@ use configurator_host::sinks::{Scope, Sink as _};
 use serde_json::Value;
 
 use super::generate::{self, Case};
-use super::model::{Expected, FIELD_MANAGER, expected};
+use super::model::{ExpectedRequest, FIELD_MANAGER, expected};
 use super::rng::Rng;
 use super::server::{CONTENT, ReceivedRequest, Server};
 use super::{Rules, scope};
@@ -94,7 +94,7 @@ async fn execute(
 /// Checks that the received requests match the expected ones exactly.
 fn compare(
     case: &Case,
-    expected: &Expected,
+    expected: &ExpectedRequest,
     scope: &Scope,
     received: &[ReceivedRequest],
 ) -> Result<(), String> {

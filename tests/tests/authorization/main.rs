@@ -20,7 +20,7 @@ mod stores;
 
 use std::sync::Arc;
 
-use configurator_core::authorization::{AuthorizedOperation, Caller, Denied, authorize};
+use configurator_core::authorization::{AuthorizedOperation, Caller, AuthorizationError, authorize};
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::Fault;
@@ -70,7 +70,7 @@ impl Rules {
             ceiling = ceiling.lowered("a policy", Arc::new(policy.clone()));
         }
         let authorized =
-            authorize(operation, caller, configurator, &ceiling).map_err(Denied::into_fault)?;
+            authorize(operation, caller, configurator, &ceiling).map_err(AuthorizationError::into_fault)?;
         if let Some(late) = &self.late {
             authorized.check(&ceiling.lowered("a late policy", Arc::new(late.clone())))?;
         }

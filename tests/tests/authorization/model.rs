@@ -13,7 +13,7 @@ pub const SERVED_SUBRESOURCES: [&str; 2] = ["status", "scale"];
 
 /// The request that should reach the server.
 #[derive(Debug)]
-pub struct Expected {
+pub struct ExpectedRequest {
     /// The method of the request itself.
     pub method: &'static str,
     /// Its path, decoded.
@@ -33,7 +33,7 @@ pub struct Expected {
 }
 
 /// Returns the expected request for a case that all `rules` must allow. Returns `None` if nothing should be sent.
-pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<Expected> {
+pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<ExpectedRequest> {
     let request = &case.request;
     let is_generated = request.name.is_empty()
         && request.verb == KubernetesVerb::Create
@@ -72,7 +72,7 @@ pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<Expected> {
         && request.subresource.is_none()
         && request.precheck_exist
         && may_get;
-    Some(Expected {
+    Some(ExpectedRequest {
         method: method(request.verb),
         path: path(request),
         query: query(request),

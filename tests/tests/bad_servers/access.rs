@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::cluster::Cluster;
-use crate::front::{Authority, Front, closed_port, open};
+use crate::front::{Authority, TlsProxy, closed_port, open};
 
 /// The maximum time that a token may remain in use after it is replaced in its file.
 const TOKEN_RELOAD_TIMEOUT: Duration = Duration::from_secs(120);
@@ -146,7 +146,7 @@ async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() 
     let folder = tempfile::tempdir()?;
     let trusted = Authority::new(folder.path(), "trusted")?;
     let other = Authority::new(folder.path(), "other")?;
-    let front = Front::start(&cluster.info, other.server(2999)?).await?;
+    let front = TlsProxy::start(&cluster.info, other.server(2999)?).await?;
     let admin = json!({"token": cluster.info.kubernetes.token});
     let kubeconfig = cluster.kubeconfig(&front.url, &trusted.file, admin);
     let host = Host::start(folder, &kubeconfig)?;

@@ -81,12 +81,12 @@ impl Authority {
 }
 
 /// A server in front of the API that terminates TLS.
-pub struct Front {
+pub struct TlsProxy {
     pub url: String,
     config: Arc<Mutex<Arc<ServerConfig>>>,
 }
 
-impl Front {
+impl TlsProxy {
     pub async fn start(info: &ConnectionInfo, config: Arc<ServerConfig>) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("https://{}", listener.local_addr()?);

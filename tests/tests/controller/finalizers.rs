@@ -238,7 +238,7 @@ async fn a_finalizer_placed_during_its_release_is_kept() -> Result<()> {
         .resource_version()
         .and_then(|version| version.parse().ok());
     assert!(version.is_some());
-    finalizer.note_placed(&uid, version);
+    finalizer.record_placed(&uid, version);
     let again = async {
         reached.acquire().await?.forget();
         finalizer.place(&key, &uid, &unseen).await?;
@@ -255,7 +255,7 @@ async fn a_finalizer_placed_during_its_release_is_kept() -> Result<()> {
     finalizer.release(&key, &uid).await?;
     assert!(api.get("x").await?.finalizers().is_empty());
     // The watch may report the older version even after the release.
-    finalizer.note_placed(&uid, version);
+    finalizer.record_placed(&uid, version);
     proceed.add_permits(1);
     finalizer.place(&key, &uid, &unseen).await?;
     assert_eq!(api.get("x").await?.finalizers(), ["configurator.dev/one"]);

@@ -12,7 +12,7 @@ use std::process::Command;
 
 use anyhow::Result;
 use configurator_tests::guests;
-use configurator_tests::program::{Running, beside_tests};
+use configurator_tests::program::{Running, target_path};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, PodSpec, Secret, Volume};
 use kube::runtime::{WatchStreamExt as _, watcher};
@@ -115,7 +115,7 @@ impl<'a> Node<'a> {
         let variables = Vec::from_iter(variables).join(" ");
         let (cache, program) = (
             guests::cache()?.join("modules"),
-            beside_tests("configurator"),
+            target_path("configurator"),
         );
         let script = format!(
             r#"#!/bin/sh

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
-use configurator_tests::program::{Running, beside_tests};
+use configurator_tests::program::{Running, target_path};
 use configurator_tests::world::WAIT_TIMEOUT;
 use configurator_tests::{guests, tutorial};
 
@@ -13,7 +13,7 @@ const SET_DELETED: &str = "✓ the page, the database and the Application are go
 
 /// Runs the demo, expecting success, and returns its output.
 fn demo(location: &Path) -> String {
-    let mut command = Command::new(beside_tests("examples/demo"));
+    let mut command = Command::new(target_path("examples/demo"));
     command
         .arg(guests::workspace())
         .arg(guests::folder().unwrap())

@@ -7,13 +7,13 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use configurator_tests::configurator::scripted;
 use configurator_tests::guests;
-use configurator_tests::program::{Running, beside_tests};
+use configurator_tests::program::{Running, target_path};
 use expect_test::{Expect, expect};
 use serde_json::json;
 
 /// Runs an example with a file of resources, and compares what it prints.
 fn check(name: &str, resources: &Path, expected: Expect) -> Result<()> {
-    let example = beside_tests(&format!("examples/{name}"));
+    let example = target_path(&format!("examples/{name}"));
     if !example.is_file() {
         let built = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
             .current_dir(guests::workspace())

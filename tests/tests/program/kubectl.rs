@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::guests;
-use configurator_tests::program::{Running, WAIT_TIMEOUT, beside_tests, until};
+use configurator_tests::program::{Running, WAIT_TIMEOUT, target_path, until};
 use expect_test::expect;
 use kube::Client;
 use kube::api::{Api, ListParams};
@@ -469,7 +469,7 @@ fn the_example_for_a_shell_works() -> Result<()> {
         .and_then(|rest| rest.split("```").next());
     let example = example.context("the page has no example")?;
     let sandbox = Sandbox::new()?;
-    let program = beside_tests("configurator");
+    let program = target_path("configurator");
     let folder = program.parent().context("no parent folder")?.display();
     let path = std::env::var("PATH")?;
     // The trap ends the background job with the shell.

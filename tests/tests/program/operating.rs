@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 use configurator_tests::endpoint;
-use configurator_tests::program::{Program, WAIT_TIMEOUT, beside_tests, until};
+use configurator_tests::program::{Program, WAIT_TIMEOUT, target_path, until};
 use expect_test::expect;
 use kube::config::Kubeconfig;
 use regex::Regex;
@@ -295,7 +295,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
 fn kubectl_runs_the_program_as_a_plugin() -> Result<()> {
     let cluster = start(&[READER])?;
     std::os::unix::fs::symlink(
-        beside_tests("configurator"),
+        target_path("configurator"),
         cluster.sandbox.path("kubectl-configurator"),
     )?;
     let path = format!(

@@ -12,7 +12,7 @@ use configurator_host::modules::oci::{
 use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModulePolicy, ModuleSources,
 };
-use configurator_host::network::Reach;
+use configurator_host::network::EgressPolicy;
 use configurator_tests::guests;
 pub use configurator_tests::guests::{digest, scripted};
 use configurator_tests::registry::RegistryServer;
@@ -28,7 +28,7 @@ pub fn variant(number: u8) -> Vec<u8> {
 pub fn options(server: &RegistryServer) -> RegistryOptions {
     RegistryOptions {
         ca: vec![CaCertificates::from_pem(&std::fs::read(&server.ca).unwrap()).unwrap()],
-        reach: Reach::Public(vec![server.address.parse().unwrap()]),
+        egress: EgressPolicy::Public(vec![server.address.parse().unwrap()]),
         plain_http: Vec::new(),
     }
 }

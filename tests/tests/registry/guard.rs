@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use configurator_host::modules::oci::{Login, Reference, Registries, Registry, RegistryOptions};
 use configurator_host::modules::{ModulePolicies, ModulePolicy, ModuleSource as _};
-use configurator_host::network::Reach;
+use configurator_host::network::EgressPolicy;
 use configurator_host::resource::ModuleSpec;
 use expect_test::{Expect, expect};
 
@@ -444,7 +444,7 @@ async fn all_pulls_share_connections() {
 async fn an_unrestricted_client_needs_no_permission_to_connect() {
     let (address, ..) = server(open_registry).await;
     let options = RegistryOptions {
-        reach: Reach::Anywhere,
+        egress: EgressPolicy::Anywhere,
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
@@ -452,7 +452,7 @@ async fn an_unrestricted_client_needs_no_permission_to_connect() {
     expect!["9 bytes"].assert_eq(&outcome);
     // TLS is still required.
     let options = RegistryOptions {
-        reach: Reach::Anywhere,
+        egress: EgressPolicy::Anywhere,
         ..RegistryOptions::default()
     };
     let outcome = pull(&address, Login::anonymous(), &options).await;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_host::modules::oci::RegistryOptions;
-use configurator_host::network::Reach;
+use configurator_host::network::EgressPolicy;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -165,7 +165,7 @@ pub fn module(address: &str) -> Value {
 pub fn plain_http_options(servers: &[&String]) -> RegistryOptions {
     let inner = servers.iter().map(|server| server.parse().unwrap());
     RegistryOptions {
-        reach: Reach::Public(inner.collect()),
+        egress: EgressPolicy::Public(inner.collect()),
         plain_http: servers.iter().map(ToString::to_string).collect(),
         ..RegistryOptions::default()
     }

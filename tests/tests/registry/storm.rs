@@ -9,7 +9,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use configurator_host::modules::oci::{Signature, SigningKey};
 use configurator_host::modules::{
-    Fetched, ModulePolicies, ModuleSource, ModuleSources, SourceError,
+    FetchedModule, ModulePolicies, ModuleSource, ModuleSources, SourceError,
 };
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
@@ -177,7 +177,7 @@ impl ModuleSource for EagerSource {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         self.0.fetch(module, policies).await
     }
 

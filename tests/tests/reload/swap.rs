@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::fake_module_source::FakeModuleSource;
@@ -327,7 +327,7 @@ impl ModuleSource for BlockingSource {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         self.fetches.send_modify(|fetches| *fetches += 1);
         let _ = self.is_open.subscribe().wait_for(|is_open| *is_open).await;
         self.fake_source.fetch(module, policies).await

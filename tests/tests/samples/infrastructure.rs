@@ -112,24 +112,24 @@ async fn work(client: Client, faults: Arc<Mutex<PodFaults>>) {
     let mut seen = stream::select(
         seen_pods
             .applied_objects()
-            .map_ok(|pod| Observed::Pod(pod.into()))
+            .map_ok(|pod| InfrastructureEvent::Pod(pod.into()))
             .boxed(),
         seen_claims
             .applied_objects()
-            .map_ok(|claim| Observed::Claim(claim.into()))
+            .map_ok(|claim| InfrastructureEvent::Claim(claim.into()))
             .boxed(),
     );
     while let Some(seen) = seen.next().await {
         // Ignore errors, because an object that changed meanwhile triggers another event.
         let _ = match seen {
-            Ok(Observed::Pod(pod)) => reconcile_pod(&pods, &pod, &faults).await,
-            Ok(Observed::Claim(claim)) => reconcile_claim(&client, &claims, &claim).await,
+            Ok(InfrastructureEvent::Pod(pod)) => reconcile_pod(&pods, &pod, &faults).await,
+            Ok(InfrastructureEvent::Claim(claim)) => reconcile_claim(&client, &claims, &claim).await,
             Err(_) => Ok(()),
         };
     }
 }
 
-enum Observed {
+enum InfrastructureEvent {
     Pod(Box<Pod>),
     Claim(Box<PersistentVolumeClaim>),
 }

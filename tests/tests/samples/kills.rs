@@ -6,7 +6,7 @@ use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_tests::cloud::{self, Cloud, CloudOptions};
-use configurator_tests::crash_points::{ApiRequest, Moment};
+use configurator_tests::crash_points::{ApiRequest, KillTiming};
 use configurator_tests::crashing_host::CrashingHost;
 use configurator_tests::machine::text;
 use configurator_tests::world::{StoreLocation, manifest};
@@ -65,8 +65,8 @@ async fn a_move_survives_every_kill() -> Result<()> {
     let points = hosts.points.clone();
     let cloud = Cloud::start_with_hook(3, CloudOptions::default(), move |point, is_before| {
         let moment = match is_before {
-            true => Moment::Before,
-            false => Moment::After,
+            true => KillTiming::Before,
+            false => KillTiming::After,
         };
         points.pass(point, moment).is_ok()
     })

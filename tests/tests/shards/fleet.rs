@@ -10,7 +10,7 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
-use configurator_host::host::Unselected;
+use configurator_host::host::DefaultPolicy;
 use configurator_host::modules::ModuleDirectory;
 use configurator_host::resource::{ClusterConfigurator, ConfiguratorStatus};
 use configurator_host::scope::HostScope;
@@ -182,7 +182,7 @@ impl Fleet {
             builder
                 .sharding(sharding)
                 .scope(scope)
-                .unselected(Unselected::Allowed)
+                .unselected(DefaultPolicy::Allowed)
                 .observer(journal.observer(name))
                 .decorate_sinks(move |sinks| journal.wrap_sinks(&host, sinks))
                 .clock(VirtualClock::starting_at(Timestamp::from_millis(0)))

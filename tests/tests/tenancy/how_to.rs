@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, ensure};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests;
-use configurator_tests::program::{Program, beside_tests};
+use configurator_tests::program::{Program, target_path};
 
 /// Returns the commands of each step.
 fn steps(page: &str) -> Vec<String> {
@@ -17,7 +17,7 @@ fn steps(page: &str) -> Vec<String> {
 
 /// Runs commands of the page in a folder.
 fn run(commands: &str, folder: &Path, info: &ConnectionInfo) -> Result<String> {
-    let program = beside_tests("configurator");
+    let program = target_path("configurator");
     let programs = program
         .parent()
         .context("the program has no parent folder")?;

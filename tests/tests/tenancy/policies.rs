@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
-use configurator_host::host::Unselected;
+use configurator_host::host::DefaultPolicy;
 use configurator_host::resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
@@ -57,7 +57,7 @@ fn object(name: &str) -> Value {
 }
 
 async fn start(servers: Servers) -> Result<World> {
-    let world = World::start_on(servers, |builder| builder.unselected(Unselected::Denied)).await?;
+    let world = World::start_on(servers, |builder| builder.unselected(DefaultPolicy::Denied)).await?;
     create_team(&world, "team-a", json!({"tenant": "yes"})).await?;
     Ok(world)
 }

@@ -261,7 +261,7 @@ fn a_terminal_shows_the_running_step() {
     let arguments = "suite.yaml --on embedded --no-workloads";
     assert!(!masked_output(folder.test(arguments)).contains("the-long-wait"));
     // `script` runs the program on a pseudo-terminal.
-    let program = configurator_tests::program::beside_tests("configurator");
+    let program = configurator_tests::program::target_path("configurator");
     let line = format!(
         "stty cols 100 rows 24; {} test {arguments}",
         program.display()

@@ -6,7 +6,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::api::cluster::{Cluster, GroupStatus};
 use crate::api::component::{Component, ComponentSpec};
-use crate::context::{EXISTING, Existing, GROUPS, Group, STATUSES};
+use crate::context::{EXISTING, ExistingComponents, GROUPS, Group, STATUSES};
 use crate::phase::{Phase, of_sharding};
 
 /// Passes on the status of each group, with its resolved definition and version.
@@ -15,7 +15,7 @@ use crate::phase::{Phase, of_sharding};
 /// Fails if the input cannot be parsed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
-    let (groups, existing): (Vec<Group>, Existing) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let statuses: BTreeMap<_, _> = groups
         .iter()
         .map(|group| (&group.name, status_of(group, &cluster, &existing)))
@@ -23,7 +23,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass(STATUSES, &statuses)
 }
 
-fn status_of(group: &Group, cluster: &Cluster, existing: &Existing) -> GroupStatus {
+fn status_of(group: &Group, cluster: &Cluster, existing: &ExistingComponents) -> GroupStatus {
     let before = cluster.status.components.get(&group.name);
     let mut live = group.components.iter().map(|one| existing.get(&one.name));
     let phases: Vec<_> = live

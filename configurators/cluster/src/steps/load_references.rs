@@ -10,7 +10,7 @@ use crate::api::{
     CLUSTER_DEFINITION, CLUSTER_UID, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE,
     SHARDING_DEFINITION,
 };
-use crate::context::{DEFINITIONS, EXISTING, Existing, is_first_call, read_result};
+use crate::context::{DEFINITIONS, EXISTING, ExistingComponents, is_first_call, read_result};
 use crate::refusal::{invalid, missing, run_and_report};
 use crate::resolution::check_available;
 
@@ -41,7 +41,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     };
     let components: Vec<Component> = read_result(input, COMPONENT.plural)?.objects()?;
     let by_name = |component: Component| (component.metadata.name.clone(), component);
-    let existing: Existing = components.into_iter().map(by_name).collect();
+    let existing: ExistingComponents = components.into_iter().map(by_name).collect();
     let mut output = Output::new();
     if let (Some(default), None) = (&definitions.topology, chosen_topology(cluster)) {
         output.push(cluster.patch_metadata(

@@ -6,7 +6,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::api::cluster::{Cluster, NamedComponent, Sharding};
 use crate::api::definition::{Definitions, Limit, ShardingDefinition, TopologyPart};
-use crate::context::{DEFINITIONS, EXISTING, Existing, GROUPS, Group, PlannedComponent};
+use crate::context::{DEFINITIONS, EXISTING, ExistingComponents, GROUPS, Group, PlannedComponent};
 use crate::refusal::{invalid, run_and_report};
 
 /// The longest name of a Component. A StatefulSet with a longer name cannot create Pods.
@@ -75,7 +75,7 @@ fn add_topology_defaults<T: Default>(
 struct Resolver<'a> {
     cluster: &'a Cluster,
     definitions: Definitions,
-    existing: Existing,
+    existing: ExistingComponents,
 }
 
 impl Resolver<'_> {

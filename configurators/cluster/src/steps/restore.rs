@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::api::BACKUP;
 use crate::api::backup::Backup;
 use crate::api::cluster::Cluster;
-use crate::context::{EXISTING, Existing, GROUPS, Group, is_first_call, read_result};
+use crate::context::{EXISTING, ExistingComponents, GROUPS, Group, is_first_call, read_result};
 use crate::phase::Phase;
 use crate::refusal::{invalid, missing, run_and_report};
 
@@ -83,7 +83,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
             .map(|(name, source)| Request::new(name, get(source.backup())).catch_error());
         return Ok(reads.fold(Output::new(), Output::read));
     }
-    let (mut groups, existing): (Vec<Group>, Existing) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (mut groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let is_cluster_ready = groups
         .iter()
         .all(|group| group.first_unready(&existing).is_none());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use configurator_sdk::{HandlerError, Input, Json, Output};
 
 use crate::api::cluster::{Cluster, ClusterStatus, GroupStatus};
-use crate::context::{EXISTING, Existing, GROUPS, Group, STATUSES};
+use crate::context::{EXISTING, ExistingComponents, GROUPS, Group, STATUSES};
 use crate::phase::{Phase, of_cluster};
 
 /// Returns the whole status. `observedGeneration` is the lowest generation that any component has observed.
@@ -19,7 +19,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let generations = components.values().map(|status| status.observed_generation);
     let observed_generation = generations.min().unwrap_or_default();
     let phase = of_cluster(&phases);
-    let (groups, existing): (Vec<Group>, Existing) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let conditions = match (
         groups
             .iter()

@@ -239,7 +239,7 @@ impl Context<'_> {
 
     /// Returns the subjects of steps that have passed, without the deleted and the refused ones.
     #[must_use]
-    pub fn subjects_left_by(&self, steps: &[Step]) -> Vec<Selector> {
+    pub fn remaining_subjects(&self, steps: &[Step]) -> Vec<Selector> {
         let accepted = steps.iter().filter(|step| step.expect_error.is_none());
         let resources =
             accepted.filter_map(|step| self.shared.variables.render(step.resource.as_ref()?).ok());

@@ -36,7 +36,7 @@ pub(crate) struct Faults {
 
 impl Faults {
     /// Schedules the renewal for now. The leases keep expiring while a test is paused.
-    pub(crate) const fn renew_at_once(&mut self) {
+    pub(crate) const fn renew_now(&mut self) {
         self.next_renewal = 0;
     }
 }

@@ -111,7 +111,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     }
     if let Cause::Signal(signal) = &input.context.cause {
         notes.is_paused = signal.name == PAUSE;
-        context.shared.faults.renew_at_once();
+        context.shared.faults.renew_now();
         let reason = if notes.is_paused { "Paused" } else { "Running" };
         context.set_condition("Progressing", !notes.is_paused, reason, "");
     }

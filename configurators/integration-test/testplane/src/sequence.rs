@@ -26,7 +26,7 @@ pub enum Order {
     Parallel,
     /// Each step starts after the one before has finished, even if that step failed.
     #[serde(skip)]
-    Regardless,
+    ContinueOnFailure,
 }
 
 /// The first step that failed.
@@ -90,14 +90,14 @@ impl Sequence {
                 });
                 match (order, run.verdict()) {
                     (Order::Parallel, _) | (_, Some(Verdict::Passed)) => {}
-                    (Order::Regardless, Some(_)) => {}
+                    (Order::ContinueOnFailure, Some(_)) => {}
                     _ => break,
                 }
             }
         }
         let failure = (self.runs.iter().zip(steps))
             .find_map(|(run, step)| Some(Failure::new(&step.name, run.failure()?.clone())));
-        if failure.is_some() && order != Order::Regardless {
+        if failure.is_some() && order != Order::ContinueOnFailure {
             for (index, run) in self.runs.iter_mut().enumerate() {
                 run.skip(&id(index), context);
             }

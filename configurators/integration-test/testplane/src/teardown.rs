@@ -55,7 +55,7 @@ impl Teardown {
         context: &mut Context<'_>,
     ) -> Poll<Option<Failure>> {
         let finally = &mut self.finally;
-        let failure = ready!(finally.advance("finally", &spec.finally, Order::Regardless, context));
+        let failure = ready!(finally.advance("finally", &spec.finally, Order::ContinueOnFailure, context));
         match spec.cleanup.policy {
             CleanupPolicy::Always => {}
             CleanupPolicy::OnSuccess if has_passed && failure.is_none() => {}
@@ -115,7 +115,7 @@ impl Phase for Aborting {
         }
         ready!(
             self.catch
-                .advance("catch", &spec.catch, Order::Regardless, context)
+                .advance("catch", &spec.catch, Order::ContinueOnFailure, context)
         );
         let failure = ready!(self.teardown.advance(&spec.teardown, false, context));
         let status = context.test.status();

@@ -33,13 +33,13 @@ pub struct Status {
     pub failed: i64,
     #[serde(skip_serializing_if = "is_default")]
     pub completed_indexes: String,
-    uncounted_terminated_pods: Uncounted,
+    uncounted_terminated_pods: UncountedPods,
 }
 
 /// The uids of finished Pods that the counters do not include yet.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Uncounted {
+struct UncountedPods {
     #[serde(skip_serializing_if = "is_default")]
     succeeded: Vec<String>,
     #[serde(skip_serializing_if = "is_default")]
@@ -58,7 +58,7 @@ impl Status {
     /// Returns whether all Pods have ended and are counted.
     pub fn is_drained(&self) -> bool {
         self.active + self.terminating == 0
-            && self.uncounted_terminated_pods == Uncounted::default()
+            && self.uncounted_terminated_pods == UncountedPods::default()
     }
 
     pub fn count_pods(&mut self, reconcile: &mut Reconcile, spec: &Spec, pods: &[Pod]) {

@@ -49,7 +49,7 @@ pub enum State {
 }
 
 /// The last reported status of a Pod. If the annotations change, the script continues from this status.
-pub struct Reported {
+pub struct ReportedStatus {
     pub is_running: bool,
     pub restarts: i64,
     /// The time of the last exit, while the containers wait for a restart.
@@ -93,7 +93,7 @@ impl<'a> Script<'a> {
         &self,
         reconcile: &mut Reconcile,
         started: Timestamp,
-        reported: &Reported,
+        reported: &ReportedStatus,
     ) -> (State, i64) {
         let mut restarts = reported.restarts.max(self.restarts.into());
         let exit = after(started, self.exit_after.as_secs());

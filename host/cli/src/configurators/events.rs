@@ -44,7 +44,7 @@ pub fn events(args: &EventsArgs) -> Result<ExitCode> {
         let list = api.list(&params).await;
         let list = list.map_err(|error| explain(&error).context("cannot list events"))?;
         let mut events = list.items;
-        events.retain(|event| concerns(event, &found));
+        events.retain(|event| is_relevant(event, &found));
         events.sort_by_key(last_seen);
         let listing = Listing {
             header: [
@@ -58,7 +58,7 @@ pub fn events(args: &EventsArgs) -> Result<ExitCode> {
     })
 }
 
-fn concerns(event: &Event, configurator: &Configurator) -> bool {
+fn is_relevant(event: &Event, configurator: &Configurator) -> bool {
     let (object, watch) = (&event.involved_object, &configurator.spec.watch);
     object.uid == configurator.metadata.uid
         || object.kind.as_ref() == Some(&watch.kind)

@@ -103,7 +103,7 @@ enum FlowCommand {
         object: Object,
         /// Step at which to resume a flow. Default: the resume point that the flow declares.
         #[arg(long, value_enum)]
-        from: Option<From>,
+        from: Option<ResumeFrom>,
         #[command(flatten)]
         requester: RequesterArgs,
     },
@@ -142,7 +142,7 @@ enum FlowCommand {
 
 /// The step at which a flow resumes.
 #[derive(Clone, Copy, ValueEnum)]
-enum From {
+enum ResumeFrom {
     /// At the step that failed.
     FailedStep,
     /// At the first step.
@@ -213,8 +213,8 @@ async fn dispatch(client: &Client, subcommand: &FlowCommand) -> anyhow::Result<E
             requester,
         } => {
             let from = from.map(|from| match from {
-                From::FailedStep => "FailedStep",
-                From::FirstStep => "FirstStep",
+                ResumeFrom::FailedStep => "FailedStep",
+                ResumeFrom::FirstStep => "FirstStep",
             });
             (object, requester, json!({"verb": "Resume", "from": from}))
         }

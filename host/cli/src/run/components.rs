@@ -16,7 +16,7 @@ use configurator_host::modules::oci::{CaCertificates, Registries, RegistryOption
 use configurator_host::modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModulePolicy, ModuleSources,
 };
-use configurator_host::network::Reach;
+use configurator_host::network::EgressPolicy;
 use configurator_host::recording::{Recorder, create_folder};
 use configurator_host::sinks::http::HttpOptions;
 use configurator_host::testplane::{FaultMode, TestSupport};
@@ -152,7 +152,7 @@ pub(super) fn module_sources(
     });
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,
-        reach: Reach::Public(internal_hosts.clone()),
+        egress: EgressPolicy::Public(internal_hosts.clone()),
         plain_http: plain_http.clone(),
     };
     let registries = Registries::new(&options, policy.clone()).pull_secrets(client.clone());

@@ -12,10 +12,10 @@ pub const PREFIX: &str = "CONFIGURATOR_";
 /// Environment variables that are not settings: the path of the settings file, and the tool locations for `configurator build`.
 const NON_SETTINGS: [&str; 3] = ["config", "node_modules", "python_venv"];
 /// Prefixes of the variables that Kubernetes injects into Pods if their namespace has a Service named `configurator`.
-const FROM_SERVICES: [&str; 2] = ["service_", "port"];
+const SERVICE_LINK_PREFIXES: [&str; 2] = ["service_", "port"];
 /// Settings that affect neither safety nor data retention. All other settings are safety-relevant, so a likely typo of one of them is never
 /// ignored.
-const HARMLESS: [&str; 11] = [
+const NON_CRITICAL: [&str; 11] = [
     "background_work",
     "grace_seconds",
     "log",
@@ -42,7 +42,7 @@ const PROBE: &str = "?";
 
 /// Returns whether [`Settings`] reads the variable with this name. `name` is lowercase and has no prefix.
 pub fn is_for_settings(name: &str) -> bool {
-    !NON_SETTINGS.contains(&name) && !FROM_SERVICES.iter().any(|start| name.starts_with(start))
+    !NON_SETTINGS.contains(&name) && !SERVICE_LINK_PREFIXES.iter().any(|start| name.starts_with(start))
 }
 
 /// Returns the environment variable of a setting.
@@ -108,7 +108,7 @@ pub fn near_miss<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Op
 
 /// Environment variables that have the settings prefix but are not settings.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Unknown {
+pub struct UnknownVariables {
     /// The variable names in lower case, without the prefix.
     pub names: Vec<String>,
     /// One warning per variable.
@@ -119,8 +119,8 @@ pub struct Unknown {
 ///
 /// # Errors
 /// Fails if a variable is probably a typo of a safety-relevant setting.
-pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Unknown> {
-    let mut unknown = Unknown::default();
+pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<UnknownVariables> {
+    let mut unknown = UnknownVariables::default();
     let mut known = Vec::new();
     for variable_name in variables {
         let prefix = variable_name.get(..PREFIX.len());
@@ -154,7 +154,7 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         };
         let suggestion = variable(setting);
         anyhow::ensure!(
-            similarity <= NEAR_MISS_THRESHOLD || HARMLESS.contains(&setting),
+            similarity <= NEAR_MISS_THRESHOLD || NON_CRITICAL.contains(&setting),
             "{variable_name} is not a setting and is probably a typo; rename it to {suggestion}, or remove it"
         );
         unknown.warnings.push(format!(
@@ -257,7 +257,7 @@ mod tests {
         let mut actual = String::new();
         for name in variables {
             actual += &match unknown([(*name).to_owned()]) {
-                Ok(unknown) if unknown == Unknown::default() => format!("{name}: read\n"),
+                Ok(unknown) if unknown == UnknownVariables::default() => format!("{name}: read\n"),
                 Ok(unknown) => format!("warning: {}\n", unknown.warnings.join("; ")),
                 Err(error) => format!("error: {error}\n"),
             };
@@ -370,7 +370,7 @@ mod tests {
     #[test]
     fn harmless_settings_exist() {
         let known = all();
-        for name in HARMLESS {
+        for name in NON_CRITICAL {
             assert!(known.iter().any(|setting| setting == name), "{name}");
         }
     }

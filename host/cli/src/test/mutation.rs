@@ -50,7 +50,7 @@ impl Mutation {
     /// Drops the site, duplicates it, or alters one of its fields, each with equal probability.
     pub fn draw(site: &Site, seed: u64) -> Self {
         let item: Value = serde_json::from_str(&site.json).unwrap_or_default();
-        let mut altered = alterations(&item);
+        let mut altered = mutations_of(&item);
         let (change, replacements) = match (seed % 3, altered.len() as u64) {
             (0, _) => ("dropped".to_owned(), Vec::new()),
             (1, _) | (_, 0) => {
@@ -159,7 +159,7 @@ impl Mutator {
 }
 
 /// Returns each valid variant of an item that differs in one value of its operation or content, with the JSON pointer of that value.
-fn alterations(item: &Value) -> Vec<(String, String)> {
+fn mutations_of(item: &Value) -> Vec<(String, String)> {
     let mut rest = Vec::from_iter(["/operation", "/content"].map(str::to_owned));
     let mut altered = Vec::new();
     while let Some(pointer) = rest.pop() {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{AuthorizedOperation, Readable};
+use super::{AuthorizedOperation, ReadAccess};
 use crate::document::Document;
 use crate::result::SinkResponse;
 
@@ -12,9 +12,9 @@ impl AuthorizedOperation {
     #[must_use]
     pub fn redact(&self, response: SinkResponse) -> SinkResponse {
         let reduce = |index: usize, object: Document| match &self.readable {
-            Readable::All => object,
-            Readable::PerOperation(each) if each.get(index).copied().unwrap_or_default() => object,
-            Readable::Identity | Readable::PerOperation(_) => identity_of(&object),
+            ReadAccess::All => object,
+            ReadAccess::PerOperation(each) if each.get(index).copied().unwrap_or_default() => object,
+            ReadAccess::Identity | ReadAccess::PerOperation(_) => identity_of(&object),
         };
         let objects = response.query_objects.into_iter().enumerate();
         SinkResponse {

@@ -12,7 +12,7 @@ pub type Observations = HashMap<MemberKey, Observation>;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Observation {
     /// The state at the server.
-    pub found: Found,
+    pub found: Presence,
     /// True if an action for this member is in flight.
     pub is_busy: bool,
     /// The response to the last action, if the server rejected it. The host drops it when the entry or the member changes.
@@ -21,7 +21,7 @@ pub struct Observation {
 
 /// The state of a member at its server.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub enum Found {
+pub enum Presence {
     /// The host has not read the member yet.
     #[default]
     Unknown,
@@ -30,12 +30,12 @@ pub enum Found {
     /// The member does not exist.
     Absent,
     /// The member exists.
-    Present(Box<Present>),
+    Present(Box<PresentMember>),
 }
 
 /// A member that exists.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Present {
+pub struct PresentMember {
     /// The uid that the server assigned to the member.
     pub uid: String,
     /// The set that the member belongs to, according to its labels and annotations.
@@ -118,7 +118,7 @@ impl Rejection {
     }
 }
 
-impl Present {
+impl PresentMember {
     /// Returns whether this object carries the nonce of an inventory member, which proves that it is that member.
     pub(super) fn carries_nonce_of(&self, member: &Member) -> bool {
         matches!(&self.owner, MemberOwner::ThisSet { nonce } if *nonce == member.nonce)

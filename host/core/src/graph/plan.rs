@@ -9,7 +9,7 @@ use super::entry::{Entry, OnExisting, OnImmutable};
 use super::member::{Member, MemberFacts, MemberKey};
 use super::members::Members;
 use super::observation::{
-    Found, Health, MemberOwner, Observation, Present, RejectionKind, RetryStatus,
+    Presence, Health, MemberOwner, Observation, PresentMember, RejectionKind, RetryStatus,
 };
 use super::removal::{Removal, RemovalState};
 use crate::time::Timestamp;
@@ -359,7 +359,7 @@ enum Ownership {
     Foreign(String),
 }
 
-fn ownership(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership {
+fn ownership(entry: &Entry, member: Option<&Member>, present: &PresentMember) -> Ownership {
     match (&present.owner, member) {
         (MemberOwner::ThisSet { .. }, Some(member)) if present.carries_nonce_of(member) => {
             Ownership::Ours { is_labeled: true }
@@ -393,13 +393,13 @@ fn update_inventory(
     };
     let Some(member) = member else {
         let should_record = match &observation.found {
-            Found::Absent => true,
-            Found::Present(present) => {
+            Presence::Absent => true,
+            Presence::Present(present) => {
                 entry.on_existing == OnExisting::Adopt
                     && !present.is_terminating
                     && matches!(ownership(entry, None, present), Ownership::Unowned)
             }
-            Found::Unknown | Found::NoKind => false,
+            Presence::Unknown | Presence::NoKind => false,
         };
         if should_record && !observation.is_busy {
             actions.extend(record());
@@ -409,7 +409,7 @@ fn update_inventory(
     if !graph.has_facts(index, &member.facts) || member.removed_in.is_some() {
         actions.extend(record());
     }
-    if let Found::Present(present) = &observation.found
+    if let Presence::Present(present) = &observation.found
         && present.carries_nonce_of(member)
         && member.uid.as_ref() != Some(&present.uid)
     {
@@ -428,9 +428,9 @@ fn step(
         return Step::Busy;
     }
     let present = match &observation.found {
-        Found::Unknown => return Step::Unknown,
-        Found::NoKind => return step_for_unserved_kind(entry, input.graph),
-        Found::Absent => {
+        Presence::Unknown => return Step::Unknown,
+        Presence::NoKind => return step_for_unserved_kind(entry, input.graph),
+        Presence::Absent => {
             return match (
                 step_after_rejection(entry, observation, false, input, wake),
                 member,
@@ -443,7 +443,7 @@ fn step(
                 },
             };
         }
-        Found::Present(present) => present,
+        Presence::Present(present) => present,
     };
     if present.is_terminating {
         return Step::Waiting(format!(
@@ -502,7 +502,7 @@ fn step_after_rejection(
     wake: &mut Wake,
 ) -> Option<Step> {
     let rejection = observation.rejection.as_ref()?;
-    if let (RejectionKind::Immutable, Found::Present(present)) =
+    if let (RejectionKind::Immutable, Presence::Present(present)) =
         (rejection.kind, &observation.found)
         && is_labeled
         && entry.on_immutable == OnImmutable::Recreate
@@ -528,7 +528,7 @@ fn step_after_rejection(
     }
 }
 
-fn health(entry: &Entry, present: &Present, now: Timestamp, wake: &mut Wake) -> Step {
+fn health(entry: &Entry, present: &PresentMember, now: Timestamp, wake: &mut Wake) -> Step {
     match &present.health {
         Health::Ready => Step::Ready,
         Health::Failed(reason) => Step::Failed(reason.clone()),

@@ -4,7 +4,7 @@ use super::deletion::TerminationPolicy;
 use super::entry::OnDelete;
 use super::member::{Member, MemberKey};
 use super::members::KnownMember;
-use super::observation::{Found, Observation, RetryStatus};
+use super::observation::{Presence, Observation, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
 
@@ -123,13 +123,13 @@ impl<'a> Removal<'a> {
             return RemovalState::Busy;
         }
         let present = match &observation.found {
-            Found::Unknown => {
+            Presence::Unknown => {
                 budget.spend(actions, || Action::Observe(key.clone()));
                 return RemovalState::Busy;
             }
-            Found::Present(present) if present.carries_nonce_of(member) => present,
+            Presence::Present(present) if present.carries_nonce_of(member) => present,
             // An unrelated object may have taken the name by now.
-            Found::NoKind | Found::Absent | Found::Present(_) => {
+            Presence::NoKind | Presence::Absent | Presence::Present(_) => {
                 actions.push(Action::Forget(key.clone()));
                 return RemovalState::Busy;
             }

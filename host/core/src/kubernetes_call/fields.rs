@@ -31,7 +31,7 @@ impl<'a> Fields<'a> {
                 }
                 seen.push(name);
             }
-            let folded = (!name.is_ascii()).then(|| folded(name));
+            let folded = (!name.is_ascii()).then(|| fold_case(name));
             let folded = folded.as_deref().unwrap_or(name);
             let lookalike = identity
                 .iter()
@@ -103,7 +103,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Fields<'a> {
 }
 
 /// Folds case like case-insensitive decoders do. Two non-ASCII characters fold to an ASCII letter.
-pub(super) fn folded(name: &str) -> String {
+pub(super) fn fold_case(name: &str) -> String {
     name.chars()
         .map(|character| match character {
             '\u{212a}' => 'k',

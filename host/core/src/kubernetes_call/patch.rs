@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use super::body::{NAME_FIELDS, TYPE_FIELDS, mismatch_message, take_metadata};
-use super::fields::{Fields, folded};
+use super::fields::{Fields, fold_case};
 use super::precondition_fields;
 use crate::request::{KubernetesRequest, PatchType, api_version};
 use crate::text::quoted;
@@ -172,7 +172,7 @@ fn is_identity(pointer: &str) -> bool {
     let mut tokens = pointer
         .split('/')
         .skip(1)
-        .map(|token| folded(&token.replace("~1", "/").replace("~0", "~")));
+        .map(|token| fold_case(&token.replace("~1", "/").replace("~0", "~")));
     let is_any =
         |names: &[&str], token: &str| names.iter().any(|name| name.eq_ignore_ascii_case(token));
     match (tokens.next(), tokens.next()) {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::command::Command;
-use super::state::{NodeError, Seen};
+use super::state::{NodeError, ObservedVersion};
 use crate::document::Document;
 use crate::handler::{Outcome, Progress};
 
@@ -49,7 +49,7 @@ pub enum Event {
     /// Time has passed.
     Tick,
     /// An object that a leaf waits for now has this version. A leaf that has already seen this version is not woken again.
-    Changed(Seen),
+    Changed(ObservedVersion),
     /// A Command was received.
     Command(Command),
 }

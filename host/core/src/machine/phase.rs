@@ -12,7 +12,7 @@ use crate::pipeline::{HandlerName, HandlerRef};
 /// A validated machine declaration. Every phase that it references exists.
 ///
 /// A flow keeps the tree that it started with until a person resumes it, even if the declaration changes. For this purpose, the state of a
-/// phase with a flow records the digest of its tree. If the declaration has changed since, the machine uses a [remembered](Self::remember)
+/// phase with a flow records the digest of its tree. If the declaration has changed since, the machine uses a [registered](Self::register_tree)
 /// tree.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Machine {
@@ -146,7 +146,7 @@ impl Machine {
     }
 
     /// Registers a tree from an earlier declaration.
-    pub fn remember(&mut self, digest: String, tree: Node) {
+    pub fn register_tree(&mut self, digest: String, tree: Node) {
         self.earlier_trees.insert(digest, Arc::new(tree));
     }
 

@@ -124,7 +124,7 @@ pub struct LeafState {
     pub signal: Option<Signal>,
     /// The last seen version of each object that the leaf has waited for. An unchanged object does not wake the leaf again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub seen: Vec<Seen>,
+    pub seen: Vec<ObservedVersion>,
     /// True if the outcome of the leaf's requests is unknown.
     #[serde(skip_serializing_if = "is_default")]
     pub is_unknown: bool,
@@ -133,14 +133,14 @@ pub struct LeafState {
 /// An object and the version of it that was observed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Seen {
+pub struct ObservedVersion {
     /// The object.
     pub object: ObjectKey,
     /// The `resourceVersion` of the object. Empty if the object did not exist.
     pub version: String,
 }
 
-impl Seen {
+impl ObservedVersion {
     /// Adds this version to `known`, replacing any earlier version of the same object.
     pub fn replace_in(self, known: &mut Vec<Self>) {
         known.retain(|before| before.object != self.object);

@@ -19,7 +19,7 @@ pub(super) struct RunUnit {
 #[derive(Debug)]
 pub(super) struct OpenBatch {
     pub(super) keys: Vec<ObjectRef>,
-    pub(super) closes: TimerKey,
+    pub(super) close_timer: TimerKey,
 }
 
 /// The batching key. Only objects with the same lane may share a batch.
@@ -73,15 +73,15 @@ impl<R> Queue<R> {
         self.join(lane, key.clone(), now.after(batch.max_delay), now);
     }
 
-    /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `closes`.
-    pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, closes: Timestamp, now: Timestamp) {
+    /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `close_timer`.
+    pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, close_timer: Timestamp, now: Timestamp) {
         if !self.open_batches.contains_key(&lane) {
-            let closes = self.timer(closes, Timer::Close(lane));
+            let close_timer = self.timer(close_timer, Timer::Close(lane));
             self.open_batches.insert(
                 lane,
                 OpenBatch {
                     keys: Vec::new(),
-                    closes,
+                    close_timer,
                 },
             );
         }
@@ -115,7 +115,7 @@ impl<R> Queue<R> {
 
     pub(super) fn close(&mut self, lane: Lane, now: Timestamp) {
         if let Some(open) = self.open_batches.remove(&lane) {
-            self.timers.remove(&open.closes);
+            self.timers.remove(&open.close_timer);
             if !open.keys.is_empty() {
                 let (keys, chain) = (open.keys, lane.chain);
                 self.push(RunUnit { keys, chain }, now);

@@ -25,7 +25,7 @@ pub struct Counts {
 
 /// An object that a server has refused temporarily.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Delayed<'a> {
+pub struct DelayedObject<'a> {
     /// The namespace and name of the object.
     pub key: &'a ObjectRef,
     /// The uid of the object.
@@ -59,12 +59,12 @@ impl<R> Queue<R> {
 
     /// Returns the most recently refused objects, up to `limit`, with the latest refusal last.
     #[must_use]
-    pub fn delayed(&self, limit: usize) -> Vec<Delayed<'_>> {
+    pub fn delayed(&self, limit: usize) -> Vec<DelayedObject<'_>> {
         let objects = self.objects.iter();
-        let mut delayed: Vec<Delayed<'_>> = objects
+        let mut delayed: Vec<DelayedObject<'_>> = objects
             .filter_map(|(key, state)| {
                 let (uid, refused) = state.refused()?;
-                Some(Delayed {
+                Some(DelayedObject {
                     key,
                     uid,
                     failure: &refused.failure,

@@ -71,11 +71,11 @@ pub(super) struct DeletedObject {
 #[derive(Debug, Default)]
 pub(super) struct RetryState {
     pub(super) failures: u32,
-    pub(super) refused: Option<Box<Refused>>,
+    pub(super) refused: Option<Box<RefusalState>>,
 }
 
 #[derive(Debug)]
-pub(super) struct Refused {
+pub(super) struct RefusalState {
     pub(super) refusals: u32,
     pub(super) failure: Failure,
     pub(super) at: Timestamp,
@@ -130,7 +130,7 @@ impl ObjectState {
     }
 
     /// Returns the uid and the last refusal of the object that runs next. Deleted objects come before the live object.
-    pub(super) fn refused(&self) -> Option<(&str, &Refused)> {
+    pub(super) fn refused(&self) -> Option<(&str, &RefusalState)> {
         let deleted = self
             .deleted
             .front()

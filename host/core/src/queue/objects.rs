@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 
 /// An object as the watch shows it.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Observed {
+pub struct ObjectObservation {
     /// The namespace and name of the object.
     pub key: ObjectRef,
     /// The uid of the object.
@@ -28,7 +28,7 @@ pub struct Observed {
     /// The `deletionTimestamp`, if the object waits for this Configurator's finalizer.
     pub deleting_since: Option<Timestamp>,
     /// The time at which the object appeared. `None` if it may have existed and matched the selection earlier.
-    pub appeared: Option<Timestamp>,
+    pub appeared_at: Option<Timestamp>,
 }
 
 impl<R> Queue<R> {
@@ -81,7 +81,7 @@ impl<R> Queue<R> {
     }
 
     /// Records an observed object.
-    pub fn observe(&mut self, observed: Observed, now: Timestamp) -> Vec<Action<R>> {
+    pub fn observe(&mut self, observed: ObjectObservation, now: Timestamp) -> Vec<Action<R>> {
         for scope in ["", observed.key.namespace.as_str()] {
             if let Some(seen) = self.listing.get_mut(scope) {
                 seen.insert(observed.key.clone());
@@ -134,7 +134,7 @@ impl<R> Queue<R> {
 
     /// Records that this name now belongs to an object that this queue does not handle. The previous object with the name counts as
     /// deleted.
-    pub fn displaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
+    pub fn record_replaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
         let known = self.objects.get(key).and_then(|state| state.live.as_ref());
         match known.map(|live| live.uid.clone()) {
             Some(known) if known != uid => self.gone(key, &known, now),
@@ -211,7 +211,7 @@ impl<R> Queue<R> {
     }
 
     /// Stores an observed object, and returns the kind of event.
-    pub(super) fn update(&mut self, observed: Observed) -> WatchEvent {
+    pub(super) fn update(&mut self, observed: ObjectObservation) -> WatchEvent {
         let canary = self.canary;
         let state = self
             .objects
@@ -250,7 +250,7 @@ impl<R> Queue<R> {
                     guard: LoopGuard::default(),
                     resync: None,
                     requeue: None,
-                    occasion: observed.appeared,
+                    occasion: observed.appeared_at,
                     deletion_done: false,
                     needs_rerun: false,
                 });

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::object_state::{Refused, RetryState, Work};
+use super::object_state::{RefusalState, RetryState, Work};
 use super::timers::Timer;
 use super::{
     Action, AwaitedObjects, OWN_WRITE_TIMEOUT, PausedRun, Queue, SUSPECT_THRESHOLD, Ticket,
@@ -10,11 +10,11 @@ use super::{
 use crate::backoff::{jittered, mix};
 use crate::fault::Reaction;
 use crate::handler::WatchEvent;
-use crate::parking::Unavailable;
+use crate::parking::UnavailableReason;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::retry::{self, Attempts, Decision, RetryVerdict};
-use crate::run::{Chain, Departed, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome};
+use crate::run::{Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
@@ -213,17 +213,17 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) {
         if let Some(server) = &failure.server {
-            self.relied_on.insert(server.sink);
+            self.required_sinks.insert(server.sink);
         }
         let is_down = failure
             .server
             .as_ref()
-            .is_some_and(|server| self.unavailable.get(server) == Some(&Unavailable::Down));
+            .is_some_and(|server| self.unavailable.get(server) == Some(&UnavailableReason::Down));
         if let Some(state) = self.objects.get_mut(&member.key) {
             state.was_refused = !is_down;
         }
         if let Some(retry_state) = self.retry_state_mut(member) {
-            retry_state.refused = Some(Box::new(Refused {
+            retry_state.refused = Some(Box::new(RefusalState {
                 refusals: attempts.refusals,
                 failure: failure.clone(),
                 at: now,
@@ -285,8 +285,8 @@ impl<R> Queue<R> {
         }
     }
 
-    pub(super) fn depart(&mut self, chain: Chain, departed: Vec<Departed>, now: Timestamp) {
-        for Departed { member, failure } in departed {
+    pub(super) fn depart(&mut self, chain: Chain, departed: Vec<DepartedMember>, now: Timestamp) {
+        for DepartedMember { member, failure } in departed {
             let jitter = self.seed ^ u64::from_be_bytes(first_half(member.content.bytes()));
             let before = self.attempts(chain, &member);
             let RetryVerdict {

@@ -6,7 +6,7 @@ use super::object_state::Work;
 use super::timers::Timer;
 use super::{Action, AwaitedObjects, PausedRun, Queue};
 use crate::handler::WatchEvent;
-use crate::related::Affected;
+use crate::related::AffectedObjects;
 use crate::request::ObjectRef;
 use crate::run::{Chain, Member};
 use crate::time::Timestamp;
@@ -14,12 +14,12 @@ use crate::time::Timestamp;
 impl<R> Queue<R> {
     /// Ensures that a run of each affected object starts after this call. Never shortens a backoff, and ignores objects that are being
     /// deleted.
-    pub fn on_related(&mut self, affected: BTreeSet<Affected>, now: Timestamp) -> Vec<Action<R>> {
+    pub fn on_related(&mut self, affected: BTreeSet<AffectedObjects>, now: Timestamp) -> Vec<Action<R>> {
         let mut keys = BTreeSet::new();
         for affected in affected {
             match affected {
-                Affected::All => keys.extend(self.objects.keys().cloned()),
-                Affected::Namespace(namespace) => {
+                AffectedObjects::All => keys.extend(self.objects.keys().cloned()),
+                AffectedObjects::Namespace(namespace) => {
                     let first = ObjectRef {
                         namespace,
                         name: String::new(),
@@ -31,7 +31,7 @@ impl<R> Queue<R> {
                             .cloned(),
                     );
                 }
-                Affected::Object(key) => keys.extend([key]),
+                AffectedObjects::Object(key) => keys.extend([key]),
             }
         }
         for key in &keys {

@@ -9,7 +9,7 @@ use crate::time::Timestamp;
 impl<R> Queue<R> {
     /// Schedules a run of the object as soon as possible, because it has new input. Does nothing if the object is running. In that case the
     /// caller must call this again after the run ends.
-    pub fn nudge(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+    pub fn schedule_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         let work = self.objects.get(key).map(|state| state.work);
         if let Some(Work::Idle | Work::Delayed(_) | Work::Paused(_)) = work
             && let Some(live) = self.live_mut(key)
@@ -39,7 +39,7 @@ impl<R> Queue<R> {
     /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects that
     /// failed permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is
     /// abandoned, because those objects may never become ready.
-    pub fn renew(&mut self, is_selected: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
+    pub fn rerun_matching(&mut self, is_selected: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
         self.restart_waits(&is_selected, now);
         let all = self.objects.iter();
         let all: Vec<(ObjectRef, Work)> =
@@ -63,7 +63,7 @@ impl<R> Queue<R> {
     }
 
     /// Abandons and restarts the runs of matching objects that wait for other objects. Returns the resulting actions.
-    pub fn renew_waiting(
+    pub fn rerun_waiting(
         &mut self,
         is_selected: impl Fn(&str) -> bool,
         now: Timestamp,

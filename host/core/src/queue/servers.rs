@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::timers::Timer;
 use super::{Action, AwaitedObjects, Queue, RELEASE_SPREAD, Ticket};
 use crate::backoff::spread;
-use crate::parking::{Server, Unavailable};
+use crate::parking::{Server, UnavailableReason};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
@@ -13,12 +13,12 @@ impl<R> Queue<R> {
     /// server is down and has already refused a run of this queue, all new runs are held too.
     pub fn set_unavailable(
         &mut self,
-        servers: BTreeMap<Server, Unavailable>,
+        servers: BTreeMap<Server, UnavailableReason>,
         now: Timestamp,
     ) -> Vec<Action<R>> {
         let before = std::mem::replace(&mut self.unavailable, servers);
         let went_down = self.unavailable.iter().any(|(server, reason)| {
-            *reason == Unavailable::Down && before.get(server) != Some(&Unavailable::Down)
+            *reason == UnavailableReason::Down && before.get(server) != Some(&UnavailableReason::Down)
         });
         if went_down {
             // A server that is down refuses all objects, so its refusals do not make an object a suspect.
@@ -28,7 +28,7 @@ impl<R> Queue<R> {
         }
         for server in before.keys() {
             if server.is_shared() && !self.unavailable.contains_key(server) {
-                self.relied_on.remove(&server.sink);
+                self.required_sinks.remove(&server.sink);
             }
         }
         let released: Vec<Ticket> = self
@@ -53,7 +53,7 @@ impl<R> Queue<R> {
 
     /// Returns the servers that are known to be unavailable.
     #[must_use]
-    pub const fn unavailable(&self) -> &BTreeMap<Server, Unavailable> {
+    pub const fn unavailable(&self) -> &BTreeMap<Server, UnavailableReason> {
         &self.unavailable
     }
 }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::batches::RunUnit;
 use super::object_state::Work;
-use super::wait_queues::{Next, Permitted};
+use super::wait_queues::{NextWork, PermittedWork};
 use super::{Action, PausedRun, Queue, RESERVATION_PERIOD, Ticket};
 use crate::configurator::DeletionDetection;
 use crate::handler::WatchEvent;
-use crate::parking::{Server, Unavailable};
+use crate::parking::{Server, UnavailableReason};
 use crate::request::ObjectRef;
 use crate::retry::Attempts;
 use crate::run::{Chain, Member};
@@ -24,14 +24,14 @@ impl<R> Queue<R> {
             self.configurator.deletion.detection == DeletionDetection::Finalizer;
         while let Some(suspects) = self.free_slot(now) {
             let is_held = self.is_held() || !self.may_start(now);
-            let permitted = Permitted {
+            let permitted = PermittedWork {
                 suspects,
                 deletions: !is_held && (!is_suspended || deletes_though_suspended),
                 phases: !is_held && !is_suspended,
             };
             match self.waiting.next(permitted) {
-                Some(Next::Ready(ticket)) => self.resume_run(ticket, now),
-                Some(Next::Unit(unit)) => self.start(unit, now),
+                Some(NextWork::Ready(ticket)) => self.resume_run(ticket, now),
+                Some(NextWork::Unit(unit)) => self.start(unit, now),
                 None => break,
             }
         }
@@ -55,7 +55,7 @@ impl<R> Queue<R> {
     /// Continues a run that was paused or has lent its slot.
     fn resume_run(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.remove(&ticket) else {
-            if self.running.give_back(ticket, now) {
+            if self.running.return_slot(ticket, now) {
                 self.actions.push(Action::Continue { ticket });
             }
             return;
@@ -176,9 +176,9 @@ impl<R> Queue<R> {
     fn is_held(&self) -> bool {
         let mut servers = self.unavailable.iter();
         servers.any(|(server, reason)| {
-            *reason == Unavailable::Down
+            *reason == UnavailableReason::Down
                 && server.is_shared()
-                && self.relied_on.contains(&server.sink)
+                && self.required_sinks.contains(&server.sink)
         })
     }
 

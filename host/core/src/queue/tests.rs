@@ -4,7 +4,7 @@ mod batches;
 mod deletions;
 mod laws;
 mod members;
-mod pace;
+mod rate_limiter;
 mod refusals;
 mod renewal;
 mod requeue;
@@ -22,7 +22,7 @@ use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::fault::FaultKind;
 use crate::fixtures::{at, configurator, content, failure, key, set_options};
-use crate::run::{Departed, Finish, MAX_POLL_INTERVAL, Pause, RunEnd, RunOutcome};
+use crate::run::{DepartedMember, Finish, MAX_POLL_INTERVAL, Pause, RunEnd, RunOutcome};
 
 /// A test harness with a queue, its clock, and its runs in progress.
 struct Harness {
@@ -57,14 +57,14 @@ impl Harness {
     }
 
     fn observe_with_uid(&mut self, name: &str, uid: &str, number: u64) -> &mut Self {
-        let observed = Observed {
+        let observed = ObjectObservation {
             key: key(name),
             uid: uid.into(),
             version: Some(number),
             content: content(number),
             object: Document::empty_object(),
             deleting_since: None,
-            appeared: None,
+            appeared_at: None,
         };
         let actions = self.queue.observe(observed, self.now);
         self.record(actions)
@@ -219,7 +219,7 @@ fn park_at_store(harness: &mut Harness, name: &str) {
 
 fn set_unavailable(harness: &mut Harness, sinks: &[SinkName]) {
     let servers = sinks.iter().map(|sink| Server::main(*sink));
-    let servers = servers.map(|server| (server, Unavailable::Down)).collect();
+    let servers = servers.map(|server| (server, UnavailableReason::Down)).collect();
     let actions = harness.queue.set_unavailable(servers, harness.now);
     harness.record(actions);
 }
@@ -227,7 +227,7 @@ fn set_unavailable(harness: &mut Harness, sinks: &[SinkName]) {
 fn delayed_text(harness: &Harness) -> String {
     let delayed = harness.queue.delayed(50);
     let lines = delayed.iter().map(|delayed| {
-        let Delayed {
+        let DelayedObject {
             key,
             uid,
             failure,

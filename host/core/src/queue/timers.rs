@@ -125,7 +125,7 @@ impl<R> Queue<R> {
                 if self
                     .open_batches
                     .get(&lane)
-                    .is_some_and(|open| open.closes == timer_key)
+                    .is_some_and(|open| open.close_timer == timer_key)
                 {
                     self.close(lane, now);
                 }

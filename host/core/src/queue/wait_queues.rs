@@ -31,7 +31,7 @@ struct WaitQueue {
 
 /// The kinds of work that may start.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Permitted {
+pub(super) struct PermittedWork {
     pub(super) suspects: bool,
     pub(super) deletions: bool,
     pub(super) phases: bool,
@@ -39,7 +39,7 @@ pub(super) struct Permitted {
 
 /// The work that gets the next slot.
 #[derive(Debug)]
-pub(super) enum Next {
+pub(super) enum NextWork {
     /// A run to resume.
     Ready(Ticket),
     /// A run to start.
@@ -86,7 +86,7 @@ impl WaitQueues {
         !(ready.is_empty() && deletions.is_empty() && units.is_empty())
     }
 
-    pub(super) fn next(&mut self, permitted: Permitted) -> Option<Next> {
+    pub(super) fn next(&mut self, permitted: PermittedWork) -> Option<NextWork> {
         let order = match self.was_suspect {
             true => [false, true],
             false => [true, false],
@@ -117,16 +117,16 @@ impl WaitQueue {
         }
     }
 
-    fn next(&mut self, permitted: Permitted) -> Option<Next> {
+    fn next(&mut self, permitted: PermittedWork) -> Option<NextWork> {
         if let Some(ticket) = self.ready.pop_front() {
-            return Some(Next::Ready(ticket));
+            return Some(NextWork::Ready(ticket));
         }
         let deletion = permitted.deletions.then(|| self.deletions.pop_front());
         let unit = deletion.flatten().or_else(|| {
             let unit = permitted.phases.then(|| self.units.pop_front());
             unit.flatten()
         });
-        unit.map(Next::Unit)
+        unit.map(NextWork::Unit)
     }
 }
 
@@ -201,7 +201,7 @@ impl Running {
     }
 
     /// Gives a slot back to a run that has lent its own. Returns whether the run is still in progress.
-    pub(super) fn give_back(&mut self, ticket: Ticket, now: Timestamp) -> bool {
+    pub(super) fn return_slot(&mut self, ticket: Ticket, now: Timestamp) -> bool {
         let Some(slot) = self.runs.get_mut(&ticket) else {
             return false;
         };

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::Run;
 use crate::authorization::{
-    AuthorizedOperation, Caller, Denied, authorize, authorize_handover, check_all_rules,
+    AuthorizedOperation, Caller, AuthorizationError, authorize, authorize_handover, check_all_rules,
 };
 use crate::fault::Fault;
 use crate::handler::Wake;
@@ -74,7 +74,7 @@ impl Run {
         &self,
         operation: &Operation,
         field_manager: &str,
-    ) -> Result<AuthorizedOperation, Denied> {
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
         let caller = self.caller_of_members(field_manager);
         let capabilities = &self.configurator.capabilities;
         authorize(operation, caller, capabilities, &self.ceiling)
@@ -89,7 +89,7 @@ impl Run {
         target: &KubernetesRequest,
         managed_fields: &Value,
         field_manager: &str,
-    ) -> Result<AuthorizedOperation, Denied> {
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
         let caller = self.caller_of_members(field_manager);
         let capabilities = &self.configurator.capabilities;
         authorize_handover(target, managed_fields, caller, capabilities, &self.ceiling)

@@ -14,7 +14,7 @@ impl Run {
     /// Handles a failure of the host's own work before the plan was executed. Nothing was sent, so the run restarts or waits for the sink.
     pub fn on_host_failure(&mut self, failure: Failure) -> Step {
         match failure.reaction {
-            Reaction::Park => self.react(failure),
+            Reaction::Park => self.handle_failure(failure),
             Reaction::Resend | Reaction::Restart | Reaction::Fail => {
                 Step::Finish(self.restart(failure))
             }
@@ -88,7 +88,7 @@ impl Run {
 
     /// Fails the run permanently because the output can never be executed. No part of the output was sent.
     pub fn refuse_output(&mut self, fault: Fault) -> Step {
-        self.react(handler_failure(fault, Reaction::Fail))
+        self.handle_failure(handler_failure(fault, Reaction::Fail))
     }
 
     pub(super) fn on_call_fault(&mut self, fault: &CallFault) -> Step {
@@ -115,19 +115,19 @@ impl Run {
             });
         }
         let message = match self.pipeline {
-            // `react` names the step.
+            // `handle_failure` names the step.
             Some(_) => fault.to_string(),
             None => format!("phase {:?}: {fault}", self.phase()),
         };
         let is_caused_by_module = !matches!(fault, CallFault::Host { .. });
         let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
-        self.react(Failure {
+        self.handle_failure(Failure {
             is_caused_by_module,
             ..handler_failure(fault, reaction)
         })
     }
 
-    pub(super) fn react(&mut self, mut failure: Failure) -> Step {
+    pub(super) fn handle_failure(&mut self, mut failure: Failure) -> Step {
         if let Some(step) = self.pipeline_step() {
             failure.fault.message = format!("step {:?}: {}", step.name, failure.fault.message);
         }

@@ -136,7 +136,7 @@ impl Run {
             },
             ..failure
         };
-        self.react(failure)
+        self.handle_failure(failure)
     }
 
     /// Returns whether the entry has succeeded, and its handler asks for the next entry without a delay.

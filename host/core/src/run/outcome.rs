@@ -120,7 +120,7 @@ impl RunEnd {
 
 /// An object that left its batch because a failure was attributed to it.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Departed {
+pub struct DepartedMember {
     /// The object.
     pub member: Member,
     /// The failure.
@@ -137,7 +137,7 @@ pub struct RunOutcome<R> {
     /// The objects that stayed in the run.
     pub members: Vec<Member>,
     /// The objects that left the run, each with its failure.
-    pub departed: Vec<Departed>,
+    pub departed: Vec<DepartedMember>,
     /// The resource versions that the host's own writes gave to the objects of the run.
     pub own_writes: Vec<(ObjectRef, u64)>,
     /// True if the run changed anything on any server.

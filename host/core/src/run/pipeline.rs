@@ -170,7 +170,7 @@ impl Run {
         // The plan may have requests for any object of a batch, so no object can leave the batch. The batch fails as a whole, and is split.
         let concluded = plan::conclude(plan, results, false, false);
         if let Some(failure) = concluded.failure {
-            return self.react(failure);
+            return self.handle_failure(failure);
         }
         let pipeline = self.pipeline.get_or_insert_default();
         pipeline.last.get_or_insert_default().request_results = concluded.entries;

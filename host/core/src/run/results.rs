@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::set::SetProgress;
-use super::{Departed, Finish, Member, Run, Step, host_failure};
+use super::{DepartedMember, Finish, Member, Run, Step, host_failure};
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::output;
 use crate::plan::{self, Conclusion};
@@ -19,7 +19,7 @@ impl Run {
                 FaultKind::ResourceGeneric,
                 "the run received results without pending requests",
             );
-            return self.react(host_failure(fault, Reaction::Fail));
+            return self.handle_failure(host_failure(fault, Reaction::Fail));
         };
         // Without a failure, this phase's entry is complete, and its requests are never sent again.
         if results.iter().any(|result| result.error.is_some()) {
@@ -42,7 +42,7 @@ impl Run {
         self.departed
             .extend(departed.into_iter().filter_map(|member| {
                 let failure = concluded.charged.get(&member.key)?.clone();
-                Some(Departed { member, failure })
+                Some(DepartedMember { member, failure })
             }));
         let stays = |of: &Option<ObjectRef>| of.as_ref().is_none_or(|of| !leaving.contains(of));
         self.pending.statuses.retain(|status| stays(&status.of));
@@ -59,7 +59,7 @@ impl Run {
             });
         }
         if let Some(failure) = concluded.failure {
-            return self.react(failure);
+            return self.handle_failure(failure);
         }
         self.attempts.refusals = 0;
         for (_, request) in output::applies_of(&plan) {

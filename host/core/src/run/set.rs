@@ -49,7 +49,7 @@ impl Run {
             }),
             SetOutcome::Failed(failure) => {
                 self.set = SetProgress::None;
-                self.react(failure)
+                self.handle_failure(failure)
             }
             SetOutcome::Ready(members) => match std::mem::take(&mut self.set) {
                 SetProgress::Reconciling(_, mut results) => {

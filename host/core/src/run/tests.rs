@@ -89,7 +89,7 @@ struct Harness<'a> {
     calls: Vec<Call>,
     /// Changes that have succeeded, by phase and request name.
     done: BTreeMap<(String, String), Operation>,
-    departed: Vec<Departed>,
+    departed: Vec<DepartedMember>,
     /// The outcomes of the object's set, one for each attempt.
     sets: VecDeque<SetOutcome>,
     text: String,

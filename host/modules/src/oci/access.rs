@@ -27,7 +27,7 @@ impl Access {
         let plain = plain.filter_map(|server| Url::parse(&format!("http://{server}/")).ok());
         Self {
             clients: Clients::new(ClientOptions {
-                reach: options.reach.clone(),
+                egress: options.egress.clone(),
                 setting: "registries.internal_hosts",
                 authorities: authorities.cloned().collect(),
                 customize: |builder| {

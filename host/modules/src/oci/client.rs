@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::digest::Digest;
-use configurator_network::Reach;
+use configurator_network::EgressPolicy;
 use oci_client::Reference;
 use oci_client::manifest::{
     IMAGE_CONFIG_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE,
@@ -49,7 +49,7 @@ pub struct RegistryOptions {
     /// Certificate authorities to trust in addition to the system's.
     pub ca: Vec<CaCertificates>,
     /// The permitted addresses of registries, their token servers and their redirect targets. Default: public addresses only.
-    pub reach: Reach,
+    pub egress: EgressPolicy,
     /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
     /// sent to them in plain text. All other servers require TLS.
     pub plain_http: Vec<String>,

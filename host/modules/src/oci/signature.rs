@@ -255,7 +255,7 @@ impl fmt::Debug for SigningKey {
 }
 
 #[derive(Deserialize)]
-struct Encrypted {
+struct EncryptedKey {
     kdf: Kdf,
     cipher: Cipher,
     ciphertext: String,
@@ -361,7 +361,7 @@ fn encrypted_body(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
 
 fn decrypt(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
     let unsupported = || KeyError::new("the encryption of the key is unsupported");
-    let Encrypted {
+    let EncryptedKey {
         kdf,
         cipher,
         ciphertext,

@@ -14,7 +14,7 @@ use oci_client::Reference;
 use serde::{Deserialize, Serialize};
 
 use super::super::{
-    Fetched, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
+    FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
 };
 use super::access::Access;
 use super::artifact::Artifact;
@@ -288,7 +288,7 @@ impl ModuleSource for Registries {
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         let Some(oci) = &module.oci else {
             return Err(SourceError::NoSource {
                 known: "oci".to_owned(),
@@ -330,7 +330,7 @@ impl ModuleSource for Registries {
             Err(error @ SourceError::Unavailable(_)) => {
                 let error = with_reference(error);
                 match self.cached(record_name, &pinned, policies).await {
-                    Some(bytes) => Ok(Fetched {
+                    Some(bytes) => Ok(FetchedModule {
                         bytes,
                         stale_reason: Some(error.to_string()),
                     }),

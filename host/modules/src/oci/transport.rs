@@ -165,7 +165,7 @@ impl Transport {
         let sent = self.send_once(url, idle_timeout, &request, auth_header.as_ref());
         let mut response = sent.await?;
         if response.status() == StatusCode::UNAUTHORIZED {
-            let renewed = self.meet_challenge(&response, permission).await?;
+            let renewed = self.respond_to_challenge(&response, permission).await?;
             if renewed.is_some() && renewed != auth_header {
                 *self.last_authorization.lock().await = Some((permission, renewed.clone()));
                 let sent = self.send_once(url, idle_timeout, &request, renewed.as_ref());
@@ -289,14 +289,14 @@ impl Transport {
         let request = |client: &Client, url: Url| client.get(url);
         let sent = self.send_once(&self.base, Some(self.idle_timeout), &request, None);
         let response = sent.await?;
-        let auth_header = self.meet_challenge(&response, permission).await?;
+        let auth_header = self.respond_to_challenge(&response, permission).await?;
         *cached = Some((permission, auth_header.clone()));
         Ok(auth_header)
     }
 
     /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because they
     /// could name their own token server and receive the login.
-    async fn meet_challenge(
+    async fn respond_to_challenge(
         &self,
         response: &Response,
         permission: Permission,
@@ -477,7 +477,7 @@ fn client_error(error: reqwest::Error) -> RegistryError {
 
 #[cfg(test)]
 mod tests {
-    use configurator_network::Reach;
+    use configurator_network::EgressPolicy;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::TcpListener;
     use tokio::sync::Notify;
@@ -521,7 +521,7 @@ mod tests {
         let address = slow_server(proceed.clone()).await;
         let reference: Reference = format!("{address}/a:1").parse().unwrap();
         let options = RegistryOptions {
-            reach: Reach::Public(vec![address.parse().unwrap()]),
+            egress: EgressPolicy::Public(vec![address.parse().unwrap()]),
             plain_http: vec![address],
             ..RegistryOptions::default()
         };

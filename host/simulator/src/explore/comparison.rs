@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::faults::TOUCHED;
+use crate::faults::TOUCHED_ANNOTATION;
 use crate::outcome::Outcome;
 
 /// Returns the final state, without the annotation that a simulated concurrent writer leaves.
@@ -17,7 +17,7 @@ pub(super) fn state(outcome: &Outcome) -> Value {
                 .get_mut("annotations")
                 .and_then(Value::as_object_mut)
         {
-            annotations.remove(TOUCHED);
+            annotations.remove(TOUCHED_ANNOTATION);
             if annotations.is_empty() {
                 metadata.remove("annotations");
             }

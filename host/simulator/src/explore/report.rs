@@ -15,7 +15,7 @@ pub enum FindingKind {
     /// After a transient fault, the final state differs from the state without the fault.
     NeverConverges,
     /// All work is done, but restarting the host still changes something.
-    WritesAgain,
+    NotIdempotent,
     /// A handler returns different output for the same input.
     Differs,
 }
@@ -28,7 +28,7 @@ impl FindingKind {
             Self::Traps => "traps",
             Self::Loops => "loops",
             Self::NeverConverges => "never converges",
-            Self::WritesAgain => "writes again",
+            Self::NotIdempotent => "writes again",
             Self::Differs => "differs",
         }
     }

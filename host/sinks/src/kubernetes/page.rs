@@ -65,10 +65,10 @@ fn type_prefix(request: &KubernetesRequest) -> Option<String> {
 /// Returns whether an item names its kind. Kubernetes lists built-in kinds without it.
 fn has_kind(item: &str, prefix: &str) -> bool {
     #[derive(Deserialize)]
-    struct Typed {
+    struct TypeFields {
         kind: Option<IgnoredAny>,
     }
-    let is_typed = || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some());
+    let is_typed = || serde_json::from_str::<TypeFields>(item).is_ok_and(|typed| typed.kind.is_some());
     // Servers write the kind before the metadata.
     item.starts_with(prefix) || !item.starts_with(r#"{"metadata":"#) && is_typed()
 }

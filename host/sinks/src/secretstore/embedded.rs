@@ -41,7 +41,7 @@ pub enum OpenSecretsError {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct StoredSecret {
     version: u64,
     sealed: String,
 }
@@ -133,7 +133,7 @@ impl EmbeddedSecretStore {
     }
 
     fn open_stored(&self, name: &str, bytes: &[u8]) -> Result<Secret, Fault> {
-        let Stored { version, sealed } = serde_json::from_slice(bytes)
+        let StoredSecret { version, sealed } = serde_json::from_slice(bytes)
             .map_err(|error| generic(format!("the secret {name:?} cannot be read: {error}")))?;
         let value = self.unseal(name, &sealed).map_err(generic)?;
         let text = String::from_utf8(value)
@@ -155,7 +155,7 @@ impl EmbeddedSecretStore {
             .cipher
             .seal(name, value.as_str().as_bytes())
             .map_err(generic)?;
-        let text = serde_json::to_string(&Stored { version, sealed })
+        let text = serde_json::to_string(&StoredSecret { version, sealed })
             .map_err(|error| generic(error.to_string()))?;
         transaction.put(key_of(name), text);
         Ok(Secret { version, value })

@@ -34,7 +34,7 @@ pub enum KeyError {
     },
     /// Other users have access to the file.
     #[error("{path} is readable by other users; restrict it with `chmod 600 {path}`", path = path.display())]
-    Exposed {
+    InsecurePermissions {
         /// The file.
         path: PathBuf,
     },
@@ -88,7 +88,7 @@ impl SealingKey {
             create_key_file(path, random::<32>()?, sync).map_err(io)?;
         }
         if fs::metadata(path).map_err(io)?.mode() & 0o077 != 0 {
-            return Err(KeyError::Exposed {
+            return Err(KeyError::InsecurePermissions {
                 path: path.to_owned(),
             });
         }

@@ -30,7 +30,7 @@ impl Driver {
             outcome = tracing::field::Empty,
         );
         let log = self.log_sink(call, span.clone());
-        let module = context.rollout.chosen(self.run.called_module());
+        let module = context.rollout.module_for(self.run.called_module());
         context.observer.before_call(&self.run, call, &module);
         let calling = async {
             if let CallMode::Charged(calls) = &context.call_mode {

@@ -91,7 +91,7 @@ impl MachineMemory {
     }
 
     /// Returns whether dropping this value would lose something that is not stored.
-    pub(super) fn is_worth_keeping(&self) -> bool {
+    pub(super) fn has_unstored_state(&self) -> bool {
         let mut is_due = false;
         if let Some(root) = self.state.root() {
             root.for_each(&mut |node| is_due |= matches!(node.leaf.turn, Turn::Due { .. }));

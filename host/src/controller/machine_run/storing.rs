@@ -71,7 +71,7 @@ impl MachineRun {
             }
             state.status = status.fields();
             if let Some(object) = status.take_applied() {
-                machine_context.store.note_version(handle, &object);
+                machine_context.store.adopt_version(handle, &object);
             }
             machine_context.store.save(handle, state, fences).await
         };

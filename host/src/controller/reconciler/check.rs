@@ -23,7 +23,7 @@ use crate::resource;
 use crate::sinks::partitions::namespace_uid;
 
 /// A Configurator whose policies and ServiceAccount allow fetching its module.
-pub(super) struct Checked {
+pub(super) struct CheckedConfigurator {
     pub(super) configurator: Configurator,
     pub(super) policy: Arc<NamespacePolicy>,
     /// The client that reads and watches as the ServiceAccount.
@@ -38,7 +38,7 @@ pub(super) async fn check(
     host: &HostContext,
     flows: &FlowSet,
     resource: &resource::Configurator,
-) -> Result<Checked, Refusal> {
+) -> Result<CheckedConfigurator, Refusal> {
     let key = resource.key();
     let mut configurator = declaration::check(resource, flows)
         .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
@@ -79,7 +79,7 @@ pub(super) async fn check(
             .map_err(|error| Refusal::new("Invalid", format!("spec.parametersFrom: {error}")))?;
     }
     check_memory(&configurator, host.guest.memory().limit())?;
-    Ok(Checked {
+    Ok(CheckedConfigurator {
         configurator,
         policy,
         client,

@@ -13,7 +13,7 @@ use kube::core::{GroupVersionKind, Selector};
 use kube::{Client, discovery};
 
 use super::account::check_watching;
-use super::check::Checked;
+use super::check::CheckedConfigurator;
 use super::modules::{LoadedModules, ModuleLoader};
 use super::quotas::check_objects;
 use crate::controller::canary;
@@ -32,7 +32,7 @@ use crate::resource;
 use crate::permissions::WatchedResource;
 
 /// A Configurator that can run.
-pub(super) struct Loaded {
+pub(super) struct LoadedConfigurator {
     /// The reason for using a stored copy of an earlier version of the module. `None` if no such copy is used.
     pub(super) fallback_reason: Option<String>,
     /// The module that ran before the host started, if the loaded module will be a canary.
@@ -51,11 +51,11 @@ pub(super) struct Loaded {
 /// Fetches the module of a checked Configurator, and checks both against each other and against the cluster.
 pub(super) async fn load(
     host: &HostContext,
-    checked: Checked,
+    checked: CheckedConfigurator,
     resource: &resource::Configurator,
     stable_digest: Option<String>,
-) -> Result<Loaded, Refusal> {
-    let Checked {
+) -> Result<LoadedConfigurator, Refusal> {
+    let CheckedConfigurator {
         mut configurator,
         policy,
         client,
@@ -108,7 +108,7 @@ pub(super) async fn load(
     let namespaces = select_namespaces(host, selector, &watched).await?;
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
-    Ok(Loaded {
+    Ok(LoadedConfigurator {
         fallback_reason,
         stable,
         configurator,

@@ -15,7 +15,7 @@ use crate::call_mode::CallMode;
 use crate::controller::host_context::HostContext;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
-use crate::modules::{Fetched, PolicyOwner, SourceError};
+use crate::modules::{FetchedModule, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
@@ -43,7 +43,7 @@ impl ModuleLoader<'_> {
         main: Option<ModuleBytes>,
     ) -> Result<LoadedModules, Refusal> {
         let (
-            Fetched {
+            FetchedModule {
                 bytes,
                 stale_reason: mut fallback_reason,
             },
@@ -84,7 +84,7 @@ impl ModuleLoader<'_> {
         })
     }
 
-    async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<Fetched, Refusal> {
+    async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {
         let fetched = self
             .host
             .modules

@@ -10,7 +10,7 @@ use configurator_guest::bytes::ModuleBytes;
 use kube::api::ApiResource;
 use kube::core::Selector;
 
-use super::check::{Checked, check};
+use super::check::{CheckedConfigurator, check};
 use super::load::{check_state, select_namespaces, watched_kinds};
 use super::modules::ModuleLoader;
 use crate::controller::host_context::HostContext;
@@ -44,7 +44,7 @@ pub(crate) async fn load(
     module: Option<ModuleBytes>,
 ) -> Result<PreviewConfigurator, Refusal> {
     let flows = host.flows.borrow().clone().unwrap_or_default();
-    let Checked {
+    let CheckedConfigurator {
         mut configurator,
         policy,
         client,

@@ -7,7 +7,7 @@ use configurator_core::backoff::jittered;
 use futures::FutureExt as _;
 
 use super::check::check;
-use super::load::{Loaded, load};
+use super::load::{LoadedConfigurator, load};
 use super::quotas::QUOTA_EXCEEDED;
 use super::{Reconciler, source};
 use crate::controller::report::ReconcilerReport;
@@ -24,7 +24,7 @@ pub(super) struct LoadResult {
     resource: Arc<resource::Configurator>,
     /// The version that the source reported before the fetch, so that a change during the fetch triggers another fetch.
     version: Result<Option<String>, SourceError>,
-    loaded: Result<Loaded, Refusal>,
+    loaded: Result<LoadedConfigurator, Refusal>,
 }
 
 impl Reconciler {

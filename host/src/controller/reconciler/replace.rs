@@ -5,7 +5,7 @@ use std::sync::Arc;
 use configurator_core::configurator::{Configurator, DeletionDetection};
 
 use super::Reconciler;
-use super::load::{Loaded, recorder};
+use super::load::{LoadedConfigurator, recorder};
 use super::release::add_own_finalizer;
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
@@ -26,7 +26,7 @@ use crate::suspect_requests::SuspectRequests;
 
 impl Reconciler {
     /// Returns whether the running Configurator differs from `loaded` at most in its module.
-    pub(super) fn is_same_except_module(&self, loaded: &Loaded) -> bool {
+    pub(super) fn is_same_except_module(&self, loaded: &LoadedConfigurator) -> bool {
         let Some(worker) = &self.worker else {
             return false;
         };
@@ -40,8 +40,8 @@ impl Reconciler {
     }
 
     /// Replaces the worker. The old worker ends before the new one starts, so that an object is never in two runs at once.
-    pub(super) async fn replace(&mut self, loaded: Loaded) {
-        let Loaded {
+    pub(super) async fn replace(&mut self, loaded: LoadedConfigurator) {
+        let LoadedConfigurator {
             configurator,
             module,
             resource,

@@ -8,7 +8,7 @@ use configurator_guest::module::Module;
 
 use super::Reconciler;
 use super::handlers::check_handlers;
-use super::load::{Loaded, predecessor_missing};
+use super::load::{LoadedConfigurator, predecessor_missing};
 use crate::controller::canary::{self, Canary, CanaryEnd};
 use crate::controller::status::Refusal;
 use crate::observer::Notice;
@@ -24,8 +24,8 @@ impl Reconciler {
     pub(super) fn attach_stable_module(
         &self,
         resource: &resource::Configurator,
-        mut loaded: Loaded,
-    ) -> Result<Loaded, Refusal> {
+        mut loaded: LoadedConfigurator,
+    ) -> Result<LoadedConfigurator, Refusal> {
         if canary::policy(resource).is_none() {
             loaded.stable = None;
             return Ok(loaded);
@@ -65,7 +65,7 @@ impl Reconciler {
     }
 
     /// Runs the loaded module for all objects at once, or as a canary if `spec.module.rollout` asks for a canary.
-    pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: Loaded) {
+    pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: LoadedConfigurator) {
         let candidate = loaded.module.clone();
         let is_same = self.is_same_except_module(&loaded);
         self.promoted = None;

@@ -10,7 +10,7 @@ use kube::runtime::watcher::Event;
 use super::{CommandStream, Worker, WorkerParts};
 use crate::controller::commands::{self, CommandEvent, CommandRef, CommandTask, PendingCommand};
 use crate::controller::inbox::Wake;
-use crate::controller::pending::{EnqueueOutcome, Expired};
+use crate::controller::pending::{EnqueueOutcome, ExpiredCommand};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 use crate::resource::key_of;
@@ -225,10 +225,10 @@ impl Worker {
     pub(super) fn expire(&mut self, now: Timestamp) {
         for expired in self.pending.expire(now) {
             match expired {
-                Expired::Finished(key, uid) => {
+                ExpiredCommand::Finished(key, uid) => {
                     self.command_tasks.push(CommandTask::Delete(key, uid))
                 }
-                Expired::Pending(command) => {
+                ExpiredCommand::Pending(command) => {
                     let reason = format!(
                         "the Configurator has not selected {} within {:?}",
                         command.target,

@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
-use configurator_core::machine::state::Seen;
+use configurator_core::machine::state::ObservedVersion;
 use configurator_core::request::ObjectRef;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
@@ -51,7 +51,7 @@ pub(super) enum WorkerEvent<E> {
     /// The watch of Commands has an event.
     Command(Box<CommandEvent>),
     /// An object that this machine waits for has changed.
-    Awaited(ObjectRef, Seen),
+    Awaited(ObjectRef, ObservedVersion),
     /// A watch of set members has an event.
     Member(Box<MemberEvent>),
     /// The member kinds to watch have changed.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::jittered;
-use configurator_core::queue::{Action, Observed};
+use configurator_core::queue::{Action, ObjectObservation};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
@@ -287,26 +287,26 @@ impl Worker {
         self.parts.tasks.spawn(TaskKind::Publisher, queueing);
     }
 
-    /// Records an observed object. `appeared` is the time when it appeared, used if the queue does not know the object yet.
+    /// Records an observed object. `appeared_at` is the time when it appeared, used if the queue does not know the object yet.
     pub(super) fn observe(
         &mut self,
         object: LazyObject,
-        appeared: Option<Timestamp>,
+        appeared_at: Option<Timestamp>,
     ) -> Vec<Action<PausedWork>> {
         if !self.is_responsible_for(object.uid()) {
             let now = self.now();
-            return self.queue.displaced(&object.key(), object.uid(), now);
+            return self.queue.record_replaced(&object.key(), object.uid(), now);
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
         if self.parts.configurator.teardown().is_some() && !object.has_finalizer(&finalizer) {
             // Without the finalizer, the object has no set.
             let now = self.now();
-            return self.queue.displaced(&object.key(), object.uid(), now);
+            return self.queue.record_replaced(&object.key(), object.uid(), now);
         }
         if let Some(tracker) = &self.parts.context.finalizer
             && object.has_finalizer(&finalizer)
         {
-            tracker.note_placed(object.uid(), object.version());
+            tracker.record_placed(object.uid(), object.version());
         }
         let is_canceled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
@@ -320,8 +320,8 @@ impl Worker {
                         inbox.put(Wake::Observed { is_canceled });
                     }
                 }
-                let observed = Observed {
-                    appeared,
+                let observed = ObjectObservation {
+                    appeared_at,
                     ..observed
                 };
                 self.queue.observe(observed, now)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use configurator_core::queue::{CanaryObjects, Counts, Delayed};
+use configurator_core::queue::{CanaryObjects, Counts, DelayedObject};
 use configurator_core::request::{ObjectRef, SinkName};
 
 use super::{MAX_LISTED, MAX_MESSAGE, Worker};
@@ -114,8 +114,8 @@ impl Worker {
     }
 }
 
-fn delay_status(delayed: Delayed<'_>) -> DelayStatus {
-    let Delayed {
+fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
+    let DelayedObject {
         key,
         uid,
         failure,

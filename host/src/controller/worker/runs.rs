@@ -23,7 +23,7 @@ use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
 use crate::resource::FailureStatus;
-use crate::shards::{ConfiguratorClaim, Elsewhere, Permit};
+use crate::shards::{ConfiguratorClaim, ShardNotHeld, Permit};
 use crate::tasks::TaskKind;
 
 impl Worker {
@@ -99,7 +99,7 @@ impl Worker {
             let now = self.now();
             let actions = match is_empty {
                 true => Vec::new(),
-                false => self.queue.nudge(key, now),
+                false => self.queue.schedule_now(key, now),
             };
             self.execute(actions).await;
             if is_empty && !self.queue.is_running(key) {
@@ -113,10 +113,10 @@ impl Worker {
             let now = self.now();
             let actions = match event {
                 SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
-                SlotEvent::TakenBack(ticket) => {
+                SlotEvent::ForceReclaimed(ticket) => {
                     // Entries of the same machine that wait for the slot continue.
                     self.reclaiming.remove(&ticket);
-                    self.queue.take_back(ticket, now)
+                    self.queue.force_reclaim(ticket, now)
                 }
                 SlotEvent::Reclaimed(ticket, grant) => {
                     self.reclaiming.insert(ticket, grant);
@@ -360,7 +360,7 @@ impl Worker {
             None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), &uid) {
                 Ok(permit) => permit.map(Arc::new),
                 // The next host to hold the shard finds the object in the records.
-                Err(Elsewhere) => return,
+                Err(ShardNotHeld) => return,
             },
         };
         let cleanup = Box::new(Cleanup {

@@ -18,7 +18,7 @@ use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 
 /// A member that was written.
-struct Written {
+struct WrittenMember {
     /// The store's response.
     value: Value,
     is_changed: bool,
@@ -163,7 +163,7 @@ impl MemberActions<'_> {
         entry: &Entry,
         stored: &mut StoredMark,
         before: Option<Value>,
-    ) -> Result<Written, Fault> {
+    ) -> Result<WrittenMember, Fault> {
         match entry.declared().map(|declared| &declared.content) {
             Some(Content::Config(content)) => {
                 self.write_config((key, &content.write), entry, stored, before)
@@ -197,7 +197,7 @@ impl MemberActions<'_> {
         entry: &Entry,
         stored: &mut StoredMark,
         before: Option<Value>,
-    ) -> Result<Written, Fault> {
+    ) -> Result<WrittenMember, Fault> {
         let uid = match write {
             ConfigOperation::Resource(resource) => resource.uid.clone().map(Value::String),
             _ => None,
@@ -228,7 +228,7 @@ impl MemberActions<'_> {
         entry: &Entry,
         stored: &mut StoredMark,
         before: Option<Value>,
-    ) -> Result<Written, Fault> {
+    ) -> Result<WrittenMember, Fault> {
         let requests = StoreRequests { run: self.run };
         let current = before.as_ref().and_then(|before| before.get("value"));
         let value = match (declared, current) {
@@ -245,7 +245,7 @@ impl MemberActions<'_> {
             self.put_mark(stored, Some(mark.clone())).await?;
         }
         let written = match before {
-            Some(before) if before.get("value") == Some(&value.to_value()) => Written {
+            Some(before) if before.get("value") == Some(&value.to_value()) => WrittenMember {
                 value: before,
                 is_changed: false,
             },
@@ -282,10 +282,10 @@ impl MemberActions<'_> {
         key: &MemberKey,
         operation: &AuthorizedOperation,
         companion: Companion,
-    ) -> Result<Written, Fault> {
+    ) -> Result<WrittenMember, Fault> {
         let response = self.request(key, operation, companion).await?;
         let value = response.query_objects.into_iter().next();
-        Ok(Written {
+        Ok(WrittenMember {
             value: value.map(|value| value.to_value()).unwrap_or_default(),
             is_changed: response.changed,
         })

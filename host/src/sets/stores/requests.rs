@@ -1,6 +1,6 @@
 //! The requests that read and write members of the stores, authorized like those of handlers.
 
-use configurator_core::authorization::{AuthorizedOperation, Denied};
+use configurator_core::authorization::{AuthorizedOperation, AuthorizationError};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
@@ -117,7 +117,7 @@ impl StoreRequests<'_> {
 
     fn authorize(self, operation: Operation) -> Result<AuthorizedOperation, Fault> {
         let authorized = self.run.authorize_member(&operation, "");
-        authorized.map_err(Denied::into_fault)
+        authorized.map_err(AuthorizationError::into_fault)
     }
 }
 

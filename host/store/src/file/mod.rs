@@ -21,7 +21,7 @@ use self::failure::{Failure, guarded};
 use self::job::{Job, TransactionJob, finish_all};
 use self::snapshot::{Snapshot, WithPath};
 pub(crate) use self::storage::Opener;
-use self::storage::{Length, Storage, Unsynced, drop_cached_pages, open_file};
+use self::storage::{Length, Storage, UnsyncedRanges, drop_cached_pages, open_file};
 use self::writer::{GroupFailure, Writer};
 use crate::{OpenError, Read, StoreError, StoreOptions, Transaction, WriteError};
 
@@ -49,7 +49,7 @@ impl File {
         opener: Box<Opener>,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
-        let unsynced = Unsynced::default();
+        let unsynced = UnsyncedRanges::default();
         let length = Length::default();
         let (database, _) = open_database(&*opener, &unsynced, &length, options.cache_bytes)
             .map_err(|failure| failure.into_open_error(path))?;
@@ -172,7 +172,7 @@ impl Drop for File {
 struct Shared {
     path: PathBuf,
     opener: Box<Opener>,
-    unsynced: Unsynced,
+    unsynced: UnsyncedRanges,
     length: Length,
     cache_bytes: usize,
     free_percent: u8,
@@ -300,7 +300,7 @@ fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     let opener = move || open_file(&file);
     let created = open_database(
         &opener,
-        &Unsynced::default(),
+        &UnsyncedRanges::default(),
         &Length::default(),
         cache_bytes,
     );
@@ -317,7 +317,7 @@ fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
 /// Opens the database, creates its tables if they are missing, and reads its revision.
 fn open_database(
     opener: &Opener,
-    unsynced: &Unsynced,
+    unsynced: &UnsyncedRanges,
     length: &Length,
     cache_bytes: usize,
 ) -> Result<(Database, u64), Failure> {

@@ -32,7 +32,7 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
 /// Drops the cached pages of the file at `path`, so that later reads return what is on the disk. On systems other than Linux, reads may
 /// still come from the cache.
 ///
-/// An earlier process may have had a failed sync and exited before it rewrote the data that was [not durable](Unsynced). Such pages are
+/// An earlier process may have had a failed sync and exited before it rewrote the data that was [not durable](UnsyncedRanges). Such pages are
 /// readable, but nothing makes them durable. A store that builds on them is lost at the next power loss. The data on the disk is safe to
 /// build on, because a crash could leave the same state.
 pub(super) fn drop_cached_pages(path: &Path) -> io::Result<()> {
@@ -50,7 +50,7 @@ pub(super) fn drop_cached_pages(path: &Path) -> io::Result<()> {
 /// ranges are therefore rewritten before anything is read. Pages that an earlier process left are [dropped from the cache](drop_cached_pages)
 /// instead.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Unsynced(Arc<Mutex<BTreeMap<u64, usize>>>);
+pub(super) struct UnsyncedRanges(Arc<Mutex<BTreeMap<u64, usize>>>);
 
 /// The last known length of the storage.
 #[derive(Debug, Clone, Default)]
@@ -66,7 +66,7 @@ impl Length {
     }
 }
 
-impl Unsynced {
+impl UnsyncedRanges {
     fn ranges(&self) -> MutexGuard<'_, BTreeMap<u64, usize>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -97,13 +97,13 @@ impl Unsynced {
 #[derive(Debug)]
 pub(super) struct Storage {
     backend: Box<dyn StorageBackend>,
-    unsynced: Unsynced,
+    unsynced: UnsyncedRanges,
     length: Length,
 }
 
 impl Storage {
     /// Opens the storage. Afterward, all readable data is durable.
-    pub(super) fn open(opener: &Opener, unsynced: &Unsynced, length: &Length) -> io::Result<Self> {
+    pub(super) fn open(opener: &Opener, unsynced: &UnsyncedRanges, length: &Length) -> io::Result<Self> {
         let backend = opener()?;
         unsynced.rewrite(&*backend)?;
         Ok(Self {

@@ -8,7 +8,7 @@ use futures::future::join_all;
 use crate::testing::{Disk, Fault, SeededRng, WriterBlocker};
 use crate::{Read as _, Store, StoreError, StoreOptions, WriteError};
 
-type Published = Arc<Mutex<Vec<u64>>>;
+type PublishedRevisions = Arc<Mutex<Vec<u64>>>;
 
 fn put(store: &Store, key: &'static str, value: Vec<u8>) -> Result<u64, WriteError<String>> {
     store.write_blocking(move |tx| {
@@ -68,7 +68,7 @@ fn content(revision: u64) -> String {
 /// Writes a key and records the revision once it is published. With `only_new`, an existing key is refused.
 async fn publish(
     store: &Store,
-    published: &Published,
+    published: &PublishedRevisions,
     key: &'static str,
     only_new: bool,
 ) -> Result<u64, WriteError<&'static str>> {
@@ -91,7 +91,7 @@ async fn publish(
 async fn check_fault(after: u64, fault: Fault) -> bool {
     let disk = Disk::default();
     let store = disk.store().unwrap();
-    let published = Published::default();
+    let published = PublishedRevisions::default();
     publish(&store, &published, "a", false).await.unwrap();
 
     let fault_index = disk.fail(after, fault);
@@ -205,7 +205,7 @@ async fn an_outcome_that_was_unknown_is_published_later() {
     for after in 0.. {
         let disk = Disk::default();
         let store = disk.store().unwrap();
-        let published = Published::default();
+        let published = PublishedRevisions::default();
         let fault_index = disk.fail(after, Fault::Permanent);
         let result = publish(&store, &published, "a", false).await;
         if disk.operations() <= fault_index {

@@ -22,7 +22,7 @@ use super::{CONCURRENCY, PREFIX, Timing};
 
 /// A client that sends the same requests without a host.
 #[derive(Clone)]
-pub struct Bare {
+pub struct BareClient {
     client: Client,
     pub etcd: KvClient,
     vault: reqwest::Client,
@@ -30,7 +30,7 @@ pub struct Bare {
     token: String,
 }
 
-impl Bare {
+impl BareClient {
     pub async fn connect(info: &ConnectionInfo) -> Result<Self> {
         let ca = std::fs::read(&info.ca)?;
         Ok(Self {

@@ -12,14 +12,14 @@ use configurator_host::call_mode::CallMode;
 use configurator_host::clock::VirtualClock;
 use configurator_host::cluster;
 use configurator_host::host::Host;
-use configurator_host::modules::{Fetched, ModulePolicies, ModuleSource, SourceError};
+use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::{ClusterConfigurator, ModuleSpec};
 use configurator_host::sinks::Sinks;
 use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::tasks::Tasks;
 use configurator_tests::guests;
-use configurator_tests::intercepted::Intercepted;
+use configurator_tests::intercepted::InterceptedStore;
 use configurator_tests::world::{SCENE, World, apply, guest, manifest, read};
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams,
@@ -55,7 +55,7 @@ struct LoadedModules;
 
 #[async_trait]
 impl ModuleSource for LoadedModules {
-    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
         Ok(MODULES[spec.display_name().as_str()].0.clone().into())
     }
 }
@@ -150,7 +150,7 @@ impl Scene {
             let killer = lifetime.clone();
             let builder = Host::builder()
                 .client(lifetime.client(&self.client, &self.name))
-                .config_store(Intercepted::new(
+                .config_store(InterceptedStore::new(
                     Arc::new(self.config.clone()),
                     lifetime.clone(),
                 ))

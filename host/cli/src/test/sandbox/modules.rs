@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::modules::{
-    Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
+    FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::ModuleSpec;
 
@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_hours(24 * 365);
 pub struct SharedModules {
     directory: ModuleDirectory,
     /// The loaded modules, by file. The runtime keeps a module compiled as long as this map holds it.
-    loaded: Arc<HashMap<String, (Fetched, Arc<Module>)>>,
+    loaded: Arc<HashMap<String, (FetchedModule, Arc<Module>)>>,
 }
 
 impl SharedModules {
@@ -59,7 +59,7 @@ impl ModuleSource for SharedModules {
         &self,
         spec: &ModuleSpec,
         policies: &ModulePolicies,
-    ) -> Result<Fetched, SourceError> {
+    ) -> Result<FetchedModule, SourceError> {
         match spec.file.as_ref().and_then(|file| self.loaded.get(file)) {
             Some((fetched, _)) => Ok(fetched.clone()),
             None => self.directory.fetch(spec, policies).await,

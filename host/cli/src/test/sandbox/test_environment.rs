@@ -8,7 +8,7 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
-use configurator_host::host::{Host, Unselected};
+use configurator_host::host::{Host, DefaultPolicy};
 use configurator_host::objects::ObjectError;
 use configurator_host::recording::Recorder;
 use configurator_host::seal::StateKey;
@@ -185,7 +185,7 @@ impl<'a> TestEnvironment<'a> {
             .config_store(self.config.clone())
             .secret_store(self.secrets.clone())
             .http_sink(sandbox.http.clone())
-            .unselected(Unselected::Allowed)
+            .unselected(DefaultPolicy::Allowed)
             .skip_permission_review(self.controller.clone())
             .response_memory(sandbox.response_memory)
             .modules(sandbox.modules.clone())

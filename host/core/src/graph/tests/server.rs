@@ -11,7 +11,7 @@ use crate::graph::entry::{Entry, OnDelete, OnExisting, OnImmutable, Orders};
 use crate::graph::member::{Inventory, Member, MemberKey};
 use crate::graph::members::Members;
 use crate::graph::observation::{
-    Found, Health, MemberOwner, Observation, Observations, Present, Rejection, RejectionKind,
+    Presence, Health, MemberOwner, Observation, Observations, PresentMember, Rejection, RejectionKind,
 };
 use crate::graph::plan::{Action, EntryState, Plan, PlanInput, Pruning, SetState, plan};
 use crate::time::Timestamp;
@@ -155,8 +155,8 @@ impl Server {
 
     pub(super) fn read(&mut self, key: &MemberKey) {
         let differs = |object: &Object| object.content != self.content_of(key);
-        let found = self.objects.get(key).map_or(Found::Absent, |object| {
-            Found::Present(Box::new(Present {
+        let found = self.objects.get(key).map_or(Presence::Absent, |object| {
+            Presence::Present(Box::new(PresentMember {
                 uid: object.uid.clone(),
                 owner: object.owner.clone(),
                 is_terminating: object.is_terminating,

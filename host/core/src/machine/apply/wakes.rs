@@ -5,7 +5,7 @@ use super::leaves::join_path;
 use crate::handler::{Cause, Signal};
 use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
-use crate::machine::state::{MAX_SIGNALS, NodeError, NodeState, Seen, State, Turn, push_bounded};
+use crate::machine::state::{MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, Turn, push_bounded};
 use crate::machine::tree::Node;
 
 impl<'m> Engine<'m> {
@@ -140,7 +140,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    pub(super) fn on_changed(&mut self, seen: &Seen) {
+    pub(super) fn on_changed(&mut self, seen: &ObservedVersion) {
         let key = &seen.object;
         self.with_tree(|_, _, root| {
             root.for_each_mut(&mut |node| {

@@ -76,7 +76,7 @@ pub struct NodeError {
 #[serde(untagged)]
 enum StoredError {
     Message(String),
-    Coded {
+    WithCode {
         message: String,
         code: Option<String>,
     },
@@ -88,7 +88,7 @@ mod errors {
 
     #[derive(Deserialize)]
     #[serde(untagged)]
-    enum Stored {
+    enum StoredForm {
         One(NodeError),
         Many(Vec<NodeError>),
     }
@@ -106,9 +106,9 @@ mod errors {
     pub fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<Vec<NodeError>, D::Error> {
-        Ok(match Stored::deserialize(deserializer)? {
-            Stored::One(error) => vec![error],
-            Stored::Many(errors) => errors,
+        Ok(match StoredForm::deserialize(deserializer)? {
+            StoredForm::One(error) => vec![error],
+            StoredForm::Many(errors) => errors,
         })
     }
 }
@@ -117,7 +117,7 @@ impl From<StoredError> for NodeError {
     fn from(stored: StoredError) -> Self {
         match stored {
             StoredError::Message(message) => Self::new(message),
-            StoredError::Coded { message, code } => Self { message, code },
+            StoredError::WithCode { message, code } => Self { message, code },
         }
     }
 }
@@ -126,7 +126,7 @@ impl From<NodeError> for StoredError {
     fn from(error: NodeError) -> Self {
         match error.code {
             None => Self::Message(error.message),
-            code => Self::Coded {
+            code => Self::WithCode {
                 message: error.message,
                 code,
             },

@@ -452,7 +452,7 @@ fn a_flow_keeps_the_tree_that_it_started_with() {
         assert_eq!(stored, digest);
         assert_eq!(Node::restored(&digest, "{}"), None);
         let tree = Node::restored(&digest, tree.as_str()).unwrap();
-        harness.machine.remember(digest, tree);
+        harness.machine.register_tree(digest, tree);
         assert_eq!(
             harness.machine.missing_tree("Work", &harness.node("Work")),
             None

@@ -14,7 +14,7 @@ use crate::document::Document;
 use crate::handler::{Cause, Signal};
 use crate::machine::memento::Memento;
 use crate::machine::phase::{ErrorCode, Remedy};
-use crate::machine::state::Seen;
+use crate::machine::state::ObservedVersion;
 use crate::request::ObjectKey;
 
 use self::comparison::{Comparison, difference};

@@ -8,7 +8,7 @@ use crate::document::Document;
 use crate::fixtures::document;
 use crate::machine::apply::awaited;
 use crate::machine::memento::Memento;
-use crate::machine::state::Seen;
+use crate::machine::state::ObservedVersion;
 use crate::request::ObjectKey;
 
 #[test]
@@ -184,7 +184,7 @@ fn a_waiting_leaf_sees_each_object_version_once_regardless_of_the_declaration() 
         }))
     };
     let changed = |version: &str| {
-        Event::Changed(Seen {
+        Event::Changed(ObservedVersion {
             object: object.clone(),
             version: version.to_owned(),
         })

@@ -107,14 +107,14 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
     with_finalizer.deletion.detection = DeletionDetection::Finalizer;
     with_finalizer.suspend = true;
     let deleting = |harness: &mut Harness| {
-        let observed = Observed {
+        let observed = ObjectObservation {
             key: key("a"),
             uid: "a-uid".into(),
             version: Some(2),
             content: content(2),
             object: Document::empty_object(),
             deleting_since: Some(harness.now),
-            appeared: None,
+            appeared_at: None,
         };
         let actions = harness.queue.observe(observed, harness.now);
         harness.record(actions);
@@ -153,14 +153,14 @@ fn the_timeout_of_a_deletion_does_not_release_a_later_object_with_the_same_name(
     let mut with_finalizer = configurator();
     with_finalizer.deletion.detection = DeletionDetection::Finalizer;
     let deleting = |harness: &mut Harness, uid: &str| {
-        let observed = Observed {
+        let observed = ObjectObservation {
             key: key("a"),
             uid: uid.into(),
             version: Some(2),
             content: content(2),
             object: Document::empty_object(),
             deleting_since: Some(harness.now),
-            appeared: None,
+            appeared_at: None,
         };
         let actions = harness.queue.observe(observed, harness.now);
         harness.record(actions);

@@ -52,7 +52,7 @@ fn a_server_that_refuses_holds_only_the_runs_that_it_refused() {
     harness.observe("a", 1);
     park_at_store(&mut harness, "a");
     harness.text.clear();
-    let refusing = (Server::main(SinkName::Configstore), Unavailable::Refusing);
+    let refusing = (Server::main(SinkName::Configstore), UnavailableReason::Refusing);
     let actions = harness
         .queue
         .set_unavailable([refusing].into(), harness.now);
@@ -154,7 +154,7 @@ fn a_refused_member_leaves_its_batch_and_consumes_no_attempt() {
             .iter()
             .position(|member| member.key == key("a"));
         let member = outcome.members.remove(position.unwrap());
-        outcome.departed.push(Departed {
+        outcome.departed.push(DepartedMember {
             member,
             failure: failure(FaultKind::ApiServerUnavailable),
         });

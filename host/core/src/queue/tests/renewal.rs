@@ -6,15 +6,15 @@ use super::*;
 const PERCENT: u8 = 40;
 
 impl Harness {
-    fn renew(&mut self) -> &mut Self {
-        let actions = self.queue.renew(|_| true, self.now);
+    fn rerun_matching(&mut self) -> &mut Self {
+        let actions = self.queue.rerun_matching(|_| true, self.now);
         self.record(actions)
     }
 
     fn start_canary(&mut self, percent: u8) -> &mut Self {
         let canary = Fraction::new(percent);
         self.queue.set_canary(Some(canary), self.now);
-        let actions = self.queue.renew(|uid| canary.contains(uid), self.now);
+        let actions = self.queue.rerun_matching(|uid| canary.contains(uid), self.now);
         self.record(actions)
     }
 
@@ -53,7 +53,7 @@ fn a_renewal_gives_each_object_exactly_one_more_run() {
             start Phases b:Added after 0 failures
             start Phases c:Added after 0 failures
         "#]])
-        .renew()
+        .rerun_matching()
         .check(expect![""])
         // The queued object starts after the renewal, so that run counts as its additional run.
         .succeed("b")
@@ -78,7 +78,7 @@ fn a_renewal_survives_a_change_that_starts_no_run() {
     };
     for end in [Finish::Succeeded, fail()] {
         let mut harness = Harness::listed(only_added());
-        harness.observe("a", 1).observe("a", 2).renew();
+        harness.observe("a", 1).observe("a", 2).rerun_matching();
         harness.text.clear();
         harness.end("a", end);
         assert!(harness.text.contains("start Phases a:Resync"));
@@ -217,12 +217,12 @@ fn a_run_that_waits_for_objects_restarts_with_the_new_module() {
         .observe("d", 1);
     await_members(&mut harness, "a", None);
     pause(&mut harness, "b", unready());
-    harness.renew();
+    harness.rerun_matching();
     // The new module arrived during this run.
     await_members(&mut harness, "c", None);
     harness.succeed("d");
     await_members(&mut harness, "a", None);
-    let actions = harness.queue.renew_waiting(|_| true, harness.now);
+    let actions = harness.queue.rerun_waiting(|_| true, harness.now);
     harness.record(actions).succeed("b").check(expect![[r#"
         start Phases a:Added after 0 failures
         start Phases b:Added after 0 failures

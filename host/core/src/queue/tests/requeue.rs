@@ -1,7 +1,7 @@
 //! Tests of runs for objects that have not changed.
 
 use super::*;
-use crate::related::Affected;
+use crate::related::AffectedObjects;
 
 /// Runs an object once. The run ends with `end`, and requests a requeue after five seconds.
 fn requeued(end: RunEnd) -> Harness {
@@ -107,7 +107,7 @@ fn a_permanent_failure_cancels_the_requeue() {
     assert!(!is_running(harness.wait(5000)));
 }
 
-fn change_related(harness: &mut Harness, affected: Affected) {
+fn change_related(harness: &mut Harness, affected: AffectedObjects) {
     let actions = harness.queue.on_related([affected].into(), harness.now);
     harness.record(actions);
 }
@@ -115,11 +115,11 @@ fn change_related(harness: &mut Harness, affected: Affected) {
 #[test]
 fn a_related_change_runs_only_the_affected_objects() {
     for (affected, runs) in [
-        (Affected::All, true),
-        (Affected::Namespace(key("a").namespace), true),
-        (Affected::Namespace("a-neighbor".into()), false),
-        (Affected::Object(key("a")), true),
-        (Affected::Object(key("b")), false),
+        (AffectedObjects::All, true),
+        (AffectedObjects::Namespace(key("a").namespace), true),
+        (AffectedObjects::Namespace("a-neighbor".into()), false),
+        (AffectedObjects::Object(key("a")), true),
+        (AffectedObjects::Object(key("b")), false),
     ] {
         let mut harness = requeued(RunEnd::Finished(Finish::Succeeded));
         change_related(&mut harness, affected.clone());
@@ -131,8 +131,8 @@ fn a_related_change_runs_only_the_affected_objects() {
 fn related_changes_during_a_run_cause_one_more_run() {
     let mut harness = Harness::listed(configurator());
     harness.observe("a", 1);
-    change_related(&mut harness, Affected::All);
-    change_related(&mut harness, Affected::All);
+    change_related(&mut harness, AffectedObjects::All);
+    change_related(&mut harness, AffectedObjects::All);
     assert!(is_running(harness.succeed("a")));
     assert!(!is_running(harness.succeed("a")));
 }

@@ -182,7 +182,7 @@ fn another_run_borrows_the_slot_of_a_run_whose_handler_computes() {
 #[test]
 fn a_run_that_takes_its_slot_back_delays_the_next_run() {
     let (mut harness, reads) = harness_with_a_lent_slot("reads");
-    let taken_back = harness.queue.take_back(reads, harness.now);
+    let taken_back = harness.queue.force_reclaim(reads, harness.now);
     harness.record(taken_back);
     harness.succeed("next").check(expect![[r#"
         start Phases reads:Added after 0 failures

@@ -54,7 +54,7 @@ fn reads(request: Request) -> HandlerOutput {
     }
 }
 
-fn desires(name: &str) -> HandlerOutput {
+fn output_with_set(name: &str) -> HandlerOutput {
     HandlerOutput {
         desired: set_of(name),
         ..empty_output()
@@ -118,7 +118,7 @@ fn steps_edit_one_plan_that_is_executed_at_the_end() {
 #[test]
 fn a_later_set_keeps_the_settings_that_it_omits() {
     let order = vec![vec!["db".to_owned()]];
-    let (mut first, mut second) = (desires("db"), desires("web"));
+    let (mut first, mut second) = (output_with_set("db"), output_with_set("web"));
     let policy = Some(Termination::Path(".spec.policy".into()));
     let set = first.desired.as_mut().unwrap();
     set.termination_policy.clone_from(&policy);
@@ -217,7 +217,7 @@ fn an_outage_during_a_read_restarts_the_pipeline_with_an_empty_plan() {
 #[test]
 fn a_resend_keeps_successes_and_forgets_the_set_of_the_failed_attempt() {
     let both = || with_requests([put("x", "1"), put("y", "1")]);
-    harness([both(), desires("stale"), empty_output(), both()])
+    harness([both(), output_with_set("stale"), empty_output(), both()])
         .failing(&[("y", &[FaultKind::ConfigstoreUnavailable])])
         .check(expect![[r#"
             a (attempt 1)
@@ -257,7 +257,7 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
 
 #[test]
 fn a_stop_in_the_last_step_leaves_the_set_complete() {
-    let mut harness = harness([desires("web"), empty_output(), with_outcome(Outcome::Stop)]);
+    let mut harness = harness([output_with_set("web"), empty_output(), with_outcome(Outcome::Stop)]);
     assert!(!until_set(&mut harness).is_partial);
 }
 
@@ -380,7 +380,7 @@ fn limits_hold_for_the_sum_of_all_steps() {
         ]],
     );
     let padded = ["x", "y"].map(|name| {
-        let mut output = desires(name);
+        let mut output = output_with_set(name);
         output.desired.as_mut().unwrap().entries[0].failed_when = Some(" ".repeat(500));
         output
     });

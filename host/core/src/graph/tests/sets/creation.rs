@@ -5,7 +5,7 @@ use expect_test::expect;
 use super::{check, graph_of, rejection};
 use crate::graph::entry::{Entry, Provides};
 use crate::graph::member::MemberKey;
-use crate::graph::observation::{Found, RejectionKind};
+use crate::graph::observation::{Presence, RejectionKind};
 use crate::graph::tests::server::{Server, entry, graph, key};
 use crate::time::Timestamp;
 
@@ -132,7 +132,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
     let widget = entries[0].key.clone();
     let mut server = Server::default();
     server.run(&graph_of(entries.clone()));
-    server.observations.get_mut(&widget).unwrap().found = Found::NoKind;
+    server.observations.get_mut(&widget).unwrap().found = Presence::NoKind;
     check(
         server.run(&graph_of(entries.clone())),
         expect![[r#"

@@ -107,7 +107,7 @@ impl Comparison {
                 let version = version.to_string();
                 let object = object();
                 self.harness
-                    .dispatch(Event::Changed(Seen { object, version }));
+                    .dispatch(Event::Changed(ObservedVersion { object, version }));
             }
             12 => {
                 let (token, index) = match self.harness.checks.last() {

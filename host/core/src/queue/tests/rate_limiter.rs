@@ -2,14 +2,14 @@
 
 use std::sync::{Arc, Mutex};
 
-use super::super::pace::Pace;
+use super::super::rate_limiter::RateLimiter;
 use super::*;
 
 /// A rate limiter that allows one start every 100 ms.
 #[derive(Debug)]
 struct FixedRate(Mutex<Timestamp>);
 
-impl Pace for FixedRate {
+impl RateLimiter for FixedRate {
     fn reserve(&self, now: Timestamp) -> Timestamp {
         let mut next = self.0.lock().unwrap();
         let reserved = (*next).max(now);
@@ -21,8 +21,8 @@ impl Pace for FixedRate {
 #[test]
 fn runs_start_at_the_limited_rate() {
     let mut harness = Harness::listed(configurator());
-    let pace = Arc::new(FixedRate(Mutex::new(at(0))));
-    harness.queue = harness.queue.paced(pace.clone());
+    let rate_limiter = Arc::new(FixedRate(Mutex::new(at(0))));
+    harness.queue = harness.queue.with_rate_limiter(rate_limiter.clone());
     harness.observe("a", 1).observe("b", 1).check(expect![[r#"
         start Phases a:Added after 0 failures
     "#]]);
@@ -34,7 +34,7 @@ fn runs_start_at_the_limited_rate() {
     // Other queues reserve start times before this queue makes its next reservation.
     harness.succeed("a").wait(90);
     for _ in 0..3 {
-        pace.reserve(harness.now);
+        rate_limiter.reserve(harness.now);
     }
     harness.observe("a", 2).wait(10).check(expect![[r#"
         start Phases a:Modified after 0 failures
