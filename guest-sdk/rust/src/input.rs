@@ -361,7 +361,7 @@ mod tests {
         check(
             input().object::<NamedObject>(),
             expect![
-                "cannot read the object as configurator_sdk::input::tests::a_wrong_shape_names_the_field::Named: missing field `name` at line 1 column 29"
+                "cannot read the object as configurator_sdk::input::tests::a_wrong_shape_names_the_field::NamedObject: missing field `name` at line 1 column 29"
             ],
         );
     }

@@ -73,10 +73,10 @@ impl<R> Queue<R> {
         self.join(lane, key.clone(), now.after(batch.max_delay), now);
     }
 
-    /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `close_timer`.
-    pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, close_timer: Timestamp, now: Timestamp) {
+    /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `closes_at`.
+    pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, closes_at: Timestamp, now: Timestamp) {
         if !self.open_batches.contains_key(&lane) {
-            let close_timer = self.timer(close_timer, Timer::Close(lane));
+            let close_timer = self.timer(closes_at, Timer::Close(lane));
             self.open_batches.insert(
                 lane,
                 OpenBatch {

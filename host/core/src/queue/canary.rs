@@ -36,10 +36,10 @@ impl<R> Queue<R> {
         }
         for (Lane { chain, shard, .. }, open) in std::mem::take(&mut self.open_batches) {
             self.timers.remove(&open.close_timer);
-            let (close_timer, _) = open.close_timer;
+            let (closes_at, _) = open.close_timer;
             for key in open.keys {
                 let lane = self.lane(chain, shard, &key);
-                self.join(lane, key, close_timer, now);
+                self.join(lane, key, closes_at, now);
             }
         }
     }
