@@ -680,6 +680,38 @@ runs:
     requests:
     - name: key
       secret: get cloud-key
+  ends:
+  - succeeded
+  objects:
+  - Resync default/web
+- calls:
+  - again: at once
+    attempt: 1
+    cause: again
+    data:
+      objects:
+        eni-2:
+          asked: 0
+      plan:
+        moves:
+        - instance: ins-1
+          interfaces:
+          - ip: "10.0.1.11"
+            old: eni-2
+            publicAddress: eip-1
+            subnet: new-a
+          ip: "10.0.1.10"
+          subnet: new-a
+    details:
+      objects:
+        eni-2: requested
+    entry: 5
+    node: InFlight/cloneENIs
+    phase: InFlight
+    progress: "0 %: 0 of 1"
+    requests:
+    - name: key
+      secret: get cloud-key
     - body: "{\"ip\":\"10.0.1.11\",\"subnetId\":\"new-a\"}"
       headers:
         content-type: application/json
@@ -716,7 +748,7 @@ runs:
     details:
       objects:
         eni-2: 0 %
-    entry: 5
+    entry: 6
     node: InFlight/cloneENIs
     phase: InFlight
     progress: "0 %: 0 of 1"
@@ -756,7 +788,7 @@ runs:
     details:
       objects:
         eni-2: 40 %
-    entry: 6
+    entry: 7
     node: InFlight/cloneENIs
     phase: InFlight
     progress: "40 %: 0 of 1"
@@ -794,7 +826,7 @@ runs:
     details:
       objects:
         eni-2: done
-    entry: 7
+    entry: 8
     node: InFlight/cloneENIs
     output:
       moves:

@@ -76,7 +76,9 @@ impl<'a> Cloud<'a> {
         struct StoredSecret {
             value: String,
         }
-        let key = input.answer(KEY).map(|result| result.object::<StoredSecret>());
+        let key = input
+            .answer(KEY)
+            .map(|result| result.object::<StoredSecret>());
         Ok(Cloud {
             input,
             spec: MoveToVpc::of(input)?.spec,
@@ -99,6 +101,11 @@ impl<'a> Cloud<'a> {
     /// Returns an output that requests the key for the next entry.
     pub fn output(&self) -> Output {
         Output::new().request(self.key_request())
+    }
+
+    /// Returns an output that waits for a busy cloud. It has no requests to the cloud, because the host would send them before the wait.
+    pub fn back_off(&self, delay: Duration) -> Output {
+        self.output().again_after(delay)
     }
 
     /// Returns a signed GET request.
@@ -145,9 +152,7 @@ impl<'a> Cloud<'a> {
             match self.cloud_response(&query_name(number))? {
                 None => return Ok(QueryOutcome::Pending(request_output().again().into())),
                 Some(Err(busy)) => {
-                    return Ok(QueryOutcome::Pending(
-                        request_output().again_after(busy).into(),
-                    ));
+                    return Ok(QueryOutcome::Pending(self.back_off(busy).into()));
                 }
                 Some(Ok(cloud_response)) => responses.push(cloud_response),
             }

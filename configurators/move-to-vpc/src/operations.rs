@@ -176,6 +176,10 @@ pub fn execute(
             with_progress(Output::new().failed(failure))?.into(),
         ));
     }
+    if let Some(delay) = delay {
+        let output = cloud.back_off(delay.max(cloud.poll_interval()));
+        return Ok(StepOutcome::Pending(with_progress(output)?.into()));
+    }
     if let Some(key_request) = cloud.fetch_key() {
         return Ok(StepOutcome::Pending(with_progress(key_request)?.into()));
     }
@@ -199,10 +203,9 @@ pub fn execute(
             Stage::Done(_) => {}
         }
     }
-    output = match delay {
-        Some(delay) => output.again_after(delay.max(cloud.poll_interval())),
-        None if has_started_any => output.again(),
-        None => output.again_after(cloud.poll_interval()),
+    output = match has_started_any {
+        true => output.again(),
+        false => output.again_after(cloud.poll_interval()),
     };
     Ok(StepOutcome::Pending(with_progress(output)?.into()))
 }
@@ -234,7 +237,10 @@ fn stage_after_start(StartResponse { operation }: StartResponse, failures: u32) 
     }
 }
 
-fn stage_after_poll(running: RunningOperation, found: OperationStatus) -> Result<Stage, HandlerError> {
+fn stage_after_poll(
+    running: RunningOperation,
+    found: OperationStatus,
+) -> Result<Stage, HandlerError> {
     match found.state.as_str() {
         "SUCCEEDED" => Ok(Stage::Done(found.result)),
         "FAILED" => Err(HandlerError::retry(found.message).code(found.code)),

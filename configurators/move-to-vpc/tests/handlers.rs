@@ -86,6 +86,7 @@ fn a_busy_cloud_is_retried_after_the_requested_delay() {
     response.headers.push(("retry-after".into(), "7".into()));
     let output = entry(account::secret_app_id, &first, vec![key(), busy]).unwrap();
     assert_eq!(output.outcome, Outcome::Again(Some(7000)));
+    assert_eq!(output.requests, first.requests, "only the key is requested");
     let down = RequestResult::responded("question/0", 503, json!({}));
     let output = entry(account::secret_app_id, &first, vec![key(), down]).unwrap();
     assert_eq!(output.outcome, Outcome::Again(Some(1000)));
@@ -164,6 +165,13 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     );
     // The host lost the response, so the handler repeats the request with the same idempotency key.
     let repeated = entry(clone, &starting, vec![key()]).unwrap();
+    assert_eq!(repeated.requests, starting.requests);
+    // If the cloud is busy, the handler waits before it repeats the request.
+    let busy = RequestResult::responded("eni-2", 429, json!({}));
+    let waiting = entry(clone, &starting, vec![key(), busy]).unwrap();
+    assert_eq!(waiting.outcome, Outcome::Again(Some(2000)));
+    assert_eq!(waiting.requests.len(), 1, "only the key is requested");
+    let repeated = entry(clone, &waiting, vec![key()]).unwrap();
     assert_eq!(repeated.requests, starting.requests);
     let accepted = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));
     let polling = entry(clone, &starting, vec![key(), accepted]).unwrap();
