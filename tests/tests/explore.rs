@@ -466,3 +466,14 @@ parameters:
     assert!(text.contains("trapped"), "{text}");
     Ok(())
 }
+
+#[test]
+fn a_finding_counts_each_world_once() -> Result<()> {
+    let folder = TempDir::new()?;
+    // The handler traps in every call and sends no request, so the baseline is the only world.
+    let spec = "chain: {phases: [{name: root}]}\nparameters: {root: {misbehave: panic}}";
+    let explored = simulator()?.explore(&scenario(&folder, spec)?, &Exploration::default())?;
+    let worlds = explored.findings.iter().map(|finding| finding.worlds);
+    assert_eq!(worlds.max(), Some(1));
+    Ok(())
+}

@@ -72,6 +72,7 @@ pub(super) fn explore(
         modules: BTreeMap::new(),
         checked: BTreeSet::new(),
         findings: BTreeMap::new(),
+        found_in_world: BTreeSet::new(),
         varying_handlers: BTreeMap::new(),
         report: ExplorationReport::default(),
     };
@@ -98,6 +99,8 @@ struct Explorer<'a> {
     checked: BTreeSet<Digest>,
     /// The findings, by kind and description.
     findings: BTreeMap<(FindingKind, String), Finding>,
+    /// The keys of the findings that already count the current world.
+    found_in_world: BTreeSet<(FindingKind, String)>,
     varying_handlers: BTreeMap<String, VaryingHandler>,
     report: ExplorationReport,
 }
@@ -315,6 +318,7 @@ impl Explorer<'_> {
         if remaining == 0 {
             return Ok(None);
         }
+        self.found_in_world.clear();
         let recorder = Arc::new(Recorder::with_call_limit(max_calls.min(remaining)));
         let played = play_with_faults(self.guest, self.scenario, faults, &recorder, true);
         let calls = recorder.take_calls();
@@ -422,8 +426,11 @@ impl Explorer<'_> {
     }
 
     fn add_finding(&mut self, kind: FindingKind, description: String, faults: &[InjectedFault]) {
-        let entry = self.findings.entry((kind, description.clone()));
-        let finding = entry.or_insert_with(|| Finding {
+        let key = (kind, description.clone());
+        if !self.found_in_world.insert(key.clone()) {
+            return;
+        }
+        let finding = self.findings.entry(key).or_insert_with(|| Finding {
             kind,
             description,
             faults: faults.to_vec(),

@@ -232,7 +232,11 @@ impl HttpFaults {
 #[test]
 fn faults_hit_the_requests_of_an_http_endpoint() {
     let http = HttpFaults::new();
-    http.check(|program| program.args("--no-workloads --internal-host").arg(&http.host));
+    http.check(|program| {
+        program
+            .args("--no-workloads --internal-host")
+            .arg(&http.host)
+    });
 }
 
 #[test]
@@ -479,7 +483,7 @@ copies:
         ✗ copies fails in 3 of 3 replays with these faults, and passes if any one of them is removed
             conflict at request 1 of subject: configstore update
           Failed: create: ResourceExists: ConfigMap w does not exist
-          reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1 --no-workloads
+          reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1 --no-workloads --modules MODULES
         exit status: 1
     "#]]
     .assert_eq(&printed);
@@ -488,8 +492,9 @@ copies:
         .find_map(|line| line.split_once("reproduce it with: configurator "))
         .unwrap()
         .1;
+    let modules = configurator_tests::guests::folder().unwrap();
     check(
-        folder.program(command),
+        folder.program(&command.replace("MODULES", &modules.to_string_lossy())),
         expect![[r#"
         ✗ copies TIME
           Failed: create: ResourceExists: ConfigMap w does not exist

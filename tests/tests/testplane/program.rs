@@ -114,6 +114,8 @@ impl Folder {
 pub fn masked_output(program: Program) -> String {
     let output = program.output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    let modules = format!("--modules {}", guests::folder().unwrap().display());
+    let printed = printed.replace(&modules, "--modules MODULES");
     let cache = guests::cache().unwrap().display().to_string();
     format!(
         "{}{}\n",

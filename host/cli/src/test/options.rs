@@ -106,12 +106,15 @@ impl Options {
         let nodes = (self.nodes != DEFAULT_NODES).then(|| format!(" --nodes {}", self.nodes));
         let secrets = (self.secret.iter()).map(|(name, file)| format!(" --secret {name}={file}"));
         let hosts = (self.internal_host.iter()).map(|host| format!(" --internal-host {host}"));
+        let modules =
+            (self.modules.iter()).map(|folder| format!(" --modules {}", folder.display()));
         String::from_iter(
             workloads
                 .into_iter()
                 .chain(nodes)
                 .chain(secrets)
-                .chain(hosts),
+                .chain(hosts)
+                .chain(modules),
         )
     }
 
