@@ -119,7 +119,7 @@ cases:
   - {DELETE: "{crds}/things.{group}", show: [/kind, /metadata/finalizers]}
   - {GET: "{crds}/things.{group}", until: gone}
 - name: Names that another definition uses are not accepted
-  left_out: the embedded API reports the first conflicting name in the condition, and accepts none of the names
+  left_out: the embedded API accepts none of the names if one of them conflicts
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}
   - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}

@@ -12,11 +12,11 @@ use crate::state::Inner;
 use crate::status::{Result, Status};
 
 /// A value that only one object may hold: a cluster IP or a node port of a Service.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct Claim {
     pub(crate) key: String,
-    field: &'static str,
-    value: String,
+    field: String,
+    value: Value,
     message: String,
 }
 
@@ -24,17 +24,17 @@ impl Claim {
     fn cluster_ip(address: &str) -> Self {
         Self {
             key: crate::keys::claim("clusterip", address),
-            field: "spec.clusterIPs",
-            value: address.to_owned(),
+            field: "spec.clusterIPs".to_owned(),
+            value: json!(address),
             message: format!("failed to allocate IP {address}: provided IP is already allocated"),
         }
     }
 
-    fn node_port(port: u64, protocol: &str) -> Self {
+    fn node_port(index: usize, port: u64, protocol: &str) -> Self {
         Self {
-            key: crate::keys::claim("nodeport", &format!("{protocol}/{port}")),
-            field: "spec.ports[0].nodePort",
-            value: port.to_string(),
+            key: node_port_key(port, protocol),
+            field: format!("spec.ports[{index}].nodePort"),
+            value: json!(port),
             message: "provided port is already allocated".to_owned(),
         }
     }
@@ -43,13 +43,13 @@ impl Claim {
         Status::invalid(
             resource,
             name,
-            &[FieldError::invalid(
-                self.field,
-                &json!(self.value),
-                &self.message,
-            )],
+            &[FieldError::invalid(&self.field, &self.value, &self.message)],
         )
     }
+}
+
+fn node_port_key(port: u64, protocol: &str) -> String {
+    crate::keys::claim("nodeport", &format!("{protocol}/{port}"))
 }
 
 /// Returns the cluster IP and node ports that an object holds exclusively.
@@ -63,11 +63,12 @@ pub(crate) fn claims(resource: &Resource, object: &Value) -> Vec<Claim> {
     {
         claims.push(Claim::cluster_ip(address));
     }
-    for port in object
+    for (index, port) in object
         .pointer("/spec/ports")
         .and_then(Value::as_array)
         .into_iter()
         .flatten()
+        .enumerate()
     {
         if let Some(number) = port
             .get("nodePort")
@@ -75,6 +76,7 @@ pub(crate) fn claims(resource: &Resource, object: &Value) -> Vec<Claim> {
             .filter(|&number| number != 0)
         {
             claims.push(Claim::node_port(
+                index,
                 number,
                 port.get("protocol")
                     .and_then(Value::as_str)
@@ -424,7 +426,7 @@ fn free_port(server: &Inner, protocol: &str, taken: &[u64]) -> Result<u64> {
         if !taken.contains(&port)
             && server
                 .store
-                .get(Claim::node_port(port, protocol).key.as_bytes())?
+                .get(node_port_key(port, protocol).as_bytes())?
                 .is_none()
         {
             return Ok(port);

@@ -71,7 +71,7 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
     };
     match &conflict {
         None => add("NamesAccepted", true, "NoConflicts", "no conflicts found"),
-        Some(conflict_message) => add("NamesAccepted", false, "ListKindConflict", conflict_message),
+        Some((reason, message)) => add("NamesAccepted", false, reason, message),
     }
     let was_established = old.is_some_and(|old| is_condition_true(old, "Established"));
     match (&conflict, was_established) {
@@ -135,42 +135,36 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
     object::set_field(definition, "status", Some(status));
 }
 
-fn name_conflict(server: &Inner, group: &str, definition: &str, names: &Value) -> Option<String> {
+/// Returns the reason and the message if another CRD of the group uses one of the names. As in a cluster, the last conflict wins.
+fn name_conflict(
+    server: &Inner,
+    group: &str,
+    definition: &str,
+    names: &Value,
+) -> Option<(&'static str, String)> {
     let registry = server.registry();
-    let short: Vec<&str> = names
-        .get("shortNames")
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str)
-        .collect();
+    let (mut resources, mut kinds) = (Vec::new(), Vec::new());
     for other in registry.custom_in_group(group, definition) {
-        for field in ["plural", "singular"] {
-            let name = names.get(field).and_then(Value::as_str).unwrap_or_default();
-            if name == other.plural
-                || name == other.singular
-                || other.short_names.iter().any(|short| short == name)
-            {
-                return Some(format!("{name:?} is already in use"));
-            }
-        }
-        if let Some(name) = short.iter().find(|name| {
-            other
-                .short_names
-                .iter()
-                .any(|short_name| short_name == **name)
-                || **name == other.plural
-                || **name == other.singular
-        }) {
-            return Some(format!("{name:?} is already in use"));
-        }
-        for (field, taken) in [("kind", &other.kind), ("listKind", &other.list_kind)] {
-            if names.get(field).and_then(Value::as_str) == Some(taken) {
-                return Some(format!("{taken:?} is already in use"));
-            }
-        }
+        resources.extend([other.plural.as_str(), other.singular.as_str()]);
+        resources.extend(other.short_names.iter().map(String::as_str));
+        kinds.extend([other.kind.as_str(), other.list_kind.as_str()]);
     }
-    None
+    let checks = [
+        ("plural", "PluralConflict", &resources),
+        ("singular", "SingularConflict", &resources),
+        ("shortNames", "ShortNamesConflict", &resources),
+        ("kind", "KindConflict", &kinds),
+        ("listKind", "ListKindConflict", &kinds),
+    ];
+    checks.into_iter().rev().find_map(|(field, reason, taken)| {
+        let requested = match names.get(field)? {
+            Value::Array(list) => list.as_slice(),
+            name => std::slice::from_ref(name),
+        };
+        let mut requested = requested.iter().filter_map(Value::as_str);
+        let name = requested.find(|name| taken.contains(name))?;
+        Some((reason, format!("{name:?} is already in use")))
+    })
 }
 
 /// Validates a CRD. Returns no errors for any other resource.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use configurator_schema::openapi::KUBERNETES_VERSION;
 use http::{HeaderMap, Method, Response, StatusCode};
 use serde_json::{Value, json};
 
@@ -15,9 +16,6 @@ use crate::request::ResourcePath;
 use crate::resource::Resource;
 use crate::state::Inner;
 use crate::status::{Result, Status};
-
-/// The Kubernetes version that this server emulates.
-const VERSION: (&str, &str) = ("1", "33");
 
 const VERBS: [&str; 8] = [
     "create",
@@ -75,7 +73,7 @@ fn json_response(value: &Value) -> Result<Response<ApiBody>> {
 }
 
 fn version_info() -> Value {
-    let (major, minor) = VERSION;
+    let (major, minor) = KUBERNETES_VERSION;
     json!({
         "major": major, "minor": minor, "gitVersion": format!("v{major}.{minor}.0+configurator"), "gitCommit": "", "gitTreeState": "clean",
         "buildDate": "1970-01-01T00:00:00Z", "goVersion": "", "compiler": "rustc", "platform": "linux/amd64",

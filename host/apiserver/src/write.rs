@@ -209,12 +209,12 @@ impl Inner {
                 .collect(),
             claims_add: new_claims
                 .iter()
-                .filter(|claim| !old_claims.contains(claim))
+                .filter(|claim| old_claims.iter().all(|old| old.key != claim.key))
                 .cloned()
                 .collect(),
             claims_remove: old_claims
                 .into_iter()
-                .filter(|claim| !new_claims.contains(claim))
+                .filter(|claim| new_claims.iter().all(|new| new.key != claim.key))
                 .collect(),
             owner_keys,
             waiting_owners: if remove {

@@ -268,3 +268,22 @@ async fn a_kind_without_a_schema_is_a_plain_object_in_openapi_v2() {
         ["type", "x-kubernetes-group-version-kind"]
     );
 }
+
+#[tokio::test]
+async fn the_reason_of_a_name_conflict_names_the_field() {
+    for (field, name, reason) in [
+        ("singular", json!("shirt"), "SingularConflict"),
+        ("shortNames", json!(["h", "sh"]), "ShortNamesConflict"),
+        ("kind", json!("Shirt"), "KindConflict"),
+        ("listKind", json!("ShirtList"), "ListKindConflict"),
+    ] {
+        let api = with_definition().await;
+        let mut hats = definition();
+        hats["metadata"]["name"] = json!("hats.stable.example.com");
+        hats["spec"]["names"] =
+            json!({"plural": "hats", "singular": "hat", "kind": "Hat", "listKind": "HatList"});
+        hats["spec"]["names"][field] = name;
+        let created = api.post(DEFINITIONS, hats).await.ok();
+        assert_eq!(created["status"]["conditions"][0]["reason"], reason);
+    }
+}

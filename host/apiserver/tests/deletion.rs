@@ -338,3 +338,30 @@ async fn jobs_and_replication_controllers_orphan_by_default() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_held_namespace_reports_that_its_content_is_gone() {
+    const SHOP: &str = "/api/v1/namespaces/shop";
+    let api = Api::new().await;
+    let next_version = async |namespace: &Value| {
+        let version = namespace["metadata"]["resourceVersion"].as_str().unwrap();
+        let path = format!("/api/v1/namespaces?watch=true&resourceVersion={version}");
+        api.watch(&path, 1).await[0]["object"].clone()
+    };
+    let held = json!({"metadata": {"name": "shop", "finalizers": ["example.com/hold"]}});
+    api.post("/api/v1/namespaces", held.clone()).await.ok();
+    api.post(&format!("{SHOP}/configmaps"), held).await.ok();
+    let waiting = next_version(&api.delete(SHOP).await.ok()).await;
+    let release = json!({"metadata": {"finalizers": []}});
+    api.patch("merge", &format!("{SHOP}/configmaps/shop"), release)
+        .await
+        .ok();
+    let emptied = next_version(&waiting).await;
+    let true_conditions = |namespace: &Value| {
+        let conditions = namespace["status"]["conditions"].as_array().unwrap().iter();
+        conditions
+            .filter(|condition| condition["status"] == "True")
+            .count()
+    };
+    assert_eq!([&waiting, &emptied].map(true_conditions), [2, 0]);
+}

@@ -11,6 +11,9 @@ use serde_json::{Map, Value, json};
 use self::reduce::reduce;
 use crate::builtin::{annotate, kinds};
 
+/// The major and minor version of Kubernetes that the documents and their server report.
+pub const KUBERNETES_VERSION: (&str, &str) = ("1", "33");
+
 const V3_REFERENCE_PREFIX: &str = "#/components/schemas/";
 const V2_REFERENCE_PREFIX: &str = "#/definitions/";
 const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
@@ -75,7 +78,7 @@ pub fn v3(resources: &[Resource<'_>]) -> Value {
     );
     json!({
         "openapi": "3.0.0",
-        "info": {"title": "Kubernetes", "version": "v1.37.0"},
+        "info": info(),
         "paths": paths(resources, Dialect::V3),
         "components": {"schemas": schemas},
     })
@@ -106,12 +109,17 @@ pub fn v2(resources: &[Resource<'_>]) -> Value {
     );
     let mut document = json!({
         "swagger": "2.0",
-        "info": {"title": "Kubernetes", "version": "v1.37.0"},
+        "info": info(),
         "paths": paths(resources, Dialect::V2),
         "definitions": schemas,
     });
     rename_references(&mut document);
     document
+}
+
+fn info() -> Value {
+    let (major, minor) = KUBERNETES_VERSION;
+    json!({"title": "Kubernetes", "version": format!("v{major}.{minor}.0")})
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -20,10 +20,12 @@ pub(super) async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<(
     let Some(namespace) = target_at(server, &keys::object("/namespaces", "", name)) else {
         return Ok(());
     };
-    match server.live(&namespace)? {
-        Some(live) if object::is_terminating(&live.value) => {}
+    let has_conditions = match server.live(&namespace)? {
+        Some(live) if object::is_terminating(&live.value) => {
+            live.value.pointer("/status/conditions").is_some()
+        }
         _ => return Ok(()),
-    }
+    };
     let registry = server.registry();
     let storages: BTreeSet<Arc<str>> = registry
         .all()
@@ -51,6 +53,10 @@ pub(super) async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<(
     if !remaining.objects.is_empty() {
         // The deletion of each remaining object queues this task again.
         return report_remaining_content(server, &namespace, &remaining).await;
+    }
+    if has_conditions {
+        // Another finalizer may keep the namespace, so its conditions must show that the content is gone.
+        report_remaining_content(server, &namespace, &remaining).await?;
     }
     let result = server
         .commit(&namespace, false, |live| {
@@ -139,18 +145,34 @@ async fn report_remaining_content(
             "ContentDeleted",
             "All content successfully deleted, may be waiting on finalization",
         ),
-        (
-            "NamespaceContentRemaining",
-            "True",
-            "SomeResourcesRemain",
-            remaining.as_str(),
-        ),
-        (
-            "NamespaceFinalizersRemaining",
-            "True",
-            "SomeFinalizersRemain",
-            finalizers.as_str(),
-        ),
+        match content.objects.is_empty() {
+            true => (
+                "NamespaceContentRemaining",
+                "False",
+                "ContentRemoved",
+                "All content successfully removed",
+            ),
+            false => (
+                "NamespaceContentRemaining",
+                "True",
+                "SomeResourcesRemain",
+                remaining.as_str(),
+            ),
+        },
+        match content.finalizers.is_empty() {
+            true => (
+                "NamespaceFinalizersRemaining",
+                "False",
+                "ContentHasNoFinalizers",
+                "All content-preserving finalizers finished",
+            ),
+            false => (
+                "NamespaceFinalizersRemaining",
+                "True",
+                "SomeFinalizersRemain",
+                finalizers.as_str(),
+            ),
+        },
     ];
     let now = timestamp(server.now());
     let result = server

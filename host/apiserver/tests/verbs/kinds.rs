@@ -41,6 +41,12 @@ async fn services_get_addresses_and_ports() {
         ),
         (&load_balancer["spec"]["clusterIP"], &json!(port))
     );
+    let mut taken = service("d", "NodePort");
+    taken["spec"]["ports"] =
+        json!([{"name": "a", "port": 80}, {"name": "b", "port": 81, "nodePort": port}]);
+    let refusal = api.post(services, taken).await.refused(422);
+    let expected = format!("spec.ports[1].nodePort: Invalid value: {port}: provided port");
+    assert!(refusal.contains(&expected), "{refusal}");
 }
 
 #[tokio::test]
