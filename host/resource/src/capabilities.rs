@@ -67,7 +67,7 @@ pub enum KubernetesVerbSpec {
 #[serde(rename_all = "camelCase")]
 pub struct ConfigstoreRuleSpec {
     /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-    /// exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+    /// exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Key prefixes, such as `resources/pod/`.
@@ -92,7 +92,7 @@ pub enum ConfigVerbSpec {
 #[serde(rename_all = "camelCase")]
 pub struct SecretstoreRuleSpec {
     /// The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-    /// exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+    /// exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of secrets. `*` matches any number of characters.
