@@ -99,7 +99,7 @@ enum Command {
     /// List Configurators and their health.
     Get(get::GetArgs),
     /// Show the conditions of a Configurator, and its failed and delayed objects.
-    Status(ConfiguratorArgs),
+    Status(status::StatusArgs),
     /// List the Events of a Configurator and of the kind that it watches.
     Events(events::EventsArgs),
     /// Print the log lines of a Configurator and its handlers, from the Pods of all hosts.

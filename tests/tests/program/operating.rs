@@ -195,6 +195,11 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
         assert_eq!(list["items"][0]["kind"], "ClusterConfigurator");
         assert_eq!(list["items"][1]["spec"]["suspend"], true);
     }
+    let json: Value = serde_json::from_str(&run(&cluster, "status reader -o json").succeeds()?)?;
+    assert_eq!(json["kind"], "ClusterConfigurator");
+    let yaml: Value =
+        serde_saphyr::from_str(&run(&cluster, "status shop/reader -o yaml").succeeds()?)?;
+    assert_eq!(yaml["kind"], "Configurator");
     Ok(())
 }
 

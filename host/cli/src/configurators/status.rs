@@ -3,23 +3,59 @@
 use std::process::ExitCode;
 
 use anyhow::Result;
+use clap::{Args, ValueEnum};
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::{self, Configurator, ConfiguratorStatus};
+use serde_json::Value;
 
 use super::ConfiguratorArgs;
 use crate::escape::Escaped;
 use crate::table::table;
 use crate::terminal::{NAME, WAITING};
 
+/// Show the status of a Configurator.
+#[derive(Args)]
+pub struct StatusArgs {
+    /// Output format.
+    #[arg(short, long, value_name = "FORMAT", default_value = "text")]
+    output: Format,
+    #[command(flatten)]
+    target: ConfiguratorArgs,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Format {
+    /// A summary and tables.
+    Text,
+    /// The Configurator with its status, in JSON.
+    Json,
+    /// The Configurator with its status, in YAML.
+    Yaml,
+}
+
 /// Prints the conditions, the modules, and the failed and delayed objects of a Configurator.
 ///
 /// # Errors
 /// Fails if the Configurator cannot be read. An unhealthy Configurator does not cause an error.
-pub fn status(args: &ConfiguratorArgs) -> Result<ExitCode> {
-    args.run(async |_, found| {
-        anstream::print!("{}", describe(&found));
+pub fn status(args: &StatusArgs) -> Result<ExitCode> {
+    args.target.run(async |_, found| {
+        let text = match args.output {
+            Format::Text => describe(&found),
+            Format::Json => serde_json::to_string_pretty(&manifest(&found)?)? + "\n",
+            Format::Yaml => serde_saphyr::to_string(&manifest(&found)?)?,
+        };
+        anstream::print!("{text}");
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Returns the object with its actual kind, because the type `Configurator` also holds ClusterConfigurators.
+fn manifest(configurator: &Configurator) -> Result<Value> {
+    let mut manifest = serde_json::to_value(configurator)?;
+    if let Some(kind) = manifest.get_mut("kind") {
+        *kind = resource::kind_of(&configurator.key()).kind.into();
+    }
+    Ok(manifest)
 }
 
 fn describe(configurator: &Configurator) -> String {
