@@ -11,24 +11,24 @@ impl Reconciler {
     pub(super) fn announce(&self, notice: &Notice) {
         let resource = self.desired.borrow().clone();
         let key = resource.key();
-        let subject = Subject::configurator(&key, &resource.uid().unwrap_or_default());
+        let subject = || Subject::configurator(&key, &resource.uid().unwrap_or_default());
         // The action contains the digest, so that each module gets its own Event.
         let event = match notice {
             Notice::CanaryStarted { digest, percent } => {
                 tracing::info!(configurator = %key, digest, percent, "a canary started");
                 let message = format!("new runs of {percent} % of the objects use {digest}");
                 let action = format!("Start canary {digest}");
-                HostEvent::normal(subject, "CanaryStarted", action, message)
+                HostEvent::normal(subject(), "CanaryStarted", action, message)
             }
             Notice::Swapped { before, digest } => {
                 tracing::info!(configurator = %key, before, digest, "the module was swapped");
                 let message = format!("new runs use {digest} instead of {before}");
                 let action = format!("Swap to {digest}");
-                HostEvent::normal(subject, "ModuleSwapped", action, message)
+                HostEvent::normal(subject(), "ModuleSwapped", action, message)
             }
             Notice::RolledBack { message, .. } => {
                 tracing::warn!(configurator = %key, "{message}");
-                HostEvent::warning(subject, "ModuleRolledBack", message.clone())
+                HostEvent::warning(subject(), "ModuleRolledBack", message.clone())
             }
             _ => return self.host.observer.on_notice(&key, notice),
         };
