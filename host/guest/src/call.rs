@@ -18,7 +18,7 @@ use crate::drive::{drive_blocking, yields_every_tick};
 use crate::idle::{IdleInstances, Instance};
 use crate::input_size::input_size;
 use crate::limiter::{MemoryLimiter, TABLES_SIZE};
-use crate::log::{CallLog, LogSink, no_log};
+use crate::log::{CallLog, LogSink, deduplicated, no_log};
 use crate::module::Module;
 use crate::options::LogLimits;
 use crate::report::{CallCost, CallReport};
@@ -72,7 +72,11 @@ pub(crate) struct Caller {
 
 impl Caller {
     /// Returns an idle instance or free memory with which the call can start now. Evicts other idle instances to make room.
-    pub(crate) fn try_start(&self, call: &PendingCall<'_>, need: InstanceRequirement) -> Option<Start> {
+    pub(crate) fn try_start(
+        &self,
+        call: &PendingCall<'_>,
+        need: InstanceRequirement,
+    ) -> Option<Start> {
         if need == InstanceRequirement::Any && call.limits.instance_calls > 1 {
             let PendingCall { module, limits, .. } = call;
             if let Some(instance) = self.idle.take(module, limits.owner, limits.memory) {
@@ -147,7 +151,12 @@ impl Caller {
     /// Runs a call to completion on this thread.
     pub(crate) fn call_blocking(&self, call: &PendingCall<'_>) -> CallReport {
         let mut need = InstanceRequirement::Any;
+        let log = deduplicated(call.log.clone());
         loop {
+            let call = &PendingCall {
+                log: log(),
+                ..*call
+            };
             let start = match self.try_start(call, need) {
                 Some(start) => start,
                 None => match self.queue(call, need) {
@@ -165,7 +174,11 @@ impl Caller {
     }
 
     /// Calls a handler in the given instance or a new one. Keeps the instance if it may serve more calls.
-    async fn call(&self, call: &PendingCall<'_>, start: Start) -> Result<CallReport, InstanceRequirement> {
+    async fn call(
+        &self,
+        call: &PendingCall<'_>,
+        start: Start,
+    ) -> Result<CallReport, InstanceRequirement> {
         let PendingCall {
             module,
             handler,
@@ -257,9 +270,11 @@ impl Caller {
             match drive_blocking(Box::pin(described)).unwrap_or_else(|error| Ok(Err(error.into())))
             {
                 Ok(description) => return description,
-                Err(InstanceRequirement::Any | InstanceRequirement::New | InstanceRequirement::FullMemory) => {
-                    bytes = max_memory(&limits, &self.budget)
-                }
+                Err(
+                    InstanceRequirement::Any
+                    | InstanceRequirement::New
+                    | InstanceRequirement::FullMemory,
+                ) => bytes = max_memory(&limits, &self.budget),
             }
         }
     }
@@ -281,7 +296,9 @@ impl Caller {
         let state = store.data();
         Ok(match description {
             Ok(description) => Ok((description, state.limiter.peak())),
-            Err(_) if state.limiter.budget_exhausted() => return Err(InstanceRequirement::FullMemory),
+            Err(_) if state.limiter.budget_exhausted() => {
+                return Err(InstanceRequirement::FullMemory);
+            }
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state)),
             Err(HandleError::Fault(fault)) => Err(fault),
         })

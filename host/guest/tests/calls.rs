@@ -120,6 +120,31 @@ fn log_lines_reach_the_sink() {
     assert_eq!((report.cost.log_lines, report.cost.log_dropped), (1, 0));
 }
 
+#[test]
+fn a_repeated_blocking_call_delivers_its_log_once() {
+    let runtime = runtime();
+    // The second call of an instance logs and traps. The runtime repeats it in a new instance.
+    let bytes = Guest::new()
+        .items("(global $is_used (mut i32) (i32.const 0))")
+        .body(
+            "(call $log (i32.const 3) (i32.const 16) (i32.const 20) (i32.const 0) (i32.const 0))
+             (if (global.get $is_used) (then (unreachable)))
+             (global.set $is_used (i32.const 1))",
+        )
+        .build();
+    let module = runtime.load_blocking(&bytes, "logs").unwrap();
+    let limits = CallLimits {
+        instance_calls: 2,
+        ..CallLimits::default()
+    };
+    for _ in 0..2 {
+        let (sink, lines) = sink();
+        let report = runtime.call_blocking(&module, "root", &input("{}"), &limits, sink);
+        report.result.unwrap();
+        assert_eq!(*lines.lock().unwrap(), ["warn: hello from the guest"]);
+    }
+}
+
 #[tokio::test]
 async fn many_calls_at_once_take_turns() {
     let runtime = runtime();

@@ -147,6 +147,17 @@ fn of_removals<'a>(
     })
 }
 
+/// Returns the name of a member and the reason for its state. Some reasons already start with the name.
+fn describe_member(MemberStatus { object, reason, .. }: &MemberStatus) -> String {
+    if reason.is_empty() {
+        object.clone()
+    } else if reason.starts_with(&format!("{object} ")) {
+        reason.clone()
+    } else {
+        format!("{object}: {reason}")
+    }
+}
+
 fn status(
     state: &str,
     ready: usize,
@@ -155,14 +166,9 @@ fn status(
     reason: Option<String>,
 ) -> ObjectSetStatus {
     listed.sort_by_key(|member| rank(&member.state));
-    let waiting_for = reason.unwrap_or_else(|| {
-        listed
-            .first()
-            .map_or_else(String::new, |first| match first.reason.is_empty() {
-                true => first.object.clone(),
-                false => format!("{}: {}", first.object, first.reason),
-            })
-    });
+    let waiting_for = reason
+        .or_else(|| listed.first().map(describe_member))
+        .unwrap_or_default();
     listed.truncate(MAX_LISTED_MEMBERS);
     ObjectSetStatus {
         state: state.to_owned(),

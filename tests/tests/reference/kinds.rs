@@ -72,6 +72,16 @@ async fn each_sdk_has_a_constant_for_each_built_in_kind() -> Result<()> {
             constants.trim_end(),
         );
     }
+    let names = String::from_iter(
+        kinds
+            .values()
+            .map(|kind| constant("    \"$NAME\",\n", kind)),
+    );
+    check_generated(
+        "guest-sdk/python/configurator_sdk/kubernetes.py",
+        ["__all__ += [\n", "\n]"],
+        names.trim_end(),
+    );
     Ok(())
 }
 

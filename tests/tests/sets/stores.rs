@@ -267,7 +267,7 @@ on_both!(
         scene.put("limits", "theirs").await?;
         scene.owner("shop", json!([key(&scene, "limits", "ours")])).await?;
         let status = scene.until_state("shop", "Failed").await?;
-        expect!["config-store key basic/SCENE-limits: config-store key basic/SCENE-limits exists and belongs to no set; delete it, or set `on-existing` to `adopt`"]
+        expect!["config-store key basic/SCENE-limits exists and belongs to no set; delete it, or set `on-existing` to `adopt`"]
             .assert_eq(&status.waiting_for.replace(&scene.name, "SCENE"));
         assert_eq!((scene.value("limits").await?.as_deref(), scene.marks().await?), (Some("theirs"), vec![]));
 
