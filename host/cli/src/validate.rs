@@ -1,5 +1,6 @@
 //! `configurator validate`.
 
+mod policy;
 mod test;
 
 use std::path::PathBuf;
@@ -85,8 +86,8 @@ fn print_result(name: &str, note: &str, errors: &[String]) {
     }
 }
 
-/// Checks the Configurators and the tests in these files, and returns how many are invalid. Enforces the host's `guest_memory` setting if it
-/// is known.
+/// Checks the Configurators, ConfiguratorPolicies and tests in these files, and returns how many are invalid. Enforces the host's
+/// `guest_memory` setting if it is known.
 fn validate_manifests(
     files: &[PathBuf],
     modules: &[PathBuf],
@@ -122,20 +123,19 @@ fn validate_manifests(
     }
     let mut tests = test::Checker::new(modules);
     for manifest in &manifests {
-        if let Some(kind) = TestKind::of(&manifest.object) {
-            let errors = tests.errors(kind, manifest)?;
-            checked += 1;
-            invalid += usize::from(!errors.is_empty());
-            print_result(
-                &format!("{} {}", manifest.file.display(), manifest.name()),
-                "",
-                &errors,
-            );
-        }
+        let errors = match TestKind::of(&manifest.object) {
+            Some(kind) => tests.errors(kind, manifest)?,
+            None if policy::is_policy(&manifest.object) => policy::errors(manifest.object.clone())?,
+            None => continue,
+        };
+        checked += 1;
+        invalid += usize::from(!errors.is_empty());
+        let name = format!("{} {}", manifest.file.display(), manifest.name());
+        print_result(&name, "", &errors);
     }
     anyhow::ensure!(
         checked > 0,
-        "there is no Configurator and no test in these files"
+        "these files contain no Configurator, ConfiguratorPolicy or test"
     );
     Ok(invalid)
 }

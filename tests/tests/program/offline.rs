@@ -177,9 +177,35 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
           spec.deletion.by: Invalid value: a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger
     "#]].assert_eq(&both.fails()?);
     expect![[r#"
-        error: there is no Configurator and no test in these files
+        error: these files contain no Configurator, ConfiguratorPolicy or test
     "#]]
     .assert_eq(&sandbox.program("validate", "shop.yaml").fails()?);
+    Ok(())
+}
+
+#[test]
+fn validate_checks_a_configurator_policy() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let valid = "apiVersion: configurator.dev/v1alpha1
+kind: ConfiguratorPolicy
+metadata: {name: teams}
+spec: {weight: 2, namespaceSelector: {matchExpressions: [{key: team, operator: Exists}]}}
+";
+    sandbox.write("valid.yaml", valid)?;
+    sandbox.write("field.yaml", &valid.replace("weight", "share"))?;
+    sandbox.write("operator.yaml", &valid.replace("Exists", "Has"))?;
+    let mut printed = sandbox.program("validate", "valid.yaml").succeeds()?;
+    printed += &sandbox
+        .program("validate", "field.yaml operator.yaml")
+        .fails()?;
+    expect![[r#"
+        ✓ valid.yaml teams
+        ✗ field.yaml teams
+          spec.share: unknown field
+        ✗ operator.yaml teams
+          spec.namespaceSelector: "Has" is not an operator: use In, NotIn, Exists or DoesNotExist
+    "#]]
+    .assert_eq(&printed);
     Ok(())
 }
 
