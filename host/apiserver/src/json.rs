@@ -42,7 +42,7 @@ pub(crate) fn walk(
         .deserialize(&mut input)
         .and_then(|value| input.end().map(|()| value))
         .map_err(|error| {
-            let syntax_error = Scanner { rest: body }.document().err();
+            let syntax_error = check_syntax(body, usize::MAX).err();
             syntax_error.unwrap_or_else(|| error.to_string())
         })
 }
@@ -158,11 +158,27 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
+/// Returns whether a document exceeds `max_depth` levels before its first syntax error.
+pub(crate) fn is_too_deep(body: &[u8], max_depth: usize) -> bool {
+    check_syntax(body, max_depth).is_err_and(|error| error == TOO_DEEP)
+}
+
+fn check_syntax(body: &[u8], max_depth: usize) -> Result<(), String> {
+    let mut scanner = Scanner {
+        rest: body,
+        levels_left: max_depth,
+    };
+    scanner.document()
+}
+
 /// A scanner that finds the first syntax error and reports it with Go's message.
 struct Scanner<'a> {
     rest: &'a [u8],
+    /// The number of further levels that the scanner may enter.
+    levels_left: usize,
 }
 
+const TOO_DEEP: &str = "exceeded max depth";
 const UNEXPECTED_END: &str = "unexpected end of JSON input";
 
 impl Scanner<'_> {
@@ -197,8 +213,8 @@ impl Scanner<'_> {
 
     fn value(&mut self) -> Result<(), String> {
         match self.peek().ok_or(UNEXPECTED_END)? {
-            b'{' => self.object(),
-            b'[' => self.array(),
+            b'{' => self.nested(Self::object),
+            b'[' => self.nested(Self::array),
             b'"' => self.string(),
             b't' => self.literal("true"),
             b'f' => self.literal("false"),
@@ -206,6 +222,13 @@ impl Scanner<'_> {
             b'-' | b'0'..=b'9' => self.number(),
             other => Err(unexpected(other, "looking for beginning of value")),
         }
+    }
+
+    fn nested(&mut self, scan: fn(&mut Self) -> Result<(), String>) -> Result<(), String> {
+        self.levels_left = self.levels_left.checked_sub(1).ok_or(TOO_DEEP)?;
+        scan(self)?;
+        self.levels_left += 1;
+        Ok(())
     }
 
     fn object(&mut self) -> Result<(), String> {
@@ -372,6 +395,13 @@ mod tests {
             expect![r"invalid character '\n' in string literal"],
         );
         check("-x", expect!["invalid character 'x' in numeric literal"]);
+    }
+
+    #[test]
+    fn only_nesting_counts_toward_the_depth() {
+        let body = br#"[{"a":"[["},{},[]]"#;
+        assert!(!is_too_deep(body, 2));
+        assert!(is_too_deep(body, 1));
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub(crate) fn parse(
     let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body)
         .nth(max_depth)
         .is_some();
-    if has_many_brackets && depth_of(body) > max_depth {
+    if has_many_brackets && json::is_too_deep(body, max_depth) {
         return Err(too_deep(max_depth));
     }
     let parsed = json::parse(body).map_err(|reason| match purpose {
@@ -82,31 +82,4 @@ pub(crate) fn too_deep(max_depth: usize) -> Status {
     Status::bad_request(format!(
         "the document is nested too deeply: the limit is {max_depth} levels"
     ))
-}
-
-/// Returns the nesting depth of a JSON text without parsing it into values.
-fn depth_of(body: &[u8]) -> usize {
-    let (mut depth, mut deepest) = (0usize, 0usize);
-    let (mut in_string, mut escaped) = (false, false);
-    for &byte in body {
-        if in_string {
-            match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => in_string = false,
-                _ => {}
-            }
-            continue;
-        }
-        match byte {
-            b'"' => in_string = true,
-            b'{' | b'[' => {
-                depth += 1;
-                deepest = deepest.max(depth);
-            }
-            b'}' | b']' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-    }
-    deepest
 }
