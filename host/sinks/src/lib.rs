@@ -30,7 +30,7 @@ use crate::response_budget::ResponseReservation;
 /// Executes the operations of one server.
 ///
 /// # Guarantees
-/// - One call sends an operation once. The caller decides whether and when to retry.
+/// - One call is one attempt, although a store may resend a request where that is safe. The caller decides whether and when to retry.
 /// - Every failure is classified, and says what happened and where.
 /// - Dropping the future may leave the outcome unknown, but never causes a partial write.
 #[async_trait]

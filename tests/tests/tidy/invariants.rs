@@ -45,6 +45,11 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
     code.lines().filter(|line| !line.trim().starts_with("//"))
 }
 
+/// Returns the result of [`code`] as one text.
+fn joined_code(text: &str) -> String {
+    Vec::from_iter(code(text)).join("\n")
+}
+
 /// Lists the files in some folders whose code matches a pattern.
 fn check(folders: &[&str], pattern: &str, expected: Expect) {
     let pattern = Regex::new(pattern).unwrap();
@@ -166,7 +171,45 @@ fn the_schema_crate_has_no_io_or_clock() {
 #[test]
 fn no_sink_decides_to_retry() {
     let folders = ["host/sinks/src", "host/etcd/src", "host/vault/src"];
-    check(&folders, r"retry::decide|RetryLayer", expect![""]);
+    check(
+        &folders,
+        r"retry::decide|RetryLayer|with_retries",
+        expect![""],
+    );
+    // Lists the async functions that loop, sleep or discard a login. In `host/sinks`, they only read chunks and pages, or wait for memory.
+    // If a new function resends a request, describe it in `ARCHITECTURE.md`.
+    let repeats =
+        Regex::new(r"\bloop \{|\bwhile |\bfor \w+ in \d|\bsleep\w*\(|\.forget\(").unwrap();
+    let mut found = Vec::new();
+    for (path, text) in folders.into_iter().flat_map(sources) {
+        for rest in joined_code(&text).split("async fn ").skip(1) {
+            if repeats.is_match(rest.split("fn ").next().unwrap()) {
+                let name = rest.split(['(', '<']).next().unwrap();
+                found.push(format!("{path}: {name}"));
+            }
+        }
+    }
+    expect![[r#"
+        host/sinks/src/http.rs: run
+        host/sinks/src/kubernetes.rs: exchange
+        host/sinks/src/kubernetes/verbs.rs: list
+        host/sinks/src/response_budget.rs: wait_for_reserve
+        host/sinks/src/response_budget.rs: take
+        host/etcd/src/batcher.rs: submit
+        host/etcd/src/lib.rs: send_with_retry
+        host/etcd/src/lib.rs: commit_if
+        host/etcd/src/lib.rs: transact
+        host/etcd/src/lib.rs: scan
+        host/etcd/src/lib.rs: wait
+        host/vault/src/client.rs: send
+        host/vault/src/client.rs: receive
+        host/vault/src/lib.rs: send
+        host/vault/src/lib.rs: create
+        host/vault/src/lib.rs: delete_all
+        host/vault/src/lib.rs: probe
+        host/vault/src/session.rs: keep_renewing
+        host/vault/src/session.rs: on_refused_renewal"#]]
+    .assert_eq(&found.join("\n"));
 }
 
 #[test]
