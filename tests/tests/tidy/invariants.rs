@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 
 use configurator_tests::guests::workspace;
 use expect_test::{Expect, expect};
@@ -116,10 +117,45 @@ fn the_host_connects_to_a_cluster_in_one_place() {
     check(&HOST, connect, expect!["host/cluster/src/lib.rs"]);
 }
 
+/// Returns the top-level modules that a file names after `crate::`, including those in a group such as `crate::{a, b::C}`.
+fn imported_modules(text: &str) -> BTreeSet<String> {
+    static TOKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\w+|[{},]").unwrap());
+    let mut modules = BTreeSet::new();
+    for rest in joined_code(text).split("crate::").skip(1) {
+        let (mut depth, mut starts_path) = (0, true);
+        for token in TOKEN.find_iter(rest) {
+            match token.as_str() {
+                "{" => depth += 1,
+                "}" => depth -= 1,
+                "," => starts_path = depth == 1,
+                name if starts_path => {
+                    modules.insert(name.to_owned());
+                    starts_path = false;
+                }
+                _ => {}
+            }
+            if depth == 0 {
+                break;
+            }
+        }
+    }
+    modules
+}
+
+#[test]
+fn grouped_imports_count_as_imports() {
+    let source =
+        "use crate::a::{x, y};\nuse crate::{\n b::{x, y},\n c as z,\n};\nf(crate::d::X, y);";
+    assert_eq!(
+        Vec::from_iter(imported_modules(source)),
+        ["a", "b", "c", "d"]
+    );
+}
+
 #[test]
 fn only_the_host_and_the_preview_import_the_controller() {
     let users = sources("host/src").into_iter().filter(|(path, text)| {
-        !path.starts_with("host/src/controller/") && text.contains("use crate::controller")
+        !path.starts_with("host/src/controller/") && imported_modules(text).contains("controller")
     });
     expect![[r#"
         host/src/host.rs
@@ -133,12 +169,11 @@ fn only_the_host_and_the_preview_import_the_controller() {
 
 /// Returns the top-level modules of a crate that are part of a cycle of imports, or import such a module.
 fn cyclic_modules(folder: &str) -> BTreeSet<String> {
-    let import = Regex::new(r"\bcrate::(\w+)").unwrap();
     let mut imports = BTreeSet::new();
     for (path, text) in sources(folder) {
         let module = path[folder.len() + 1..].split(['/', '.']).next().unwrap();
-        let found = code(&text).flat_map(|line| import.captures_iter(line));
-        imports.extend(found.map(|found| (module.to_owned(), found[1].to_owned())));
+        let found = imported_modules(&text).into_iter();
+        imports.extend(found.map(|imported| (module.to_owned(), imported)));
     }
     loop {
         let importers = BTreeSet::from_iter(imports.iter().map(|(from, _)| from.clone()));
