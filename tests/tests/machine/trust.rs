@@ -1,6 +1,8 @@
 //! The host does not run states that another client has written.
 
 use anyhow::Result;
+use configurator_tests::gate::GateMode;
+use configurator_tests::world::StoreLocation;
 use expect_test::{Expect, expect};
 use serde_json::{Map, Value, json};
 
@@ -181,5 +183,22 @@ async fn edits_of_informational_status_fields_do_not_affect_the_machine() -> Res
         .await?;
     things.until_phase("Done").await?;
     assert_eq!(things.get("one").await?["status"]["mine"], 1);
+    things.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_state_write_on_a_stale_version_is_refused() -> Result<()> {
+    let (world, gate) = start_gated(&StoreLocation::default()).await?;
+    world.apply(&machine(spec())).await?;
+    world.apply(&thing("one", json!({}))).await?;
+    let things = Things { world };
+    // Another writer replaces the state while the first step waits for its request.
+    gate.arrivals(1).await;
+    things
+        .merge_status(json!({"status": {"memento": "foreign"}}))
+        .await?;
+    gate.set(GateMode::Open);
+    things.until_failed().await?;
+    assert_eq!(things.get("one").await?["status"]["memento"], "foreign");
     things.world.stop().await
 }

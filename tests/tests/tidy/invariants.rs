@@ -54,7 +54,7 @@ fn joined_code(text: &str) -> String {
 /// Lists the files in some folders whose code matches a pattern.
 fn check(folders: &[&str], pattern: &str, expected: Expect) {
     let pattern = Regex::new(pattern).unwrap();
-    let matches = |(_, text): &(String, String)| code(text).any(|line| pattern.is_match(line));
+    let matches = |(_, text): &(String, String)| pattern.is_match(&joined_code(text));
     let found = folders.iter().flat_map(|folder| sources(folder));
     let found = found.filter(matches);
     expected.assert_eq(&Vec::from_iter(found.map(|(path, _)| path)).join("\n"));
@@ -108,6 +108,40 @@ fn only_the_kind_of_a_fault_defines_its_reaction() {
         &["host"],
         r"(Self|FaultKind)::\w+ => Reaction::",
         expect!["host/core/src/fault.rs"],
+    );
+}
+
+#[test]
+fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
+    // Before you add a file, check whether `FaultKind::reaction` or `is_outage` already makes the distinction.
+    check(
+        &["host"],
+        r"[=!]=\s+(Some\()?FaultKind::|FaultKind::\w+[\s,.)}]*(=>|\|\s|if\s|[=!]?=\s)|matches!\([^;{]*FaultKind::",
+        expect![[r#"
+            host/core/src/ceiling.rs
+            host/core/src/plan.rs
+            host/core/src/run/leaf.rs
+            host/etcd/src/lib.rs
+            host/guest/src/v0_1/to_guest.rs
+            host/simulator/src/explore/injection.rs
+            host/sinks/src/kubernetes/verbs.rs
+            host/src/controller/permissions.rs
+            host/src/controller/reconciler/release.rs
+            host/src/controller/worker/runs.rs
+            host/src/executor/graph.rs
+            host/src/idempotency.rs
+            host/src/preview/runner.rs
+            host/src/recording/scenario.rs
+            host/src/sets/abandonment.rs
+            host/src/sets/actions.rs
+            host/src/sets/permissions.rs
+            host/src/sets/pre_terminate.rs
+            host/src/sets/reconcile.rs
+            host/src/sets/stores/actions.rs
+            host/src/sets/stores/mod.rs
+            host/src/sets/turn.rs
+            host/src/testplane/support/faulty_sink.rs
+            host/vault/src/lib.rs"#]],
     );
 }
 
@@ -247,13 +281,44 @@ fn no_sink_decides_to_retry() {
     .assert_eq(&found.join("\n"));
 }
 
+/// Returns the public declarations of a file that name wasmtime, or a type that the file imports from it.
+fn public_wasmtime_items(text: &str) -> Vec<String> {
+    /// Matches a whole enum or trait, a field, a re-export, or the signature of another item.
+    const PUBLIC: &str = r"(?ms)^pub (?:enum|trait) [^\n]*\{$.*?^\}|^ *pub \w+:[^\n]*|^ *pub use [^;]*|^ *pub [^{;]*";
+    static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+        [PUBLIC, "use wasmtime[^;]*;", r"\b(wasmtime|[A-Z]\w*)"]
+            .map(|pattern| Regex::new(pattern).unwrap())
+    });
+    let [public, import, name] = &*PATTERNS;
+    let code = joined_code(text);
+    let mut imported = BTreeSet::from(["wasmtime"]);
+    for statement in import.find_iter(&code) {
+        imported.extend(
+            name.find_iter(statement.as_str())
+                .map(|found| found.as_str()),
+        );
+    }
+    let mut items = Vec::from_iter(
+        public
+            .find_iter(&code)
+            .map(|item| item.as_str().trim().to_owned()),
+    );
+    items.retain(|item| {
+        name.find_iter(item)
+            .any(|found| imported.contains(found.as_str()))
+    });
+    items
+}
+
 #[test]
 fn no_public_item_of_the_guest_runtime_names_wasmtime() {
-    check(
-        &["host/guest/src"],
-        r"^\s*pub [^(].*\bwasmtime",
-        expect![""],
-    );
+    let source =
+        "use wasmtime::{Engine, Store};\npub fn f() -> Engine {}\npub(crate) fn g() -> Store {}";
+    assert_eq!(public_wasmtime_items(source), ["pub fn f() -> Engine"]);
+    for (path, text) in sources("host/guest/src") {
+        let items = public_wasmtime_items(&text);
+        assert!(items.is_empty(), "{path}: {items:#?}");
+    }
 }
 
 /// Returns the crates of this workspace, and wasmtime, among the dependencies of a crate.
