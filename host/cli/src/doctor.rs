@@ -1,10 +1,12 @@
 //! `configurator doctor`: checks the environment, and explains how to fix each problem.
 
+use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
+use configurator_build::rust_toolchain::{TARGET, Toolchain};
 use configurator_host::objects;
 use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
@@ -25,15 +27,20 @@ const GROUP: &str = "configurator.dev";
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The largest accepted difference between the local clock and the API server's clock.
 const MAX_SKEW: SignedDuration = SignedDuration::from_secs(10);
-/// Each build tool, the argument that prints its version, and the languages that need the tool.
-const TOOLS: [(&str, &str, &str); 4] = [
-    ("cargo", "--version", "Rust"),
-    ("go", "version", "Go"),
-    ("node", "--version", "JavaScript or TypeScript"),
-    ("python3", "--version", "Python or C"),
+/// Each tool, the arguments that print its version, and its purpose.
+const TOOLS: [(&str, &str, &str); 5] = [
+    ("cargo", "--version", "build modules in Rust"),
+    ("go", "version", "build modules in Go"),
+    (
+        "node",
+        "--version",
+        "build modules in JavaScript or TypeScript",
+    ),
+    ("python3", "--version", "build modules in Python or C"),
+    ("kubectl", "version --client", "fetch recordings"),
 ];
-/// The verbs, groups and resources that the CLI's cluster commands use.
-const PERMISSIONS: [(&str, &str, &str); 6] = [
+/// The permissions that the commands need in the user's namespace.
+const PERMISSIONS: [Permission; 6] = [
     ("get", GROUP, "configurators"),
     ("list", GROUP, "configurators"),
     ("patch", GROUP, "configurators"),
@@ -41,6 +48,21 @@ const PERMISSIONS: [(&str, &str, &str); 6] = [
     ("list", GROUP, "objectsets"),
     ("list", "", "events"),
 ];
+/// The permissions that the commands need for ClusterConfigurators.
+const CLUSTER_PERMISSIONS: [Permission; 3] = [
+    ("get", GROUP, "clusterconfigurators"),
+    ("list", GROUP, "clusterconfigurators"),
+    ("patch", GROUP, "clusterconfigurators"),
+];
+/// The permissions that `logs` and `recordings fetch` need in the namespace of the hosts.
+const POD_PERMISSIONS: [Permission; 3] = [
+    ("list", "", "pods"),
+    ("get", "", "pods/log"),
+    ("create", "", "pods/exec"),
+];
+
+/// A verb, an API group, and a resource with an optional subresource.
+type Permission = (&'static str, &'static str, &'static str);
 
 /// Check the environment.
 #[derive(Args)]
@@ -48,27 +70,31 @@ pub struct DoctorArgs {
     /// Check only the tools and the cache.
     #[arg(long)]
     no_cluster: bool,
+    /// Namespace of the hosts' Pods.
+    #[arg(long, value_name = "NAMESPACE", default_value = "configurator")]
+    host_namespace: String,
     #[command(flatten)]
     cache: CacheFolderArgs,
     #[command(flatten)]
     cluster: NamespaceArgs,
 }
 
-/// Prints one line per check. The exit code is 1 if a check fails. A missing tool is only a warning, because each language is optional.
+/// Prints one line per check. The exit code is 1 if a check fails. A missing tool is only a warning, because each tool is optional.
 pub fn doctor(args: &DoctorArgs) -> ExitCode {
-    for (program, argument, languages) in TOOLS {
-        match version(program, argument) {
-            Some(version) => drop(report(program, Ok(version))),
-            None => anstream::println!(
-                "{WAITING}!{WAITING:#} {program}: not found; to build modules in {languages}, install it and add it to PATH"
-            ),
+    for (program, arguments, purpose) in TOOLS {
+        let found = version(program, arguments)
+            .with_context(|| format!("not found; to {purpose}, install it and add it to PATH"));
+        let has_cargo = program == "cargo" && found.is_ok();
+        report_optional(program, found);
+        if has_cargo {
+            report_optional(TARGET, check_rust_target());
         }
     }
     let mut is_healthy = report("cache", check_cache(&args.cache));
     if !args.no_cluster {
         let checked = args
             .cluster
-            .run(async |client| Ok(check_cluster(client).await));
+            .run(async |client| Ok(check_cluster(client, &args.host_namespace).await));
         is_healthy &= checked.unwrap_or_else(|error| report("cluster", Err(error)));
     }
     match is_healthy {
@@ -88,13 +114,32 @@ fn report(check: &str, result: Result<String>) -> bool {
     result.is_ok()
 }
 
-fn version(program: &str, argument: &str) -> Option<String> {
+/// Prints the result of a check whose failure is only a warning.
+fn report_optional(check: &str, result: Result<String>) {
+    match result {
+        Ok(detail) => drop(report(check, Ok(detail))),
+        Err(error) => {
+            let reason = Escaped(crate::explain(&error));
+            anstream::println!("{WAITING}!{WAITING:#} {check}: {reason}");
+        }
+    }
+}
+
+fn version(program: &str, arguments: &str) -> Option<String> {
     let output = Command::new(program)
-        .arg(argument)
+        .args(arguments.split(' '))
         .stdin(Stdio::null())
         .output();
     let output = output.ok().filter(|output| output.status.success())?;
-    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+    let printed = String::from_utf8_lossy(&output.stdout);
+    Some(printed.lines().next().unwrap_or_default().to_owned())
+}
+
+fn check_rust_target() -> Result<String> {
+    let toolchain = Toolchain::find(Path::new(".")).map_err(|_| {
+        anyhow!("not found; to build modules in Rust, run `rustup target add {TARGET}`")
+    })?;
+    Ok(format!("rustc {}", toolchain.version()))
 }
 
 fn check_cache(args: &CacheFolderArgs) -> Result<String> {
@@ -113,13 +158,19 @@ fn check_cache(args: &CacheFolderArgs) -> Result<String> {
     Ok(format!("{} compiled modules", modules.len()))
 }
 
-async fn check_cluster(client: &Client) -> bool {
+async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     if !report("cluster", with_timeout(check_server(client)).await) {
         return false;
     }
-    report("clock", with_timeout(check_clock(client)).await)
+    let is_healthy = report("clock", with_timeout(check_clock(client)).await)
         & report("resources", with_timeout(check_resources(client)).await)
-        & report("permissions", with_timeout(check_permissions(client)).await)
+        & report("permissions", with_timeout(check_permissions(client)).await);
+    // A tenant works without the remaining permissions.
+    let cluster_wide = with_timeout(check_cluster_permissions(client)).await;
+    report_optional("cluster permissions", cluster_wide);
+    let pods = with_timeout(check_pod_permissions(client, host_namespace)).await;
+    report_optional("Pod permissions", pods);
+    is_healthy
 }
 
 async fn with_timeout(check: impl Future<Output = Result<String>>) -> Result<String> {
@@ -187,16 +238,22 @@ async fn check_resources(client: &Client) -> Result<String> {
     Ok(format!("all kinds of {GROUP} are installed"))
 }
 
-async fn check_permissions(client: &Client) -> Result<String> {
-    let namespace = client.default_namespace();
+/// Returns the permissions that the user lacks. An empty namespace means the whole cluster.
+async fn denied_permissions(
+    client: &Client,
+    namespace: &str,
+    permissions: &[Permission],
+) -> Result<Vec<String>> {
     let api: Api<SelfSubjectAccessReview> = Api::all(client.clone());
     let mut denied = Vec::new();
-    for (verb, group, resource) in PERMISSIONS {
+    for &(verb, group, resource) in permissions {
+        let mut parts = resource.split('/').map(str::to_owned);
         let attributes = ResourceAttributes {
             namespace: Some(namespace.to_owned()),
             verb: Some(verb.to_owned()),
             group: Some(group.to_owned()),
-            resource: Some(resource.to_owned()),
+            resource: parts.next(),
+            subresource: parts.next(),
             ..ResourceAttributes::default()
         };
         let review = SelfSubjectAccessReview {
@@ -212,6 +269,12 @@ async fn check_permissions(client: &Client) -> Result<String> {
             denied.push(format!("{verb} {resource}"));
         }
     }
+    Ok(denied)
+}
+
+async fn check_permissions(client: &Client) -> Result<String> {
+    let namespace = client.default_namespace();
+    let denied = denied_permissions(client, namespace, &PERMISSIONS).await?;
     ensure!(
         denied.is_empty(),
         "in the namespace {namespace:?} you may not {}; ask for a Role that allows this, or pass --namespace",
@@ -219,6 +282,28 @@ async fn check_permissions(client: &Client) -> Result<String> {
     );
     Ok(format!(
         "you can manage Configurators in the namespace {namespace:?}"
+    ))
+}
+
+async fn check_cluster_permissions(client: &Client) -> Result<String> {
+    let denied = denied_permissions(client, "", &CLUSTER_PERMISSIONS).await?;
+    ensure!(
+        denied.is_empty(),
+        "you may not {}; to manage ClusterConfigurators, ask for a ClusterRole that allows this",
+        denied.join(", ")
+    );
+    Ok("you can manage ClusterConfigurators".to_owned())
+}
+
+async fn check_pod_permissions(client: &Client, namespace: &str) -> Result<String> {
+    let denied = denied_permissions(client, namespace, &POD_PERMISSIONS).await?;
+    ensure!(
+        denied.is_empty(),
+        "in the namespace {namespace:?} you may not {}; to read logs and fetch recordings, ask for a Role that allows this, or pass --host-namespace",
+        denied.join(", ")
+    );
+    Ok(format!(
+        "you can read logs and fetch recordings in the namespace {namespace:?}"
     ))
 }
 

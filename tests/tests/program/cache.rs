@@ -113,6 +113,10 @@ fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
     let mut bytes = fs::read(&damaged)?;
     bytes.truncate(bytes.len() / 2);
     fs::write(&damaged, bytes)?;
+    let doctor = Program::new("doctor").args("--no-cluster --module-cache");
+    let printed = doctor.arg(cache.path()).env("PATH", "").fails()?;
+    let advice = "compiled modules are unusable; run `configurator cache prune`";
+    assert!(printed.contains(advice), "{printed}");
     let failed = cache.program("verify").output()?;
     assert_eq!(failed.status.code(), Some(1));
     expect![[r#"

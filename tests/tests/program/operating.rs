@@ -262,11 +262,14 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ! go: not found; to build modules in Go, install it and add it to PATH
         ! node: not found; to build modules in JavaScript or TypeScript, install it and add it to PATH
         ! python3: not found; to build modules in Python or C, install it and add it to PATH
+        ! kubectl: not found; to fetch recordings, install it and add it to PATH
         ✓ cache: 0 compiled modules
         ✓ cluster: Kubernetes v1.33.0+configurator
         ✓ clock: within 10 s of the API server
         ✓ resources: all kinds of configurator.dev are installed
         ✓ permissions: you can manage Configurators in the namespace "default"
+        ✓ cluster permissions: you can manage ClusterConfigurators
+        ✓ Pod permissions: you can read logs and fetch recordings in the namespace "configurator"
         exit status: 0
     "#]].assert_eq(&doctor(run(&cluster, "doctor"))?);
     let problems = |program| {
@@ -293,6 +296,43 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         printed.ends_with("check the address and credentials in the kubeconfig\nexit status: 1\n"),
         "{printed}"
     );
+    Ok(())
+}
+
+#[test]
+fn doctor_lists_the_denied_permissions() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    sandbox.write_kubeconfig(&endpoint::serve_raw(|url| {
+        let body = match url.contains("selfsubjectaccessreviews") {
+            true => json!({"metadata": {}, "spec": {}, "status": {"allowed": false}}),
+            false => json!({}),
+        };
+        Some(http_response(200, &body.to_string()))
+    }))?;
+    let line = "doctor --kubeconfig kubeconfig -n shop --host-namespace hosts";
+    let printed = isolated(&sandbox, line).env("PATH", "").fails()?;
+    let lines = printed.split_inclusive('\n');
+    let lines = String::from_iter(lines.filter(|line| line.contains("permissions:")));
+    expect![[r#"
+        ✗ permissions: in the namespace "shop" you may not get configurators, list configurators, patch configurators, create commands, list objectsets, list events; ask for a Role that allows this, or pass --namespace
+        ! cluster permissions: you may not get clusterconfigurators, list clusterconfigurators, patch clusterconfigurators; to manage ClusterConfigurators, ask for a ClusterRole that allows this
+        ! Pod permissions: in the namespace "hosts" you may not list pods, get pods/log, create pods/exec; to read logs and fetch recordings, ask for a Role that allows this, or pass --host-namespace
+    "#]].assert_eq(&lines);
+    Ok(())
+}
+
+#[test]
+fn doctor_prints_the_versions_of_installed_tools() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let doctor = Program::new("doctor").args("--no-cluster --module-cache");
+    let printed = doctor.arg(sandbox.path("cache")).succeeds()?;
+    for part in [
+        "✓ cargo: cargo 1.",
+        "✓ wasm32-unknown-unknown: rustc 1.",
+        "✓ kubectl: Client Version",
+    ] {
+        assert!(printed.contains(part), "{printed}");
+    }
     Ok(())
 }
 
