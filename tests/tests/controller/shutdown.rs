@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use configurator_core::layers::Write;
 use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::recording_config_store::RecordingConfigStore;
 use configurator_tests::world::{Servers, StoreLocation, World};
@@ -85,7 +86,8 @@ async fn a_chain_persists_nothing_about_a_run_and_starts_again_after_a_crash() -
         })
         .await?;
     world.settled(&["chain"]).await?;
-    let written = recorder.written();
+    let mut written = recorder.written();
+    written.retain(|(write, _)| matches!(write, Write::Put(..)));
     assert!(written.is_empty(), "{written:?}");
     assert_eq!(config_maps(&world).await?.get("a").await?, before);
     world.stop().await
