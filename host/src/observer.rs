@@ -48,6 +48,9 @@ pub trait RunObserver: Send + Sync + 'static {
 
     /// Called with a notice about a whole Configurator.
     fn on_notice(&self, _configurator: &ObjectRef, _notice: &Notice) {}
+
+    /// Called once after each [`Notice::Loading`], when the load succeeds, fails or is canceled.
+    fn on_load_end(&self, _configurator: &ObjectRef) {}
 }
 
 impl<T: RunObserver> RunObserver for Arc<T> {
@@ -86,6 +89,10 @@ impl<T: RunObserver> RunObserver for Arc<T> {
 
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         T::on_notice(self, configurator, notice);
+    }
+
+    fn on_load_end(&self, configurator: &ObjectRef) {
+        T::on_load_end(self, configurator);
     }
 }
 

@@ -16,10 +16,10 @@ use notify::{EventKind, RecursiveMode, Watcher as _};
 use tokio::sync::watch;
 
 use crate::build::{print_built, run_with_progress, work_folder};
-use crate::manifests;
 use crate::run::{self, RunArgs, WatchedManifest};
 use crate::simulate::ScenarioRunner;
 use crate::terminal::{BAD, FAINT, GOOD};
+use crate::{load_spinner, manifests};
 
 /// The time without writes before a build starts. Editors save a file in several steps.
 const DEBOUNCE: Duration = Duration::from_millis(50);
@@ -170,7 +170,7 @@ impl DevSession {
         let started_at = Instant::now();
         match run_with_progress(&self.build) {
             Ok(built) => {
-                print_built(&built, started_at);
+                load_spinner::suspend(|| print_built(&built, started_at));
                 self.has_built = true;
                 self.run_scenarios(&built);
                 Ok(true)
@@ -180,7 +180,9 @@ impl DevSession {
                     true => "the previous build keeps running",
                     false => "the module starts after the first successful build",
                 };
-                anstream::eprintln!("{BAD}✗{BAD:#} {error}; {consequence}");
+                load_spinner::suspend(|| {
+                    anstream::eprintln!("{BAD}✗{BAD:#} {error}; {consequence}")
+                });
                 Ok(false)
             }
             Err(error) => Err(error),
@@ -196,7 +198,8 @@ impl DevSession {
     }
 
     fn run_scenarios(&self, built: &BuiltModule) {
-        match self.runner.run_all(&self.build.folder) {
+        let counts = self.runner.run_all(&self.build.folder);
+        load_spinner::suspend(|| match counts {
             Ok((0, 0)) => anstream::println!(
                 "{FAINT}there are no scenarios in {}{FAINT:#}",
                 self.build.folder.join("scenarios").display()
@@ -210,7 +213,7 @@ impl DevSession {
                 self.build.folder.display()
             ),
             Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {}: {error:#}", built.metadata.name),
-        }
+        })
     }
 
     /// Waits until a source changes and writes have stopped briefly. Returns false if the watcher has stopped.

@@ -16,6 +16,7 @@ mod inspect;
 mod kubeconfig;
 mod listing;
 mod load_replay;
+mod load_spinner;
 mod manifests;
 mod plan;
 pub mod plan_text;

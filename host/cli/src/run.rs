@@ -27,7 +27,7 @@ use self::components::{builder, module_sources, recorder, test_support};
 use crate::settings::{LogFormat, Settings};
 use crate::signals::StopSignals;
 use crate::terminal::{FAINT, GOOD, NAME};
-use crate::{admin, embedded, manifests, policy, probes, servers, telemetry};
+use crate::{admin, embedded, load_spinner, manifests, policy, probes, servers, telemetry};
 
 /// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
@@ -195,7 +195,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         }
         if is_interactive {
             let objects = counted(number, "object");
-            anstream::println!("{FAINT}{objects} applied{FAINT:#}");
+            load_spinner::suspend(|| anstream::println!("{FAINT}{objects} applied{FAINT:#}"));
         }
     }
     let settled = async {
@@ -240,7 +240,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         () = signals.next() => {}
     }
     if is_interactive && !args.until_settled {
-        anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}");
+        load_spinner::suspend(|| {
+            anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}")
+        });
     }
     stop.cancel();
     tokio::select! {

@@ -85,7 +85,7 @@ pub struct ShardingSettings {
 ///
 /// # Errors
 /// Fails if an embedded API setting is used with a cluster, if sharded hosts would not share all their servers, or if a limited scope is set
-/// without a group of hosts.
+/// without a group of hosts. Also fails if a context is set without a kubeconfig.
 pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         settings.listen.is_none() || !settings.is_cluster(),
@@ -98,6 +98,10 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         !settings.workloads || !settings.is_cluster(),
         "--workloads applies to the embedded API, and this host uses a cluster, which has its own controllers: remove it"
+    );
+    anyhow::ensure!(
+        settings.context.is_none() || settings.kubeconfig.is_some(),
+        "--context requires a kubeconfig, and a host does not search for one; pass --kubeconfig"
     );
     if scope(settings)?.is_limited() {
         anyhow::ensure!(
@@ -184,7 +188,7 @@ pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config>
     }
     let connection = ConnectionArgs {
         kubeconfig: settings.kubeconfig.clone(),
-        context: None,
+        context: settings.context.clone(),
     };
     connection.config().await
 }

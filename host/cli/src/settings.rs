@@ -51,6 +51,8 @@ pub struct Settings {
     pub modules: Vec<PathBuf>,
     /// Use the cluster of this kubeconfig instead of the embedded API.
     pub kubeconfig: Option<PathBuf>,
+    /// The context of `kubeconfig`. Defaults to the current context.
+    pub context: Option<String>,
     /// Use the cluster that this Pod runs in instead of the embedded API.
     pub in_cluster: bool,
     /// The settings for using etcd as the config store.
@@ -208,6 +210,7 @@ impl Default for Settings {
             admin_socket: None,
             modules: Vec::new(),
             kubeconfig: None,
+            context: None,
             in_cluster: false,
             etcd: EtcdSettings::default(),
             sharding: ShardingSettings::default(),

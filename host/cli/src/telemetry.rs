@@ -21,6 +21,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
 
 use crate::escape::Escaped;
+use crate::load_spinner;
 use crate::settings::{LogFormat, Settings};
 
 /// The target prefix of the exported spans, which cover runs, their calls and their requests.
@@ -60,7 +61,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
             .with_span_list(false)
             .boxed(),
         LogFormat::Text => tracing_subscriber::fmt::layer()
-            .with_writer(std::io::stderr)
+            .with_writer(|| load_spinner::Stderr)
             .with_ansi(AutoStream::choice(&std::io::stderr()) != ColorChoice::Never)
             .fmt_fields(OneLine)
             .compact()

@@ -14,6 +14,7 @@ use configurator_core::run::{Call, Finish, Pause, Run};
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 
 use crate::escape::Escaped;
+use crate::load_spinner;
 
 /// The style for success.
 pub const GOOD: Style = AnsiColor::Green.on_default();
@@ -157,9 +158,11 @@ impl RunObserver for Terminal {
             }
         };
         let name = &run.configurator().key;
-        anstream::println!(
-            "{style}{mark}{style:#} {NAME}{name}{NAME:#} {objects} {FAINT}{event}{FAINT:#}{phases}{detail}{FAINT}{elapsed}{FAINT:#}"
-        );
+        load_spinner::suspend(|| {
+            anstream::println!(
+                "{style}{mark}{style:#} {NAME}{name}{NAME:#} {objects} {FAINT}{event}{FAINT:#}{phases}{detail}{FAINT}{elapsed}{FAINT:#}"
+            )
+        });
     }
 
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
@@ -190,6 +193,15 @@ impl RunObserver for Terminal {
             Notice::Stopped => (FAINT, "■", "is gone".to_owned()),
         };
         let text = Escaped(text);
-        anstream::println!("{style}{mark}{style:#} {NAME}{configurator}{NAME:#} {text}");
+        load_spinner::suspend(|| {
+            anstream::println!("{style}{mark}{style:#} {NAME}{configurator}{NAME:#} {text}")
+        });
+        if matches!(notice, Notice::Loading { .. }) {
+            load_spinner::add(configurator);
+        }
+    }
+
+    fn on_load_end(&self, configurator: &ObjectRef) {
+        load_spinner::remove(configurator);
     }
 }

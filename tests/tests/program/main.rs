@@ -32,6 +32,7 @@ mod schemas;
 mod sets;
 mod settings;
 mod simulating;
+mod spinners;
 mod stopping;
 mod traces;
 mod web;

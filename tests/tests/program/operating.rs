@@ -247,6 +247,20 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
 }
 
 #[test]
+fn a_host_looks_up_its_context_only_in_the_kubeconfig_that_it_was_given() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    sandbox.write_kubeconfig("http://127.0.0.1:1")?;
+    let host = || isolated(&sandbox, "run --until-settled --context other");
+    let mut lines = host().args("--kubeconfig kubeconfig").fails()?;
+    lines += &host().env("KUBECONFIG", "kubeconfig").fails()?;
+    expect![[r#"
+        error: the kubeconfig has no context "other"; `kubectl config get-contexts` lists the contexts
+        error: --context requires a kubeconfig, and a host does not search for one; pass --kubeconfig
+    "#]].assert_eq(&lines);
+    Ok(())
+}
+
+#[test]
 fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
     let cluster = start(&[READER])?;
     let doctor = |program: Program| {

@@ -10,9 +10,9 @@ use kube::Client;
 use serde::Serialize;
 use tokio::sync::watch;
 
-use crate::manifests;
 use crate::settings::{LogFormat, Settings};
 use crate::terminal::{BAD, GOOD};
+use crate::{load_spinner, manifests};
 
 /// Run the host.
 #[derive(Args, Serialize)]
@@ -61,6 +61,10 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig. Default: the current context.
+    #[arg(long, value_name = "NAME")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    context: Option<String>,
     /// Use the cluster of the Pod this runs in, with the Pod's service account, instead of the embedded API.
     #[arg(long, conflicts_with = "kubeconfig")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -167,10 +171,10 @@ impl WatchedManifest {
                 Ok(objects) => manifests::apply(client, objects).await,
                 Err(error) => Err(error),
             };
-            match applied {
+            load_spinner::suspend(|| match applied {
                 Ok(()) => anstream::println!("{GOOD}✓{GOOD:#} {} applied", self.file.display()),
                 Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"),
-            }
+            })
         }
         std::future::pending().await
     }

@@ -42,7 +42,10 @@ const PROBE: &str = "?";
 
 /// Returns whether [`Settings`] reads the variable with this name. `name` is lowercase and has no prefix.
 pub fn is_for_settings(name: &str) -> bool {
-    !NON_SETTINGS.contains(&name) && !SERVICE_LINK_PREFIXES.iter().any(|start| name.starts_with(start))
+    !NON_SETTINGS.contains(&name)
+        && !SERVICE_LINK_PREFIXES
+            .iter()
+            .any(|start| name.starts_with(start))
 }
 
 /// Returns the environment variable of a setting.
@@ -182,6 +185,7 @@ mod tests {
             admin_socket
             modules
             kubeconfig
+            context
             in_cluster
             etcd.endpoints
             etcd.prefix
@@ -359,7 +363,7 @@ mod tests {
                 warning: CONFIGURATOR_ is not a setting and is ignored; the nearest setting is CONFIGURATOR_GRACE_SECONDS
                 warning: CONFIGURATOR_IMAGE is not a setting and is ignored; the nearest setting is CONFIGURATOR_NAMESPACES
                 warning: CONFIGURATOR_VERSION is not a setting and is ignored; the nearest setting is CONFIGURATOR_METRICS_LISTEN
-                warning: CONFIGURATOR_HOME is not a setting and is ignored; the nearest setting is CONFIGURATOR_MODULES
+                warning: CONFIGURATOR_HOME is not a setting and is ignored; the nearest setting is CONFIGURATOR_CONTEXT
                 warning: CONFIGURATOR_LOG_LEVEL is not a setting and is ignored; the nearest setting is CONFIGURATOR_LOG
                 warning: CONFIGURATOR_MODULE is not a setting and is ignored; the nearest setting is CONFIGURATOR_MODULES
                 warning: CONFIGURATOR_GRACE is not a setting and is ignored; the nearest setting is CONFIGURATOR_GRACE_SECONDS

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use configurator_core::authorization::check_all_rules;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StateLocation};
-use configurator_core::request::api_version;
+use configurator_core::request::{ObjectRef, api_version};
 use configurator_guest::module::Module;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::ApiResource;
@@ -27,9 +27,9 @@ use crate::controller::status::Refusal;
 use crate::declaration::{self, format_bytes};
 use crate::objects;
 use crate::observer::Notice;
+use crate::permissions::WatchedResource;
 use crate::recording::Recorder;
 use crate::resource;
-use crate::permissions::WatchedResource;
 
 /// A Configurator that can run.
 pub(super) struct LoadedConfigurator {
@@ -46,6 +46,18 @@ pub(super) struct LoadedConfigurator {
     pub(super) namespaces: Option<SelectedNamespaces>,
     /// Watches the sources in `spec.parametersFrom`, if there are any.
     pub(super) parameters: Option<ParameterSources>,
+}
+
+/// A guard that reports the end of a load to the observer, even if the load is canceled.
+struct LoadGuard<'a> {
+    host: &'a HostContext,
+    key: ObjectRef,
+}
+
+impl Drop for LoadGuard<'_> {
+    fn drop(&mut self) {
+        self.host.observer.on_load_end(&self.key);
+    }
 }
 
 /// Fetches the module of a checked Configurator, and checks both against each other and against the cluster.
@@ -69,6 +81,10 @@ pub(super) async fn load(
             module: resource.spec.module.display_name(),
         },
     );
+    let _guard = LoadGuard {
+        host,
+        key: key.clone(),
+    };
     let recorder = recorder(host, &configurator);
     if recorder.is_none() && configurator.record == Some(true) {
         tracing::warn!(
