@@ -2,6 +2,8 @@
 
 mod budgets;
 mod sets;
+#[cfg(test)]
+mod tests;
 
 use std::time::Duration;
 
@@ -144,43 +146,47 @@ impl Metrics {
         };
         registry.register(
             "runs",
-            "Runs that ended or paused, by outcome",
+            "Runs that ended or paused, by outcome: `succeeded`, `resend`, `restart`, `parked`, `split`, `waiting`, `idle`, `failed`",
             metrics.runs.clone(),
         );
         registry.register(
             "calls",
-            "Calls of handlers, by how they ended",
+            "Calls of handlers, by outcome: `ok`, `error`, `trap`, `deadline`, `memory`, `stack`, `input_too_large`, `output_too_large`, `status_too_large`, `invalid_output`, `unknown_handler`, `host`",
             metrics.calls.clone(),
         );
         registry.register(
             "call_cpu_seconds",
-            "CPU time of a call",
+            "CPU time of a call, including instantiation",
             metrics.call_cpu.clone(),
         );
         registry.register(
             "requests",
-            "Requests, by sink and outcome",
+            "Requests sent to a sink, including each attempt of a declarative request. The outcome is `ok` or the kind of fault. Excludes the requests of an output that is refused as a whole",
             metrics.requests.clone(),
         );
         registry.register(
             "objects",
-            "Watched objects, by state",
+            "Watched objects, by state: `existing`, `queued`, `running`, `waiting` for a retry, `failed`, `delayed` by a server that temporarily refused them. All states except the first also count deleted objects",
             metrics.objects.clone(),
         );
         registry.register(
             "sink_parked",
-            "Whether a server of a sink is unavailable",
+            "1 while a server of the sink is unavailable",
             metrics.parked.clone(),
         );
         registry.register(
             "phases_entered",
-            "Phases that objects have entered",
+            "Phases of a machine that objects have entered",
             metrics.phases.clone(),
         );
-        registry.register("flows", "Flows, by outcome", metrics.flows.clone());
+        registry.register(
+            "flows",
+            "Flows, by outcome: `started`, `completed`, `failed` (interrupted), `resumed`, `refused` (another flow is unfinished)",
+            metrics.flows.clone(),
+        );
         registry.register(
             "steps",
-            "Entries of leaves, by outcome",
+            "Leaves of phases, by outcome: `done`, `retried` (after a failure), `failed` (permanently), `unknown`",
             metrics.steps.clone(),
         );
         registry.register(
@@ -215,12 +221,12 @@ impl Metrics {
         );
         registry.register(
             "shards_lost",
-            "Shards that were lost instead of released",
+            "Shards that the host lost rather than released, because it did not renew the Lease in time or another client wrote the Lease",
             metrics.shards_lost.clone(),
         );
         registry.register(
             "lease_rollbacks",
-            "Leases that reverted to an older state",
+            "Leases that reverted to an older state, because the control plane was restored or a Lease was deleted",
             metrics.lease_rollbacks.clone(),
         );
         metrics.sets.register(&mut registry);

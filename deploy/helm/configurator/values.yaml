@@ -19,7 +19,7 @@ etcd:
   # A Secret with ca.crt, tls.crt and tls.key, as cert-manager writes it.
   tlsSecret: ""
 
-# Tables and fields of the settings file that no other value sets. docs/program.md lists all of them. For example:
+# Tables and fields of the settings file that no other value sets. docs/settings.md lists all of them. For example:
 #   log: info,configurator=debug
 #   vault: {addresses: ["https://vault.vault.svc:8200"], auth: {method: kubernetes, role: configurator}}
 # The secret store is Vault. Without Vault, secrets are kept in the replica's memory. Use that only for experiments.

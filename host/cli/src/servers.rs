@@ -26,11 +26,11 @@ pub struct EtcdSettings {
     pub endpoints: Vec<String>,
     /// The prefix of every key. Defaults to `configurator/`.
     pub prefix: Option<String>,
-    /// The CA for the server certificates, in PEM. Defaults to the system CAs.
+    /// The PEM file with the CA of the server certificates. Defaults to the system CAs.
     pub ca: Option<PathBuf>,
-    /// The client certificate, in PEM.
+    /// The PEM file with the client certificate.
     pub cert: Option<PathBuf>,
-    /// The private key of the client certificate.
+    /// The PEM file with the private key of the client certificate.
     pub key: Option<PathBuf>,
     /// The etcd user name.
     pub user: Option<String>,
@@ -38,7 +38,7 @@ pub struct EtcdSettings {
     pub password_file: Option<PathBuf>,
     /// The password. Takes precedence over `password_file`.
     pub password: Option<String>,
-    /// The timeout of one request, in seconds.
+    /// The timeout of one request, in seconds. It also limits how long the host retries a request after a fault. Defaults to 5.
     pub timeout_seconds: Option<u64>,
 }
 
@@ -50,11 +50,12 @@ pub struct RegistrySettings {
     #[serde(default, deserialize_with = "super::settings::folders")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub ca: Vec<PathBuf>,
-    /// Servers to contact without TLS, such as `127.0.0.1:5000`. Applies to registries and to the servers that they refer to.
+    /// Servers to contact without TLS, such as `127.0.0.1:5000`: registries, their token servers, and their redirect targets. The host
+    /// sends credentials to them in plain text. Every other server needs TLS.
     #[serde(default, deserialize_with = "super::settings::list")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub plain_http: Vec<String>,
-    /// Servers that may have non-public addresses. Applies to registries and to the servers that they refer to.
+    /// Registries, token servers and redirect targets that may have [non-public addresses](program.md#internal-hosts).
     #[serde(default, deserialize_with = "super::settings::internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub internal_hosts: Vec<InternalHost>,
@@ -64,19 +65,21 @@ pub struct RegistrySettings {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShardingSettings {
-    /// The number of shards to split objects into. If unset, this host handles all objects.
+    /// The number of shards to split objects into, 1 to 256. 1 means leader election. Must be the same on every host. If unset, this host
+    /// handles all objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shards: Option<u16>,
-    /// The name of the group of hosts, used as the prefix of its Lease names. Defaults to `configurator`.
+    /// The name of the group of hosts, used as the prefix of its Lease names. Defaults to `configurator`. Must be the same on every host of
+    /// the group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// The namespace of the Leases. Defaults to the namespace of the Pod or the kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// The name of this host. Defaults to the name of its machine or Pod.
+    /// The name of this host in Leases. A random suffix makes it unique. Defaults to the name of its machine or Pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
-    /// The duration of a Lease after each renewal, in seconds.
+    /// The duration of a Lease after each renewal, in seconds. Must be at least 2. Defaults to 15.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lease_seconds: Option<u64>,
 }

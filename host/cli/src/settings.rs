@@ -1,4 +1,6 @@
 //! The settings of `configurator run`. In order of increasing precedence, they come from defaults, a file, the environment and flags.
+//!
+//! `docs/settings.md` is generated from the doc comments of the fields, so their links are relative to `docs`.
 
 mod names;
 
@@ -35,112 +37,127 @@ use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 pub struct Settings {
     /// The folder for the files of the embedded API and stores. If unset, their data is kept in memory.
     pub data_dir: Option<PathBuf>,
-    /// The loopback address on which the embedded API is served for kubectl.
+    /// The loopback address on which the embedded API is served for kubectl. Port 0 selects a free port. Cannot be combined with
+    /// `kubeconfig`.
     pub listen: Option<SocketAddr>,
-    /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API.
+    /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. Cannot be combined
+    /// with `kubeconfig`.
     pub namespace_defaults: bool,
-    /// Simulate Nodes and workloads on the embedded API. Implies `namespace_defaults`.
+    /// [Simulate Nodes and workloads](workloads.md) on the embedded API. Implies `namespace_defaults`. Cannot be combined with
+    /// `kubeconfig`.
     pub workloads: bool,
-    /// The address of the metrics and health endpoints.
+    /// The address of the [metrics](metrics.md) and [health](program.md#health) endpoints.
     pub metrics_listen: Option<SocketAddr>,
-    /// The Unix socket for `configurator plan` and `configurator undo`. Defaults to `admin.sock` in the data folder.
+    /// The Unix socket for [`plan` and `undo`](plan.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
     pub admin_socket: Option<PathBuf>,
-    /// The module folders, as a list or a colon-separated string.
+    /// The folders to search for modules, in order, as a list or a colon-separated string. The host then searches the folders of manifests
+    /// that contain a Configurator. Without either, it searches the current folder.
     #[serde(deserialize_with = "folders")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub modules: Vec<PathBuf>,
-    /// Use the cluster of this kubeconfig instead of the embedded API.
+    /// Use the [cluster](program.md#on-a-cluster) of this kubeconfig instead of the embedded API.
     pub kubeconfig: Option<PathBuf>,
     /// The context of `kubeconfig`. Defaults to the current context.
     pub context: Option<String>,
-    /// Use the cluster that this Pod runs in instead of the embedded API.
+    /// Use the cluster that the host's Pod runs in, with the Pod's service account, instead of the embedded API.
     pub in_cluster: bool,
-    /// The settings for using etcd as the config store.
+    /// The settings for using [etcd](program.md#etcd) as the config store.
     pub etcd: EtcdSettings,
-    /// The settings for sharing objects with other hosts.
+    /// The settings for [sharing objects](scale.md) with other hosts.
     pub sharding: ShardingSettings,
-    /// The namespaces whose Configurators this host runs. Default: all.
+    /// The namespaces whose Configurators this host runs. Default: all. If set, the host runs no ClusterConfigurators. Requires
+    /// `sharding.shards` and `sharding.name`. See [groups of hosts](scale.md#groups-of-hosts).
     #[serde(deserialize_with = "list")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub namespaces: Vec<String>,
-    /// A label selector. The host runs only the ClusterConfigurators that match it, and the Configurators in namespaces that match it.
-    /// Example: `tier=gold,stage in (test,live)`. Default: all.
+    /// A label selector, such as `tier=gold,stage in (test,live),!old`. The host runs only the ClusterConfigurators that match it, and the
+    /// Configurators in namespaces that match it. Default: all. Has the same requirements as `namespaces`.
     pub selector: Option<String>,
-    /// The settings for using Vault as the secret store.
+    /// The settings for using [Vault](vault.md) as the secret store.
     #[serde(default, skip_serializing)]
     #[schemars(schema_with = "crate::schema::settings::vault")]
     pub vault: Option<VaultOptions>,
-    /// The key file of the embedded secret store. Created if it does not exist.
+    /// The key file of the embedded secret store. The host creates it if neither the file nor the store exists. Defaults to
+    /// `~/.config/configurator/secret.key`.
     pub secret_key_file: Option<PathBuf>,
     /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
     pub secret_key: Option<String>,
-    /// The settings for the registries that modules are pulled from.
+    /// The settings for the [registries](modules.md#registries) that the host pulls modules from.
     pub registries: RegistrySettings,
-    /// The folder for module copies, which the host uses when a source is unavailable. Defaults to a folder in the user's cache folder.
+    /// The folder for [copies of modules](modules.md#sources), which the host uses when a source is unavailable. Defaults to
+    /// `~/.cache/configurator/copies`.
     pub module_copies: Option<PathBuf>,
-    /// The folder in which every run is recorded for replay. If unset, only Configurators that request recording are recorded, in the data
-    /// folder.
+    /// The folder in which the host [records every run](recordings.md) for replay. If unset, the host records only Configurators that
+    /// request it, in the data folder.
     pub record: Option<PathBuf>,
     /// The maximum size of the recordings folder. New recordings evict the oldest.
     pub max_recordings_size: ByteSize,
-    /// The maximum age of a recording, in seconds. Expired recordings are removed when the next recording is written.
+    /// The number of seconds after which the host removes a recording. An idle host may remove it up to ten minutes late.
     pub max_recording_age_seconds: u64,
-    /// Let tests inject faults into the requests of Configurators. Implies `allow_measurements`.
+    /// Let tests [inject faults](faults.md) into the requests of Configurators. Implies `allow_measurements`.
     pub allow_faults: bool,
-    /// Let tests count the requests of Configurators and measure load.
+    /// Let tests count the requests of Configurators and [measure load](load-testing.md). Configurators then do not share watches.
     pub allow_measurements: bool,
     /// The policy file. It sets the upper bound on all capabilities, in the format of `spec.capabilities`, and the rules for modules. If
-    /// unset, only a Configurator's own capabilities apply.
+    /// unset, only a Configurator's own capabilities apply. See [the policy](program.md#the-policy).
     pub policy: Option<PathBuf>,
-    /// Hosts that HTTP requests may reach at non-public addresses.
+    /// Hosts that HTTP requests may reach at [non-public addresses](program.md#internal-hosts).
     #[serde(deserialize_with = "internal_hosts")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub http_internal_hosts: Vec<InternalHost>,
-    /// The maximum number of HTTP servers that a Configurator keeps connections to.
+    /// The maximum number of HTTP servers that a Configurator keeps connections to. An additional server replaces the least recently used
+    /// one. 0 keeps no connections.
     pub http_servers: usize,
-    /// The maximum number of idle connections that a Configurator keeps to one HTTP server.
+    /// The maximum number of idle connections that a Configurator keeps to one HTTP server. 0 keeps none.
     pub http_idle_connections: usize,
-    /// The timeout for idle HTTP connections, in seconds.
+    /// The timeout for idle HTTP connections, in seconds. If it exceeds the server's idle timeout, often 5 s, a request can fail because
+    /// the server closes the connection.
     pub http_idle_seconds: u64,
-    /// The longest `Retry-After` delay that the host honors, in seconds.
+    /// The longest `Retry-After` delay that the host honors, in seconds. The host shortens longer delays to this value.
     pub max_retry_after_seconds: u64,
-    /// The maximum size of a status that handlers may set on an object.
+    /// The maximum size of a status that handlers may set on an object. Every client that watches the object receives the status. A larger
+    /// status fails the run.
     pub max_status_size: ByteSize,
-    /// The maximum number of waiting Commands per Configurator. A Command waits while the Configurator does not select its object.
+    /// The maximum number of waiting Commands per Configurator. A Command waits while the Configurator does not select its object. The host
+    /// refuses further [Commands](flows.md#control).
     pub max_pending_commands: usize,
     /// The number of seconds after which finished Commands are deleted and waiting Commands are rejected. 0 means never.
     pub command_ttl_seconds: u64,
-    /// The number of seconds to retain machine states after their Configurator is deleted. 0 disables retention.
+    /// The number of seconds for which the [machine states](phase-machine.md#where-the-state-is) of a deleted Configurator stay valid for a
+    /// new one with the same name. 0 disables retention.
     pub state_retention_seconds: u64,
-    /// The number of seconds to keep a store partition after the host finds that its Namespace is missing. 0 deletes it immediately.
+    /// The number of seconds for which the host keeps a
+    /// [partition that it finds without its Namespace](tenancy.md#partitions-without-a-namespace). 0 deletes it immediately.
     pub partition_grace_seconds: u64,
-    /// The log format.
+    /// The log format: `text` for people, or `json` for machines.
     pub log_format: LogFormat,
     /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
-    /// run, and to `info` for JSON.
+    /// run, and to `info` for JSON. See [the log](program.md#the-log).
     pub log: Option<String>,
-    /// The endpoint that receives traces, for example `http://127.0.0.1:4318`.
+    /// The endpoint that receives [traces](program.md#traces), for example `http://127.0.0.1:4318`.
     pub otlp_endpoint: Option<String>,
-    /// The maximum number of concurrent handler calls. Defaults to one per core.
+    /// The maximum number of concurrent handler calls, 1 to 1,024. A call that uses more than 10 ms of CPU time continues as a *long call*,
+    /// which counts toward `parallel_long_calls` instead. Defaults to one per core.
     pub parallel_calls: Option<u32>,
-    /// The maximum number of additional concurrent calls that take more than 10 ms. They run at low priority. Defaults to the number of
-    /// processors minus one.
+    /// The maximum number of concurrent long calls, in addition to `parallel_calls`, 1 to 1,024. On Linux, they prefer idle processors, but
+    /// still run when all processors are busy. Defaults to the number of processors minus one, and at least 1.
     pub parallel_long_calls: Option<u32>,
-    /// The maximum number of large responses and large embedded API lists that are processed concurrently, at low priority. Defaults to the
-    /// number of processors minus one.
+    /// The maximum number of concurrent low-priority background jobs. These jobs parse responses of 256 KiB or more, and encode large lists
+    /// for the embedded API. Defaults to the number of processors minus one, and at least 1.
     pub background_work: Option<NonZeroU32>,
-    /// The process-wide memory limit for modules, covering running calls and retained instances. Defaults to a quarter of the memory
-    /// available to the process.
+    /// The total [memory for modules](program.md#memory), covering running calls and retained instances. Defaults to a quarter of the
+    /// process's memory limit, and at least `64Mi`.
     pub guest_memory: Option<ByteSize>,
-    /// The memory limit for server responses held by runs in progress. Defaults to an eighth of the memory available to the process.
+    /// The total [memory for responses](program.md#memory) to runs in progress. Defaults to an eighth of the process's memory limit, and at
+    /// least `80Mi`.
     pub response_memory: Option<ByteSize>,
-    /// The maximum number of modules that are compiled concurrently, each in its own process.
+    /// The maximum number of modules that the host [compiles](program.md#compilation) concurrently, each in its own process.
     pub parallel_compilations: u32,
     /// The memory limit of a compiler process.
     pub compile_memory: ByteSize,
     /// The CPU time limit of a compiler process, in seconds.
     pub compile_seconds: u64,
-    /// The maximum size of a module.
+    /// The maximum size of a module. No source delivers more than `128Mi`.
     pub max_module_size: ByteSize,
     /// The maximum total code size of all functions in a module.
     pub max_code_size: ByteSize,
@@ -148,9 +165,10 @@ pub struct Settings {
     pub max_function_size: ByteSize,
     /// The maximum number of functions in a module.
     pub max_functions: u64,
-    /// The folder for precompiled modules. Defaults to a folder in the user's cache folder.
+    /// The folder for precompiled modules. It must belong to the user that runs the program, and must not be writable by other users.
+    /// Defaults to `~/.cache/configurator/modules`.
     pub module_cache: Option<PathBuf>,
-    /// The time that runs have to finish when the host stops, in seconds.
+    /// The time that runs have to finish when the host [stops](program.md#stopping), in seconds.
     pub grace_seconds: u64,
     /// Warnings about ignored environment variables.
     #[serde(skip)]

@@ -24,12 +24,12 @@ impl Collector for Budgets {
         let gauges = [
             (
                 "guest_memory_bytes",
-                "Memory that handlers hold.",
+                "Memory that handlers hold, including retained instances.",
                 memory.reserved(),
             ),
             (
                 "guest_memory_limit_bytes",
-                "Memory that handlers may hold.",
+                "Memory that handlers may hold: the setting `guest_memory`.",
                 memory.limit(),
             ),
             (
@@ -39,17 +39,17 @@ impl Collector for Budgets {
             ),
             (
                 "response_memory_bytes",
-                "Memory in use for responses, excluding the reserve.",
+                "Memory in use for responses, excluding the reserve of 64 MiB.",
                 self.response_budget.held(),
             ),
             (
                 "response_memory_limit_bytes",
-                "Memory limit for responses, including the reserve.",
+                "Memory limit for responses, including the reserve: the setting `response_memory`.",
                 self.response_budget.limit(),
             ),
             (
                 "background_waiting",
-                "Background jobs that wait to be scheduled.",
+                "Background jobs that wait to be scheduled. The setting `background_work` limits how many run.",
                 waiting(self.background.waiting()),
             ),
             (

@@ -86,30 +86,34 @@ struct MemberLabels {
 
 impl SetFamilies {
     pub(super) fn register(&self, registry: &mut Registry) {
-        registry.register("sets", "Desired sets, by state", self.sets.clone());
+        registry.register(
+            "sets",
+            "Desired sets, by state: `Ready`, `Progressing`, `Failed`, `Unconfirmed`, `Suspended`, `Drifted`, `Deleting`, `Kept`",
+            self.sets.clone(),
+        );
         registry.register(
             "set_members",
-            "Members of desired sets, by state",
+            "Members of desired sets, by state: `ready`, `waiting` until they are ready, `blocked` by others, `failed`, `deleting`",
             self.members.clone(),
         );
         registry.register(
             "idle_sets",
-            "Desired sets of which only a summary is in memory",
+            "Desired sets that were idle for `sets.idleAfter`. The host keeps only their summaries in memory",
             self.idle.clone(),
         );
         registry.register(
             "set_repairs",
-            "Members that others had changed, and that were corrected",
+            "Members that the host repaired after others had changed them",
             self.repairs.clone(),
         );
         registry.register(
             "set_contentions",
-            "Members that others changed repeatedly, and whose corrections were delayed",
+            "Members that others changed repeatedly, so that the host slowed down its repairs",
             self.contentions.clone(),
         );
         registry.register(
             "set_prunes_refused",
-            "Changes of sets that would have deleted too many members",
+            "Changes of sets that would have deleted more than `sets.maxPrunePercent` allows",
             self.prunes_refused.clone(),
         );
     }

@@ -1,7 +1,6 @@
 //! Metrics and health.
 
 use anyhow::{Context as _, Result};
-use configurator_tests::guests::workspace;
 use configurator_tests::program::{Running, WAIT_TIMEOUT, until};
 use expect_test::expect;
 
@@ -76,20 +75,11 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
     let kind = "content-type: application/openmetrics-text; version=1.0.0; charset=utf-8";
     assert!(response.head.contains(kind), "{}", response.head);
     assert!(response.body.ends_with("# EOF\n"), "{}", response.body);
-    let reference = std::fs::read_to_string(workspace().join("docs/program.md"))?;
-    let metrics = response
-        .body
-        .lines()
-        .filter_map(|line| line.strip_prefix("# TYPE "));
-    for (name, kind) in metrics.filter_map(|metric| metric.split_once(' ')) {
-        let suffix = if kind == "counter" { "_total" } else { "" };
-        let row = format!("| `{name}{suffix}` | {kind} |");
-        assert!(reference.contains(&row), "docs/program.md lacks {row}");
-    }
-    // Call durations differ between runs.
+    // Call durations differ between runs. `docs/metrics.md` is the snapshot of the help texts.
     let mut lines: Vec<&str> = response
         .body
         .lines()
+        .filter(|line| !line.starts_with("# HELP "))
         .filter(|line| !line.contains("_bucket{") && !line.contains("_sum{"))
         .map(|line| match line.split_once(' ') {
             // These numbers depend on the machine.
@@ -99,55 +89,39 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         .collect();
     // The samples of one metric come in any order.
     lines.sort_by_key(|line| {
-        let name = line
-            .trim_start_matches("# HELP ")
-            .trim_start_matches("# TYPE ");
+        let name = line.trim_start_matches("# TYPE ");
         let name = name.split([' ', '{']).next().unwrap_or_default();
         let name = name.trim_end_matches("_total").trim_end_matches("_count");
         (name.to_owned(), !line.starts_with('#'), *line)
     });
     expect![[r##"
         # EOF
-        # HELP configurator_background_waiting Background jobs that wait to be scheduled.
         # TYPE configurator_background_waiting gauge
         configurator_background_waiting 0
-        # HELP configurator_call_cpu_seconds CPU time of a call.
         # TYPE configurator_call_cpu_seconds histogram
         configurator_call_cpu_seconds_count{configurator_namespace="",configurator="pod-config"} 4
-        # HELP configurator_calls Calls of handlers, by how they ended.
         # TYPE configurator_calls counter
         configurator_calls_total{configurator_namespace="",configurator="pod-config",outcome="ok"} 4
-        # HELP configurator_compilations_waiting Modules that wait to be compiled.
         # TYPE configurator_compilations_waiting gauge
         configurator_compilations_waiting 0
-        # HELP configurator_declarative_failed Declarative requests that failed permanently.
         # TYPE configurator_declarative_failed counter
         configurator_declarative_failed_total 0
-        # HELP configurator_declarative_refused Declarative requests refused because too many were pending.
         # TYPE configurator_declarative_refused counter
         configurator_declarative_refused_total 0
-        # HELP configurator_events_dropped Events dropped because the queue was full.
         # TYPE configurator_events_dropped counter
         configurator_events_dropped_total 0
-        # HELP configurator_guest_log_lines_dropped Log lines of handlers past their limit.
         # TYPE configurator_guest_log_lines_dropped counter
         configurator_guest_log_lines_dropped_total 0
-        # HELP configurator_guest_memory_bytes Memory that handlers hold.
         # TYPE configurator_guest_memory_bytes gauge
         configurator_guest_memory_bytes
-        # HELP configurator_guest_memory_limit_bytes Memory that handlers may hold.
         # TYPE configurator_guest_memory_limit_bytes gauge
         configurator_guest_memory_limit_bytes
-        # HELP configurator_guest_memory_waiting Calls that wait for memory.
         # TYPE configurator_guest_memory_waiting gauge
         configurator_guest_memory_waiting 0
-        # HELP configurator_lease_rollbacks Leases that reverted to an older state.
         # TYPE configurator_lease_rollbacks counter
         configurator_lease_rollbacks_total 0
-        # HELP configurator_long_calls_waiting Long calls that wait to be scheduled.
         # TYPE configurator_long_calls_waiting gauge
         configurator_long_calls_waiting 0
-        # HELP configurator_objects Watched objects, by state.
         # TYPE configurator_objects gauge
         configurator_objects{configurator_namespace="",configurator="pod-config",state="delayed"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="existing"} 2
@@ -155,28 +129,21 @@ fn metrics_count_runs_calls_and_requests() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
-        # HELP configurator_recordings_dropped Recordings that were removed or not written because of their limits.
         # TYPE configurator_recordings_dropped counter
         configurator_recordings_dropped_total 0
-        # HELP configurator_requests Requests, by sink and outcome.
         # TYPE configurator_requests counter
         configurator_requests_total{sink="configstore",outcome="ResourceNotFound"} 2
         configurator_requests_total{sink="configstore",outcome="ok"} 2
         configurator_requests_total{sink="kubernetes",outcome="ok"} 4
         configurator_requests_total{sink="secretstore",outcome="ok"} 2
-        # HELP configurator_response_memory_bytes Memory in use for responses, excluding the reserve.
         # TYPE configurator_response_memory_bytes gauge
         configurator_response_memory_bytes
-        # HELP configurator_response_memory_limit_bytes Memory limit for responses, including the reserve.
         # TYPE configurator_response_memory_limit_bytes gauge
         configurator_response_memory_limit_bytes
-        # HELP configurator_runs Runs that ended or paused, by outcome.
         # TYPE configurator_runs counter
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2
-        # HELP configurator_shards Shards that this host holds, when hosts share the objects.
         # TYPE configurator_shards gauge
         configurator_shards 0
-        # HELP configurator_shards_lost Shards that were lost instead of released.
         # TYPE configurator_shards_lost counter
         configurator_shards_lost_total 0"##]]
     .assert_eq(&lines.join("\n"));

@@ -188,19 +188,3 @@ fn the_files_of_a_new_module_name_schemas_that_accept_them() -> Result<()> {
     }
     Ok(())
 }
-
-#[test]
-fn the_reference_page_lists_every_setting() -> Result<()> {
-    let reference = fs::read_to_string(workspace().join("docs/program.md"))?;
-    let schemas = schemas()?;
-    for name in schemas["Settings"]["properties"]
-        .as_object()
-        .unwrap()
-        .keys()
-    {
-        let rows = [format!("| `{name}` |"), format!("| `{name}.")];
-        let is_listed = rows.iter().any(|row| reference.contains(row));
-        assert!(is_listed, "docs/program.md lacks the setting {name}");
-    }
-    Ok(())
-}

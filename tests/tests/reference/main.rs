@@ -10,6 +10,7 @@
 
 mod fields;
 mod kinds;
+mod settings;
 
 use configurator_tests::guests::workspace;
 

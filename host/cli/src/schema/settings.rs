@@ -11,25 +11,30 @@ pub fn list(_: &mut SchemaGenerator) -> Schema {
 /// Returns the schema of the table `[vault]`.
 pub fn vault(generator: &mut SchemaGenerator) -> Schema {
     let mut addresses = list(generator);
-    let description = "The addresses of the nodes. The first reachable address is used.";
+    let description = "The Vault nodes, or a proxy in front of them, as a list or a comma-separated string. The host uses the first reachable address.";
     addresses.insert("description".to_owned(), Value::from(description));
+    let mut alias = list(generator);
+    alias.insert(
+        "description".to_owned(),
+        Value::from("An alias of `addresses`. Set exactly one of the two."),
+    );
     json_schema!({
         "type": "object",
         "required": ["auth"],
         "oneOf": [{"required": ["addresses"]}, {"required": ["address"]}],
         "properties": {
             "addresses": addresses,
-            "address": addresses,
-            "namespace": string("The Vault namespace, if the server uses namespaces."),
-            "mount": string("The mount path of the KV version 2 engine. Default: `secret`."),
-            "prefix": string("The prefix of every name under the mount."),
-            "ca": string("The CA for the servers' certificates, in PEM. Default: the system's CAs."),
+            "address": alias,
+            "namespace": string("The namespace that the host sends as `X-Vault-Namespace` with the login and every request. Vault's community edition ignores it."),
+            "mount": string("The mount path of the KV version 2 engine. It may contain slashes. Default: `secret`."),
+            "prefix": string("The prefix of every name under the mount. Clusters that share a mount each need their own prefix, unless they should share secrets."),
+            "ca": string("The PEM file with the servers' CA. The host reads it at startup, and then trusts no other CA. Default: the system's CAs."),
             "timeout_seconds": {
-                "description": "The timeout for one request to a node, in seconds. Default: 10.",
+                "description": "The timeout for one request to a node, in seconds. Connecting may take at most 5 seconds of this time. Default: 10.",
                 "type": "integer",
                 "minimum": 0,
             },
-            "auth": {"description": "How to log in.", "oneOf": login_methods()},
+            "auth": {"description": "The login. Its `method` is `token`, `approle` or `kubernetes`.", "oneOf": login_methods()},
         },
     })
 }
@@ -38,21 +43,21 @@ fn login_methods() -> Vec<Value> {
     let mount = string("The mount path of the auth method. Default: the name of the method.");
     let token = json!({
         "method": {"const": "token"},
-        "token": string("The token."),
+        "token": string("The token. Set this or `token_file`."),
         "token_file": string("The file with the token, as Vault Agent writes it."),
     });
     let approle = json!({
         "method": {"const": "approle"},
         "mount": mount,
         "role_id": string("The role ID."),
-        "secret_id": string("The secret ID."),
+        "secret_id": string("The secret ID. Set this or `secret_id_file`."),
         "secret_id_file": string("The file that holds the secret ID."),
     });
     let kubernetes = json!({
         "method": {"const": "kubernetes"},
         "mount": mount,
         "role": string("The role."),
-        "jwt_file": string("The file with the service account's token."),
+        "jwt_file": string("The file with the service account's token. Default: `/var/run/secrets/kubernetes.io/serviceaccount/token`."),
     });
     vec![
         json!({"type": "object", "required": ["method"], "properties": token}),
