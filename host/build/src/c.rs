@@ -52,10 +52,13 @@ const COMPILED: [&str; 10] = [
 /// The module that a core module imports WASI from.
 const WASI: &[u8] = b"wasi_snapshot_preview1";
 
-#[derive(Deserialize)]
+/// The file `module.toml` of a module in C.
+#[derive(Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Manifest {
+pub struct Manifest {
+    /// The name of the module.
     name: String,
+    /// The version of the module.
     version: Option<String>,
     /// The folder of the SDK, relative to the module's folder.
     #[serde(default = "sdk")]

@@ -48,6 +48,8 @@ mod tool;
 #[cfg(feature = "languages")]
 mod venv;
 
+#[cfg(feature = "languages")]
+pub use c::Manifest as CManifest;
 pub use error::BuildError;
 pub use language::Language;
 #[cfg(feature = "languages")]

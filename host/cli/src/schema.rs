@@ -10,6 +10,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, ValueEnum};
+use configurator_build::CManifest;
 use configurator_simulator::scenario::Scenario;
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, Transform as _};
@@ -49,6 +50,7 @@ enum FileKind {
     Scenario,
     Settings,
     HostPolicy,
+    CModule,
 }
 
 impl FileKind {
@@ -67,6 +69,7 @@ impl FileKind {
             Self::Scenario => derived::<Scenario>(),
             Self::Settings => derived::<Settings>(),
             Self::HostPolicy => resource::host_policy()?,
+            Self::CModule => derived::<CManifest>(),
             _ => resource::manifest(&self.name())?,
         };
         RecursiveTransform(resource::translate).transform(&mut schema);

@@ -104,6 +104,7 @@ fn each_listed_schema_is_printed_and_has_only_standard_keywords() -> Result<()> 
         Scenario
         Settings
         HostPolicy
+        CModule
     "#]]
     .assert_eq(&Program::new("schema").succeeds()?);
     for (name, schema) in schemas()? {
@@ -128,9 +129,14 @@ fn the_schemas_accept_the_files_of_the_repository() -> Result<()> {
     for name in ["Configurator", "BareFlow", "LoadTest", "Scenario"] {
         assert!(checked.contains(name), "found no {name}");
     }
-    let toml = fs::read_to_string(workspace().join("deploy/kustomize/base/config.toml"))?;
-    let errors = validator::errors(&schemas["Settings"], &settings(&toml)?);
-    assert!(errors.is_empty(), "{errors:#?}");
+    for (name, file) in [
+        ("Settings", "deploy/kustomize/base/config.toml"),
+        ("CModule", "examples/c-hello/module.toml"),
+    ] {
+        let toml = fs::read_to_string(workspace().join(file))?;
+        let errors = validator::errors(&schemas[name], &settings(&toml)?);
+        assert!(errors.is_empty(), "{file}: {errors:#?}");
+    }
     Ok(())
 }
 
