@@ -13,6 +13,8 @@ const WORDS: &str = concat!(
     r"(?i)\b((is|are) (no|none)( longer)?|nobody|somebody|anybody|everybody|whoever|anew|for ever|trials?|keepers?|heed(s|ed)?|lets? go",
     r"|(gives?|gave|given|giving) up|(is|are|was|were|be|been) away|had (its|their) turn)\b",
 );
+/// Further words that the names of functions and types must not use.
+const NAME_WORDS: &str = r"^(what|who|whose) |\b(voices?|standing|chores?|untold|says?|said|falls? silent)\b|^(turned|carried)$";
 /// A doc comment starts with a verb or a noun, not with one of these.
 const OPENERS: [&str; 9] = [
     "What", "Who", "Whose", "That", "Those", "Of", "Whether", "How", "Where",
@@ -117,28 +119,43 @@ fn comments_and_pages_use_plain_words() {
     );
 }
 
-/// Returns the names of the functions in a source that break a rule when they are read as a sentence.
-fn offending_functions(source: &str) -> Vec<&str> {
-    static FUNCTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bfn (\w+)").unwrap());
-    let names = FUNCTION.captures_iter(source);
+/// Splits a name in snake case or camel case into lowercase words.
+fn words_of(name: &str) -> String {
+    let mut words = String::new();
+    for letter in name.replace('_', " ").chars() {
+        if letter.is_uppercase() && !words.is_empty() {
+            words.push(' ');
+        }
+        words.push(letter.to_ascii_lowercase());
+    }
+    words
+}
+
+/// Returns the names of the functions and types in a source that break a rule when they are read as a sentence.
+fn offending_names(source: &str) -> Vec<&str> {
+    const DECLARATION: &str = r"(?m)(?:\bfn|^ *(?:pub\S* )?(?:struct|enum|trait|type)) (\w+)";
+    static PATTERNS: LazyLock<[Regex; 2]> =
+        LazyLock::new(|| [DECLARATION, NAME_WORDS].map(|pattern| Regex::new(pattern).unwrap()));
+    let [declaration, banned] = &*PATTERNS;
+    let names = declaration.captures_iter(source);
     let names = names.map(|captures| captures.get(1).unwrap().as_str());
     let is_offending = |name: &&str| {
-        let has_opener = |opener: &str| name.starts_with(opener);
-        ["what_", "who_", "whose_"].into_iter().any(has_opener)
-            || !violations(&name.replace('_', " "), true).is_empty()
+        let words = words_of(name);
+        // `of` is a usual name for a constructor, but not for a type.
+        *name == "Of" || banned.is_match(&words) || !violations(&words, true).is_empty()
     };
     names.filter(is_offending).collect()
 }
 
 #[test]
-fn functions_and_tests_have_plain_names() {
+fn functions_types_and_tests_have_plain_names() {
     let mut report = String::new();
     for file in files(&workspace()) {
-        for name in offending_functions(&fs::read_to_string(&file).unwrap()) {
+        for name in offending_names(&fs::read_to_string(&file).unwrap()) {
             report += &format!("{}: {name}\n", file.display());
         }
     }
-    assert!(report.is_empty(), "rename these functions:\n{report}");
+    assert!(report.is_empty(), "rename these:\n{report}");
 }
 
 #[test]
@@ -146,7 +163,26 @@ fn the_lint_reads_a_function_name_as_a_sentence() {
     let source =
         ["what_fails", "a_run_is_given_up", "a_run_fails"].map(|name| format!("fn {name}() {{}}"));
     expect![[r#"["what_fails", "a_run_is_given_up"]"#]]
-        .assert_eq(&format!("{:?}", offending_functions(&source.join("\n"))));
+        .assert_eq(&format!("{:?}", offending_names(&source.join("\n"))));
+}
+
+#[test]
+fn the_lint_reads_the_words_of_a_type_name() {
+    let names = [
+        "StatusVoice",
+        "Invoice",
+        "Turned",
+        "ReturnedSet",
+        "LeaseKeeper",
+        "Of",
+    ];
+    let source = names
+        .map(|name| format!("pub(crate) struct {name};\n"))
+        .concat();
+    assert_eq!(
+        offending_names(&source),
+        ["StatusVoice", "Turned", "LeaseKeeper", "Of"]
+    );
 }
 
 #[test]

@@ -22,16 +22,19 @@ impl Run {
     }
 
     /// Restarts a run because the host's own work failed, such as writing the handlers' output to the objects after the last phase.
-    pub fn restart(&mut self, failure: Failure) -> Finish {
+    ///
+    /// In a machine, fails the entry of the leaf instead, even if its requests succeeded. Its phase then decides about a retry.
+    pub fn restart(&mut self, mut failure: Failure) -> Finish {
         if self.leaf.is_some() {
-            return match self.fail_leaf(failure) {
-                Step::Finish(finish) => finish,
-                Step::Call(_)
-                | Step::Execute(_)
-                | Step::Reconcile(_)
-                | Step::DeleteMembers
-                | Step::Pause(_) => Finish::Succeeded,
-            };
+            self.abort_pipeline(&mut failure);
+        }
+        if let Some(leaf) = &mut self.leaf {
+            leaf.output = None;
+            if failure.reaction == Reaction::Park {
+                failure.reaction = Reaction::Restart;
+            }
+            let retry_after = failure.retry_after(&self.configurator.retry);
+            return leaf.fail(failure, retry_after, self.attempts);
         }
         if self.members.len() > 1 && failure.reaction != Reaction::Park {
             return Finish::Split { failure };
@@ -127,11 +130,16 @@ impl Run {
         })
     }
 
-    pub(super) fn handle_failure(&mut self, mut failure: Failure) -> Step {
+    /// Ends the pipeline in progress, if any, and names its current step in the failure.
+    fn abort_pipeline(&mut self, failure: &mut Failure) {
         if let Some(step) = self.pipeline_step() {
             failure.fault.message = format!("step {:?}: {}", step.name, failure.fault.message);
         }
         self.pipeline = None;
+    }
+
+    pub(super) fn handle_failure(&mut self, mut failure: Failure) -> Step {
+        self.abort_pipeline(&mut failure);
         let is_parked = failure.reaction == Reaction::Park;
         if let Some(leaf) = &mut self.leaf
             && (leaf.is_sent || !is_parked)

@@ -126,17 +126,7 @@ impl Run {
 
     /// Fails the entry of the leaf with this failure, although its requests succeeded.
     pub fn fail_leaf(&mut self, failure: Failure) -> Step {
-        if let Some(leaf) = &mut self.leaf {
-            leaf.output = None;
-        }
-        let failure = Failure {
-            reaction: match failure.reaction {
-                Reaction::Park => Reaction::Restart,
-                reaction => reaction,
-            },
-            ..failure
-        };
-        self.handle_failure(failure)
+        Step::Finish(self.restart(failure))
     }
 
     /// Returns whether the entry has succeeded, and its handler asks for the next entry without a delay.
