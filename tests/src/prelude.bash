@@ -8,7 +8,15 @@ git() { command git -c user.name=test -c user.email=test@example.org "$@"; }
 
 # A test must not use the network, so the installers link the installed tools.
 rustup() { :; }
-.venv/bin/pip() { :; }
+
+# Accepts only `install NAME==VERSION`, and only for the installed version.
+.venv/bin/pip() {
+  local package=${2//-/_}
+  if [ $# != 2 ] || [ "$1" != install ] || [ ! -d "$TOOLS"/venv/lib/python*/site-packages/"${package/==/-}".dist-info ]; then
+    echo "pip $*: this version is missing from $TOOLS/venv; use the version that cargo xtask test installs"
+    return 1
+  fi
+}
 
 python3() {
   if [ "$*" = "-m venv .venv" ]; then

@@ -335,6 +335,27 @@ fn dependencies(manifest: &str) -> Vec<&str> {
     names
 }
 
+/// Returns whether one crate depends on another through a third crate.
+fn depends_indirectly(edges: &[(&str, &str)], from: &str, to: &str) -> bool {
+    let mut direct = edges.iter().filter(|edge| edge.0 == from);
+    direct.any(|&(_, next)| edges.contains(&(next, to)) || depends_indirectly(edges, next, to))
+}
+
+/// Checks the arrows of the diagram against lines such as `host/cluster: core tasks`.
+fn check_diagram(graph: &str) {
+    let mut edges = Vec::new();
+    for line in graph.lines().filter(|line| line.starts_with("host")) {
+        let (from, names) = line.trim_start_matches("host/").split_once(':').unwrap();
+        edges.extend(names.split_whitespace().map(|to| (from, to)));
+    }
+    edges.retain(|&(_, to)| !matches!(to, "core" | "wasmtime"));
+    let mut expected = BTreeSet::from_iter(edges.iter().copied());
+    expected.retain(|&(from, to)| !depends_indirectly(&edges, from, to));
+    let diagram = fs::read_to_string(workspace().join("docs/images/crates.svg")).unwrap();
+    let arrows = diagram.split('"').filter_map(|id| id.split_once("-to-"));
+    assert_eq!(BTreeSet::from_iter(arrows), expected);
+}
+
 #[test]
 fn crates_depend_on_each_other_as_the_diagram_shows() {
     let mut folders = vec![workspace().join("host")];
@@ -386,6 +407,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         host/vault: core sinks tasks
     "#]]
     .assert_eq(&graph);
+    check_diagram(&graph);
 }
 
 #[test]
