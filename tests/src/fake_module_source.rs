@@ -44,7 +44,11 @@ impl FakeModuleSource {
 
 #[async_trait]
 impl ModuleSource for FakeModuleSource {
-    async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+    async fn fetch(
+        &self,
+        _: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<FetchedModule, SourceError> {
         let state = self.state();
         let module = state.module.clone().map_err(SourceError::Unavailable)?;
         Ok(module.into())

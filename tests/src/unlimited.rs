@@ -1,6 +1,6 @@
 //! Executes operations directly on a sink, without a handler and with all capabilities.
 
-use configurator_core::authorization::{Caller, AuthorizationError, authorize};
+use configurator_core::authorization::{AuthorizationError, Caller, authorize};
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::Fault;

@@ -10,7 +10,7 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::cluster::Cluster;
 use configurator_host::controller::report::HostReport;
-use configurator_host::host::{Host, HostBuilder, DefaultPolicy};
+use configurator_host::host::{DefaultPolicy, Host, HostBuilder};
 use configurator_host::metrics::Metrics;
 use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;

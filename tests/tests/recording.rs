@@ -21,7 +21,7 @@ use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::{
-    DEFAULT_RECORDINGS_SIZE, MatchMode, MODULES, Recorder, Recording, ReplayOutcome, module_path,
+    DEFAULT_RECORDINGS_SIZE, MODULES, MatchMode, Recorder, Recording, ReplayOutcome, module_path,
 };
 use configurator_tests::configurator;
 use configurator_tests::guests;
@@ -558,6 +558,9 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
     let (_, placeholder) = written.split_once("password").unwrap();
     let (placeholder, _) = placeholder.split_once("version").unwrap();
     let placeholder = format!("password{placeholder}");
-    assert!(letters(&golden).contains(&placeholder), "{golden}\n{placeholder}");
+    assert!(
+        letters(&golden).contains(&placeholder),
+        "{golden}\n{placeholder}"
+    );
     Ok(())
 }

@@ -218,8 +218,10 @@ impl Generator {
         for (write, Timing { sent, answered }) in batch.writes.iter().zip(timings) {
             if let Some(revision) = write.revision {
                 self.statistics.lag.add(sent - write.intended);
-                self.pending
-                    .insert(write.index, PendingWrite(revision, write.intended, answered));
+                self.pending.insert(
+                    write.index,
+                    PendingWrite(revision, write.intended, answered),
+                );
             }
         }
         self.cursor += ready.events.len();

@@ -564,7 +564,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1
@@ -688,7 +688,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
     details:
       objects:
         eni-2: requested
@@ -710,7 +710,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
     details:
       objects:
         eni-2: requested
@@ -763,7 +763,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -785,7 +785,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -838,7 +838,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -860,7 +860,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -913,7 +913,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         eip-1: requested
@@ -935,7 +935,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         eip-1: requested
@@ -1021,7 +1021,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1

@@ -619,7 +619,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1
@@ -659,7 +659,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1
@@ -691,7 +691,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1
@@ -862,7 +862,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
     details:
       objects:
         eni-2: requested
@@ -884,7 +884,7 @@ runs:
     data:
       objects:
         eni-2:
-          asked: 0
+          requested: 0
     details:
       objects:
         eni-2: requested
@@ -967,7 +967,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -989,7 +989,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -1072,7 +1072,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -1094,7 +1094,7 @@ runs:
     data:
       objects:
         ins-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         ins-1: requested
@@ -1177,7 +1177,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         eip-1: requested
@@ -1199,7 +1199,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
     details:
       objects:
         eip-1: requested
@@ -1285,7 +1285,7 @@ runs:
     data:
       objects:
         eip-1:
-          asked: 0
+          requested: 0
       plan:
         moves:
         - instance: ins-1

@@ -40,7 +40,6 @@ pub struct Notes {
 #[serde(rename_all = "camelCase")]
 enum Stage {
     /// The operation must be requested. Holds the number of failures so far.
-    #[serde(rename = "asked")]
     Requested(u32),
     /// The cloud is executing the operation.
     Running(RunningOperation),

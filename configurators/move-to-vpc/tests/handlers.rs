@@ -160,7 +160,7 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
         key: secret get cloud-key
         eni-2: http POST https://cloud/interfaces
         Outcome::Again(None)
-        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":0}}}
+        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":0}}}
     "#]],
     );
     // The host lost the response, so the handler repeats the request with the same idempotency key.
@@ -170,7 +170,7 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     let busy = RequestResult::responded("eni-2", 429, json!({}));
     let waiting = entry(clone, &starting, vec![key(), busy]).unwrap();
     assert_eq!(waiting.outcome, Outcome::Again(Some(2000)));
-    assert_eq!(waiting.requests.len(), 1, "only the key is requested");
+    assert!(!waiting.to_string().contains("http "), "{waiting}");
     let repeated = entry(clone, &waiting, vec![key()]).unwrap();
     assert_eq!(repeated.requests, starting.requests);
     let accepted = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));
@@ -191,7 +191,7 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
         &failed,
         expect![[r#"
         Outcome::Failed(HandlerError { message: "10.0.0.9 is taken", fatal: false, retry-after: None, code: Some("AddressInUse") })
-        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":1}}}
+        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":1}}}
     "#]],
     );
     let restarted = entry(clone, &failed, vec![key()]).unwrap();
@@ -201,7 +201,7 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
         key: secret get cloud-key
         eni-2: http POST https://cloud/interfaces
         Outcome::Again(None)
-        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":1}}}
+        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":1}}}
     "#]],
     );
     let succeeded = json!({"state": "SUCCEEDED", "result": {"id": "eni-9", "ip": "10.0.0.9"}});

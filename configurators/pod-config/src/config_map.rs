@@ -13,7 +13,10 @@ use crate::pod::Metadata;
 ///
 /// # Errors
 /// Fails fatally if the Pod's name is too long to append the suffix.
-pub fn apply(pod: &Metadata<'_>, effective: &EffectiveConfig<'_>) -> Result<Operation, HandlerError> {
+pub fn apply(
+    pod: &Metadata<'_>,
+    effective: &EffectiveConfig<'_>,
+) -> Result<Operation, HandlerError> {
     let name = names::config_map(pod)?;
     let owner = OwnerReference {
         api_version: "v1",

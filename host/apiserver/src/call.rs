@@ -9,10 +9,10 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use crate::body::ApiBody;
+use crate::chunks::Chunks;
 use crate::document;
 use crate::json_body::Purpose;
 use crate::output::Output;
-use crate::chunks::Chunks;
 use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;

@@ -191,7 +191,11 @@ impl History {
 
 impl Channel {
     /// Returns at most `limit` changes after a revision.
-    pub(crate) fn since(&self, revision: u64, limit: usize) -> Result<Vec<Arc<Change>>, CompactedError> {
+    pub(crate) fn since(
+        &self,
+        revision: u64,
+        limit: usize,
+    ) -> Result<Vec<Arc<Change>>, CompactedError> {
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
         if revision < ring.compacted {
             return Err(CompactedError {

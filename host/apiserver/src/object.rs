@@ -358,7 +358,9 @@ mod tests {
     #[test]
     fn the_revision_and_api_version_of_the_stored_form_can_be_set() {
         let object = json!({"kind": "Foo", "apiVersion": "a/v2", "metadata": {"name": "x", "resourceVersion": "7"}, "Zeta": 1, "alpha": [1]});
-        let bytes = EncodedObject::new(&object, "a/v1").unwrap().with_revision(42);
+        let bytes = EncodedObject::new(&object, "a/v1")
+            .unwrap()
+            .with_revision(42);
         assert_eq!(
             std::str::from_utf8(&bytes).unwrap(),
             r#"{"apiVersion":"a/v1","kind":"Foo","metadata":{"resourceVersion":"42","name":"x"},"Zeta":1,"alpha":[1]}"#

@@ -8,10 +8,10 @@ use jiff::Timestamp;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
+use crate::chunks::Chunks;
 use crate::conversion;
 use crate::media::Form;
 use crate::object::{self, SelectableFields};
-use crate::chunks::Chunks;
 use crate::resource::Resource;
 use crate::status::Result;
 

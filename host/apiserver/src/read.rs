@@ -12,12 +12,12 @@ use http::StatusCode;
 use serde_json::{Value, json};
 
 use crate::call::Call;
+use crate::chunks::Chunks;
 use crate::continuation::Continuation;
 use crate::history::ChangeKind;
 use crate::keys;
 use crate::object::{self, SelectableFields};
 use crate::output::{ListMeta, Output, selectable_fields_of};
-use crate::chunks::Chunks;
 use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;

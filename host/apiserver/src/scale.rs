@@ -67,7 +67,12 @@ fn patched(call: &Call, mut scale: Value, patch: &Value) -> Result<Value> {
 }
 
 /// Returns the object with the replicas that the Scale requests.
-fn scaled(resource: &Resource, paths: &ScalePaths, live: &LiveObject, scale: &Value) -> Result<Value> {
+fn scaled(
+    resource: &Resource,
+    paths: &ScalePaths,
+    live: &LiveObject,
+    scale: &Value,
+) -> Result<Value> {
     let name = object::name(&live.value);
     let replicas = scale
         .pointer("/spec/replicas")

@@ -18,11 +18,11 @@ use http_body_util::{BodyExt, Limited};
 
 use crate::body::ApiBody;
 use crate::call::{Call, Part, VerbResponse, refuse, respond};
+use crate::chunks::Chunks;
 use crate::error::OpenServerError;
 use crate::media::{self, AcceptedFormat, Encoding};
 use crate::options::ApiServerOptions;
 use crate::output::{Include, Output};
-use crate::chunks::Chunks;
 use crate::protobuf::{self, PROTOBUF_WATCH};
 use crate::query::Query;
 use crate::registry::Registry;

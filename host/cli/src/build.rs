@@ -5,7 +5,9 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Args;
-use configurator_build::{Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools};
+use configurator_build::{
+    Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools,
+};
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};

@@ -106,7 +106,10 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             let mut code = ExitCode::SUCCESS;
             for module in &modules {
                 if module.module.is_some() && !module.is_compatible {
-                    anstream::println!("{FAINT}- {}: {INCOMPATIBLE_NOTE}{FAINT:#}", name_of(module));
+                    anstream::println!(
+                        "{FAINT}- {}: {INCOMPATIBLE_NOTE}{FAINT:#}",
+                        name_of(module)
+                    );
                     continue;
                 }
                 match cache.verify(module) {

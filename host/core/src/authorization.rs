@@ -105,7 +105,8 @@ pub fn authorize_handover(
     ceiling: &Ceiling,
 ) -> Result<AuthorizedOperation, AuthorizationError> {
     let body = json!({"metadata": {"managedFields": managed_fields}});
-    let body = Document::of(&body).map_err(|error| AuthorizationError::Invalid(error.to_string()))?;
+    let body =
+        Document::of(&body).map_err(|error| AuthorizationError::Invalid(error.to_string()))?;
     let patch = KubernetesRequest {
         verb: KubernetesVerb::Patch,
         patch_type: PatchType::Merge,

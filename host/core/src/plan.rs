@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::authorization::{AuthorizedOperation, Caller, AuthorizationError, authorize};
+use crate::authorization::{AuthorizationError, AuthorizedOperation, Caller, authorize};
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
 use crate::ceiling::Ceiling;
@@ -116,7 +116,10 @@ impl PlanRules<'_> {
     ///
     /// # Errors
     /// Fails like [`authorize`].
-    pub(crate) fn authorize(&self, request: &Request) -> Result<AuthorizedOperation, AuthorizationError> {
+    pub(crate) fn authorize(
+        &self,
+        request: &Request,
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
         let effect = self.entry.effect(&request.name);
         let caller = Caller {
             field_manager: &field_manager::of_requests(self.configurator),

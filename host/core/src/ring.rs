@@ -436,7 +436,9 @@ impl Ring {
         let (seen, transitions) = match self.known.get(&id) {
             None => (None, 0),
             // The response to an earlier claim was lost.
-            Some(KnownLease { lease, .. }) if is_own_lease => (Some(lease.clone()), lease.transitions),
+            Some(KnownLease { lease, .. }) if is_own_lease => {
+                (Some(lease.clone()), lease.transitions)
+            }
             Some(KnownLease {
                 lease, observed_at, ..
             }) => {

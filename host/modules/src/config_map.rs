@@ -27,7 +27,11 @@ impl ConfigMaps {
 
 #[async_trait]
 impl ModuleSource for ConfigMaps {
-    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<FetchedModule, SourceError> {
         let Some(location) = &module.config_map else {
             return Err(SourceError::NoSource {
                 known: "configMap".to_owned(),

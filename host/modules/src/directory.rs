@@ -69,7 +69,11 @@ fn no_file() -> SourceError {
 
 #[async_trait]
 impl ModuleSource for ModuleDirectory {
-    async fn fetch(&self, module: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<FetchedModule, SourceError> {
         let mut missing = no_file();
         for path in self.candidates(module)? {
             let owned_path = path.clone();

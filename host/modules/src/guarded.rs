@@ -58,7 +58,11 @@ mod tests {
 
     #[async_trait]
     impl ModuleSource for PanickingSource {
-        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+        async fn fetch(
+            &self,
+            _: &ModuleSpec,
+            _: &ModulePolicies,
+        ) -> Result<FetchedModule, SourceError> {
             panic!("s3cret")
         }
 

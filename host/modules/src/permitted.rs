@@ -70,7 +70,11 @@ mod tests {
 
     #[async_trait]
     impl ModuleSource for StubSource {
-        async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+        async fn fetch(
+            &self,
+            _: &ModuleSpec,
+            _: &ModulePolicies,
+        ) -> Result<FetchedModule, SourceError> {
             Ok(Vec::new().into())
         }
     }

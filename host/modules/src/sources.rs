@@ -10,8 +10,8 @@ use configurator_resource::ModuleSpec;
 #[cfg(feature = "oci")]
 use super::oci::Registries;
 use super::{
-    ConfigMaps, FetchedModule, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy, ModuleSource,
-    SourceError,
+    ConfigMaps, FetchedModule, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy,
+    ModuleSource, SourceError,
 };
 
 /// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
@@ -143,8 +143,9 @@ impl ModuleSource for ModuleSources {
         }
         policies.and(&self.policy).check_unsigned(module)?;
         let fetched = source.fetch(module, policies).await;
-        let has_digest =
-            |fetched: &FetchedModule, digest: &String| fetched.bytes.digest().to_string() == *digest;
+        let has_digest = |fetched: &FetchedModule, digest: &String| {
+            fetched.bytes.digest().to_string() == *digest
+        };
         let digest = match (&fetched, &module.digest) {
             (Err(SourceError::Policy(_) | SourceError::Outside { .. }), _) | (Err(_), None) => {
                 return fetched;

@@ -64,7 +64,11 @@ impl PreparedModules {
 
 #[async_trait]
 impl ModuleSource for PreparedModules {
-    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+    async fn fetch(
+        &self,
+        spec: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<FetchedModule, SourceError> {
         let file = spec.display_name();
         let missing = || {
             Err(format!(

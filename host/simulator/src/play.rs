@@ -16,7 +16,7 @@ use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::host::{Host, DefaultPolicy};
+use configurator_host::host::{DefaultPolicy, Host};
 use configurator_host::resource;
 use configurator_host::resource::object_set::ObjectSet;
 use configurator_host::seal::StateKey;

@@ -14,7 +14,8 @@ use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_network::{
     ClientOptions, Clients, DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS,
-    InternalHost, NameResolver, NetworkError, EgressPolicy, SystemResolver, authority, describe_client_error,
+    EgressPolicy, InternalHost, NameResolver, NetworkError, SystemResolver, authority,
+    describe_client_error,
 };
 use reqwest::header::{CONTENT_LENGTH, HOST, HeaderName, HeaderValue};
 

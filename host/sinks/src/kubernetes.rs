@@ -1,9 +1,9 @@
 //! The Kubernetes API as a sink.
 
+mod chunks;
 mod discovery;
 mod list_items;
 mod page;
-mod chunks;
 mod verbs;
 mod versions;
 
@@ -27,8 +27,8 @@ use http::{Request, header};
 use http_body_util::BodyExt;
 use kube::client::Body;
 
-use self::discovery::Subresources;
 use self::chunks::Chunks;
+use self::discovery::Subresources;
 use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;

@@ -7,7 +7,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, Reaction};
-use configurator_core::parking::{Parking, Refusal, Server, UnavailableReason, refusal_is_per_object};
+use configurator_core::parking::{
+    Parking, Refusal, Server, UnavailableReason, refusal_is_per_object,
+};
 use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::SinkResponse;
 use futures::StreamExt as _;

@@ -25,8 +25,8 @@ use super::worker::{MAX_LISTED, WorkerReport};
 use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
 use crate::objects;
-use crate::resource::FailureStatus;
 use crate::permissions::{Permission, Permissions, WatchedResource};
+use crate::resource::FailureStatus;
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;
@@ -94,7 +94,10 @@ impl PermissionVerdict {
                 let message = format!("the cluster allows {}", describe_needed(*needed));
                 ("True", "AllAllowed", message)
             }
-            Self::Refused { permissions, needed } => {
+            Self::Refused {
+                permissions,
+                needed,
+            } => {
                 let mut listed: Vec<String> = permissions
                     .iter()
                     .take(MAX_LISTED_PERMISSIONS)
@@ -115,7 +118,7 @@ impl PermissionVerdict {
                 let message = format!(
                     "cannot check the permissions in the cluster; the host retries: {message}"
                 );
-                ("Unknown", "CannotAsk", message)
+                ("Unknown", "CheckFailed", message)
             }
         }
     }
@@ -124,7 +127,9 @@ impl PermissionVerdict {
 fn describe_needed(needed: usize) -> String {
     match needed.checked_sub(MAX_ACCESS_CHECKS) {
         Some(more @ 1..) => {
-            format!("the {MAX_ACCESS_CHECKS} permissions that the host checked; {more} more are needed")
+            format!(
+                "the {MAX_ACCESS_CHECKS} permissions that the host checked; {more} more are needed"
+            )
         }
         _ => format!("the {needed} permissions that are needed"),
     }
@@ -257,8 +262,9 @@ impl PermissionReview {
         let mut reads = Permissions::default();
         reads.grant_reads(&subject.configurator, &subject.watched);
         let reads = reads.to_list();
-        let is_read =
-            |needed: &NeededPermission| needed.account.is_some() && reads.contains(&needed.permission);
+        let is_read = |needed: &NeededPermission| {
+            needed.account.is_some() && reads.contains(&needed.permission)
+        };
         self.refused.iter().any(is_read)
     }
 
@@ -288,9 +294,13 @@ impl PermissionReview {
         self.last_review_at = self.clock.now();
         let (wait, refused) = match &verdict {
             PermissionVerdict::Allowed { .. } => (REVIEW_INTERVAL, Vec::new()),
-            PermissionVerdict::Refused { permissions, .. } => (REFUSED_REVIEW_INTERVAL, permissions.clone()),
+            PermissionVerdict::Refused { permissions, .. } => {
+                (REFUSED_REVIEW_INTERVAL, permissions.clone())
+            }
             // No permission is known to have been granted, so keep the previous denials.
-            PermissionVerdict::CheckFailed { .. } => (REFUSED_REVIEW_INTERVAL, self.refused.clone()),
+            PermissionVerdict::CheckFailed { .. } => {
+                (REFUSED_REVIEW_INTERVAL, self.refused.clone())
+            }
         };
         // Add jitter, so that the Configurators and hosts of a cluster do not all query at the same moment.
         let jitter = self.seed ^ self.last_review_at.as_millis().unsigned_abs();
@@ -299,7 +309,10 @@ impl PermissionReview {
             false => jittered(wait, jitter),
         };
         self.due = Some(self.last_review_at.after(wait));
-        let has_granted = self.refused.iter().any(|permission| !refused.contains(permission));
+        let has_granted = self
+            .refused
+            .iter()
+            .any(|permission| !refused.contains(permission));
         self.refused = refused;
         let has_changed = self.verdict.as_ref() != Some(&verdict);
         self.verdict = Some(verdict);
@@ -353,10 +366,12 @@ fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
         Some(_) => host.to_list(),
         None => Vec::new(),
     };
-    let host_permissions = host_permissions.into_iter().map(|permission| NeededPermission {
-        permission,
-        account: None,
-    });
+    let host_permissions = host_permissions
+        .into_iter()
+        .map(|permission| NeededPermission {
+            permission,
+            account: None,
+        });
     host_permissions.chain(all).collect()
 }
 
@@ -379,7 +394,10 @@ async fn review(client: Client, subject: Subject) -> PermissionVerdict {
             let permissions: Vec<NeededPermission> = refused.into_iter().flatten().collect();
             match permissions.is_empty() {
                 true => PermissionVerdict::Allowed { needed },
-                false => PermissionVerdict::Refused { permissions, needed },
+                false => PermissionVerdict::Refused {
+                    permissions,
+                    needed,
+                },
             }
         }
         Err(error) => PermissionVerdict::CheckFailed {
@@ -389,7 +407,10 @@ async fn review(client: Client, subject: Subject) -> PermissionVerdict {
 }
 
 /// Asks the API server whether the client's user has this permission.
-pub(super) async fn is_allowed(client: &Client, permission: &Permission) -> Result<bool, kube::Error> {
+pub(super) async fn is_allowed(
+    client: &Client,
+    permission: &Permission,
+) -> Result<bool, kube::Error> {
     let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let review = SelfSubjectAccessReview {
         spec: SelfSubjectAccessReviewSpec {

@@ -35,9 +35,11 @@ use super::canary::{Canary, ROLLBACK_ANNOTATION};
 use super::host_context::HostContext;
 use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
+use super::permissions::{
+    PermissionReview, PermissionVerdict, ReviewOutcome, may_wait_for_permissions,
+};
 use super::policies::{NamespacePolicy, PolicyChanges};
 use super::report::Reporter;
-use super::permissions::{ReviewOutcome, PermissionReview, PermissionVerdict, may_wait_for_permissions};
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use super::sweep::{remove_records, retire_records};

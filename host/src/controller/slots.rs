@@ -377,7 +377,7 @@ mod tests {
 
     #[test]
     fn entries_lend_their_slot_while_none_of_them_needs_it() {
-        use Action::{End, Enter, Lend, Reclaim, ForceReclaim};
+        use Action::{End, Enter, ForceReclaim, Lend, Reclaim};
         let both = [(0, Enter), (1, Enter)];
         let with = |actions: &[(usize, Action)]| [&both, actions].concat();
         check(&with(&[(0, Lend)]), &[], &[]);

@@ -474,7 +474,7 @@ fn permitted(state: &ObservedState) -> (&'static str, &'static str, String) {
         Some(verdict) => verdict.condition(),
         None => (
             "Unknown",
-            "Asking",
+            "Checking",
             "the host checks the permissions when the Configurator runs".into(),
         ),
     }

@@ -138,12 +138,17 @@ impl DryRunKubernetes {
         self.learn_secrets(request, request.body.iter().map(Document::to_value));
         let is_created = matches!(planned, Some(PlannedObject::Created(_)));
         let effect = match (planned, request.verb) {
-            (Some(PlannedObject::Deleted), KubernetesVerb::Delete) => return Ok(SinkResponse::default()),
+            (Some(PlannedObject::Deleted), KubernetesVerb::Delete) => {
+                return Ok(SinkResponse::default());
+            }
             (Some(PlannedObject::Deleted), KubernetesVerb::Patch | KubernetesVerb::Replace) => {
                 return Err(deleted_fault(call));
             }
             (Some(PlannedObject::Deleted), _) => predict(call, None, Approximation::EarlierWrite),
-            (Some(PlannedObject::Created(object) | PlannedObject::Updated(object)), KubernetesVerb::Create) => {
+            (
+                Some(PlannedObject::Created(object) | PlannedObject::Updated(object)),
+                KubernetesVerb::Create,
+            ) => {
                 return match request.precheck_exist {
                     true => response(Some(&object), false),
                     false => Err(Fault::new(
@@ -347,11 +352,10 @@ impl Sink for DryRunKubernetes {
         }
         match (request.verb, self.planned(request).await) {
             (KubernetesVerb::Get, Some(PlannedObject::Deleted)) => Err(deleted_fault(call)),
-            (KubernetesVerb::Get, Some(PlannedObject::Created(object) | PlannedObject::Updated(object)))
-                if subresource.is_none() =>
-            {
-                response(Some(&object), false)
-            }
+            (
+                KubernetesVerb::Get,
+                Some(PlannedObject::Created(object) | PlannedObject::Updated(object)),
+            ) if subresource.is_none() => response(Some(&object), false),
             (KubernetesVerb::Get | KubernetesVerb::List, _) => {
                 let response = self.sink.execute(operation, scope).await?;
                 self.learn_secrets(

@@ -15,7 +15,7 @@ use configurator_schema::cel::Condition;
 
 use super::Approximation;
 use super::owners::Owner;
-use super::runner::{StopReason, Runner};
+use super::runner::{Runner, StopReason};
 use crate::controller::missing_handler;
 use crate::controller::state_store::{LoadedState, StateStore};
 use crate::watched::is_marked_cancelled;
@@ -194,7 +194,11 @@ impl MachinePreview<'_> {
         })
     }
 
-    async fn call(&self, entry: Entry, results: Results) -> Result<(EntryResult, Results), StopReason> {
+    async fn call(
+        &self,
+        entry: Entry,
+        results: Results,
+    ) -> Result<(EntryResult, Results), StopReason> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
             return Err(StopReason::of(message));
         }

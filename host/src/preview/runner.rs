@@ -335,7 +335,11 @@ impl<'a> Runner<'a> {
         failure.map_or(Ok(()), |failure| Err(failed(&failure, &refusals)))
     }
 
-    async fn call(&self, run: &Run, call: &Call) -> Result<Result<HandlerOutput, CallFault>, StopReason> {
+    async fn call(
+        &self,
+        run: &Run,
+        call: &Call,
+    ) -> Result<Result<HandlerOutput, CallFault>, StopReason> {
         if self.journal.has_unsent() {
             self.journal.note(format!(
                 "the plan ends before {}, which needs the response to a request that was not sent",

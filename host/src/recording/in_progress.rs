@@ -13,8 +13,8 @@ use configurator_guest::runtime::GuestRuntime;
 use futures::FutureExt as _;
 
 use super::parts::{self, Part};
+use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
-use super::placeholder::{ReplaceError, Replacer, Placeholders};
 use super::{RecordedCall, Recording, recorded_form};
 use crate::call_mode::CallMode;
 

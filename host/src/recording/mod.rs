@@ -4,11 +4,11 @@ mod backlog;
 mod in_progress;
 mod index;
 mod parts;
+mod placeholder;
 mod recorder;
 mod replay;
 mod ring;
 mod scenario;
-mod placeholder;
 
 pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;
@@ -77,7 +77,6 @@ pub struct RecordedCall {
     /// The results of the handler's requests.
     pub results: Vec<RequestResult>,
     /// True if placeholders replace secrets in this call.
-    #[serde(rename = "hasStandIns")]
     pub has_placeholders: bool,
 }
 

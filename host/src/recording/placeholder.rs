@@ -378,7 +378,11 @@ impl Replacer {
     }
 
     fn replacements(&self) -> Vec<&str> {
-        self.placeholders.pairs.values().map(String::as_str).collect()
+        self.placeholders
+            .pairs
+            .values()
+            .map(String::as_str)
+            .collect()
     }
 }
 

@@ -10,7 +10,7 @@ use configurator_core::desired::{DesiredEntry, OnConflict};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Presence, MemberOwner};
+use configurator_core::graph::observation::{MemberOwner, Presence};
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
@@ -287,7 +287,8 @@ impl MemberActions<'_> {
                 let live = live.filter(|_| ignores);
                 let target = Target::Present(uid, live.as_ref());
                 // A repair is first sent without force, because only a conflict names the other field manager.
-                let operation = self.apply(member, entry, target, entry.forces_conflicts() && !is_drift)?;
+                let operation =
+                    self.apply(member, entry, target, entry.forces_conflicts() && !is_drift)?;
                 match self.send(key, &operation).await {
                     Err(fault) if is_field_conflict(&fault) && *is_drift => {
                         let operation = self.apply(member, entry, target, true)?;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Presence, Health, MemberOwner, PresentMember};
+use configurator_core::graph::observation::{Health, MemberOwner, Presence, PresentMember};
 use configurator_core::time::Timestamp;
 use serde_json::Value;
 

@@ -12,7 +12,7 @@ use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
-    Presence, Health, MemberOwner, PresentMember, Rejection, RejectionKind,
+    Health, MemberOwner, Presence, PresentMember, Rejection, RejectionKind,
 };
 use configurator_core::request::Readiness;
 use configurator_core::retry::Attempts;
@@ -423,7 +423,8 @@ impl LiveSet {
     /// Ends the action of a member, after its response was processed.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
         let is_invalidated = self.invalidated.remove(key);
-        let rejection = rejection.or_else(|| self.contention_backoff(key).filter(|_| !is_invalidated));
+        let rejection =
+            rejection.or_else(|| self.contention_backoff(key).filter(|_| !is_invalidated));
         let observation = &mut self.members.get_mut(key).observation;
         observation.is_busy = false;
         observation.rejection = rejection;
@@ -545,6 +546,9 @@ mod tests {
         // The next response is trusted.
         set.observe(&key, None, ReadSource::Read, Timestamp::default());
         set.end_action(&key, None);
-        assert_eq!(set.members.get_mut(&key).observation.found, Presence::Absent);
+        assert_eq!(
+            set.members.get_mut(&key).observation.found,
+            Presence::Absent
+        );
     }
 }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Presence, Health, RejectionKind};
+use configurator_core::graph::observation::{Health, Presence, RejectionKind};
 use configurator_core::graph::plan::Action;
 
 use super::actions::{ActionOutcome, PreparedAction, PreparedStep};

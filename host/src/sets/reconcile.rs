@@ -34,7 +34,7 @@ use super::outcome::AttemptEnd;
 use super::policy::{policy_of, policy_text};
 use super::registry::{Inbox, Sets, TakenSet};
 use super::turn::{Goal, HoldReason};
-use super::{abandonment, pre_terminate, permissions};
+use super::{abandonment, permissions, pre_terminate};
 use crate::clock::SharedClock;
 use crate::dry_run::Journal;
 use crate::events::{Publisher, Subject};
@@ -229,7 +229,8 @@ impl<'a> SetRun<'a> {
         let pruning = match keeps_members {
             true => Pruning::Suspended,
             false => {
-                permissions::check_pruned(self.run, desired, &set.members, &self.sets.kinds).await?;
+                permissions::check_pruned(self.run, desired, &set.members, &self.sets.kinds)
+                    .await?;
                 pruning_of(&object, &change, options)
             }
         };

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::watch;
 
-use super::{Claim, ShardNotHeld, Permit, Shards};
+use super::{Claim, Permit, ShardNotHeld, Shards};
 
 /// The claim has not been read yet.
 const UNKNOWN: u64 = 0;

@@ -9,7 +9,7 @@ use configurator_core::graph::entry::{Entry, OnDelete, OnExisting, OnImmutable, 
 use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
-    Presence, Health, MemberOwner, Observation, Observations, PresentMember,
+    Health, MemberOwner, Observation, Observations, Presence, PresentMember,
 };
 use configurator_core::graph::plan::{PlanInput, Pruning, SetState, plan};
 use configurator_core::time::Timestamp;

@@ -20,7 +20,9 @@ mod stores;
 
 use std::sync::Arc;
 
-use configurator_core::authorization::{AuthorizedOperation, Caller, AuthorizationError, authorize};
+use configurator_core::authorization::{
+    AuthorizationError, AuthorizedOperation, Caller, authorize,
+};
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::fault::Fault;
@@ -69,8 +71,8 @@ impl Rules {
         for policy in policies {
             ceiling = ceiling.lowered("a policy", Arc::new(policy.clone()));
         }
-        let authorized =
-            authorize(operation, caller, configurator, &ceiling).map_err(AuthorizationError::into_fault)?;
+        let authorized = authorize(operation, caller, configurator, &ceiling)
+            .map_err(AuthorizationError::into_fault)?;
         if let Some(late) = &self.late {
             authorized.check(&ceiling.lowered("a late policy", Arc::new(late.clone())))?;
         }

@@ -121,7 +121,8 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 17 permissions that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 17 permissions that are needed"]
+        .assert_eq(&actual);
     world.stop().await
 }
 
@@ -161,7 +162,8 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 5 permissions that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 5 permissions that are needed"]
+        .assert_eq(&actual);
     cluster
         .apply(&json!({
             "apiVersion": "v1", "kind": "Pod",
@@ -228,8 +230,8 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .await?;
     world.apply(&greeter(json!([greeting_rule()]))).await?;
     let actual =
-        until_condition(&world.client, "greeter", "Permitted", "Unknown CannotAsk").await?;
-    expect!["Unknown CannotAsk: cannot check the permissions in the cluster; the host retries: 404 page not found"].assert_eq(&actual);
+        until_condition(&world.client, "greeter", "Permitted", "Unknown CheckFailed").await?;
+    expect!["Unknown CheckFailed: cannot check the permissions in the cluster; the host retries: 404 page not found"].assert_eq(&actual);
     let maps = world.objects("v1", "ConfigMap", "permissions-shop").await?;
     world
         .until("the greeting", || async {
@@ -238,7 +240,8 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .await?;
     enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
-    expect!["True AllAllowed: the cluster allows the 7 permissions that are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 7 permissions that are needed"]
+        .assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});

@@ -123,7 +123,9 @@ async fn work(client: Client, faults: Arc<Mutex<PodFaults>>) {
         // Ignore errors, because an object that changed meanwhile triggers another event.
         let _ = match seen {
             Ok(InfrastructureEvent::Pod(pod)) => reconcile_pod(&pods, &pod, &faults).await,
-            Ok(InfrastructureEvent::Claim(claim)) => reconcile_claim(&client, &claims, &claim).await,
+            Ok(InfrastructureEvent::Claim(claim)) => {
+                reconcile_claim(&client, &claims, &claim).await
+            }
             Err(_) => Ok(()),
         };
     }

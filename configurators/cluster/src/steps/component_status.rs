@@ -15,7 +15,8 @@ use crate::phase::{Phase, of_sharding};
 /// Fails if the input cannot be parsed.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let cluster: Cluster = input.object()?;
-    let (groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (groups, existing): (Vec<Group>, ExistingComponents) =
+        (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let statuses: BTreeMap<_, _> = groups
         .iter()
         .map(|group| (&group.name, status_of(group, &cluster, &existing)))

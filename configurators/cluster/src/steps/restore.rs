@@ -83,7 +83,8 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
             .map(|(name, source)| Request::new(name, get(source.backup())).catch_error());
         return Ok(reads.fold(Output::new(), Output::read));
     }
-    let (mut groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (mut groups, existing): (Vec<Group>, ExistingComponents) =
+        (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let is_cluster_ready = groups
         .iter()
         .all(|group| group.first_unready(&existing).is_none());

@@ -19,7 +19,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let generations = components.values().map(|status| status.observed_generation);
     let observed_generation = generations.min().unwrap_or_default();
     let phase = of_cluster(&phases);
-    let (groups, existing): (Vec<Group>, ExistingComponents) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let (groups, existing): (Vec<Group>, ExistingComponents) =
+        (input.arg(GROUPS)?, input.arg(EXISTING)?);
     let conditions = match (
         groups
             .iter()

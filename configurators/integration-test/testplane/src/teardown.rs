@@ -55,7 +55,8 @@ impl Teardown {
         context: &mut Context<'_>,
     ) -> Poll<Option<Failure>> {
         let finally = &mut self.finally;
-        let failure = ready!(finally.advance("finally", &spec.finally, Order::ContinueOnFailure, context));
+        let failure =
+            ready!(finally.advance("finally", &spec.finally, Order::ContinueOnFailure, context));
         match spec.cleanup.policy {
             CleanupPolicy::Always => {}
             CleanupPolicy::OnSuccess if has_passed && failure.is_none() => {}

@@ -13,7 +13,9 @@ impl AuthorizedOperation {
     pub fn redact(&self, response: SinkResponse) -> SinkResponse {
         let reduce = |index: usize, object: Document| match &self.readable {
             ReadAccess::All => object,
-            ReadAccess::PerOperation(each) if each.get(index).copied().unwrap_or_default() => object,
+            ReadAccess::PerOperation(each) if each.get(index).copied().unwrap_or_default() => {
+                object
+            }
             ReadAccess::Identity | ReadAccess::PerOperation(_) => identity_of(&object),
         };
         let objects = response.query_objects.into_iter().enumerate();

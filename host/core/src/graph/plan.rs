@@ -9,7 +9,7 @@ use super::entry::{Entry, OnExisting, OnImmutable};
 use super::member::{Member, MemberFacts, MemberKey};
 use super::members::Members;
 use super::observation::{
-    Presence, Health, MemberOwner, Observation, PresentMember, RejectionKind, RetryStatus,
+    Health, MemberOwner, Observation, Presence, PresentMember, RejectionKind, RetryStatus,
 };
 use super::removal::{Removal, RemovalState};
 use crate::time::Timestamp;

@@ -4,7 +4,7 @@ use super::deletion::TerminationPolicy;
 use super::entry::OnDelete;
 use super::member::{Member, MemberKey};
 use super::members::KnownMember;
-use super::observation::{Presence, Observation, RetryStatus};
+use super::observation::{Observation, Presence, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
 

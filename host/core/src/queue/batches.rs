@@ -74,7 +74,13 @@ impl<R> Queue<R> {
     }
 
     /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `closes_at`.
-    pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, closes_at: Timestamp, now: Timestamp) {
+    pub(super) fn join(
+        &mut self,
+        lane: Lane,
+        key: ObjectRef,
+        closes_at: Timestamp,
+        now: Timestamp,
+    ) {
         if !self.open_batches.contains_key(&lane) {
             let close_timer = self.timer(closes_at, Timer::Close(lane));
             self.open_batches.insert(

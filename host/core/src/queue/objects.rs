@@ -134,7 +134,12 @@ impl<R> Queue<R> {
 
     /// Records that this name now belongs to an object that this queue does not handle. The previous object with the name counts as
     /// deleted.
-    pub fn record_replaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
+    pub fn record_replaced(
+        &mut self,
+        key: &ObjectRef,
+        uid: &str,
+        now: Timestamp,
+    ) -> Vec<Action<R>> {
         let known = self.objects.get(key).and_then(|state| state.live.as_ref());
         match known.map(|live| live.uid.clone()) {
             Some(known) if known != uid => self.gone(key, &known, now),

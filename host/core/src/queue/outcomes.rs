@@ -14,7 +14,9 @@ use crate::parking::UnavailableReason;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::retry::{self, Attempts, Decision, RetryVerdict};
-use crate::run::{Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome};
+use crate::run::{
+    Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome,
+};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {

@@ -14,7 +14,11 @@ use crate::time::Timestamp;
 impl<R> Queue<R> {
     /// Ensures that a run of each affected object starts after this call. Never shortens a backoff, and ignores objects that are being
     /// deleted.
-    pub fn on_related(&mut self, affected: BTreeSet<AffectedObjects>, now: Timestamp) -> Vec<Action<R>> {
+    pub fn on_related(
+        &mut self,
+        affected: BTreeSet<AffectedObjects>,
+        now: Timestamp,
+    ) -> Vec<Action<R>> {
         let mut keys = BTreeSet::new();
         for affected in affected {
             match affected {

@@ -18,7 +18,8 @@ impl<R> Queue<R> {
     ) -> Vec<Action<R>> {
         let before = std::mem::replace(&mut self.unavailable, servers);
         let went_down = self.unavailable.iter().any(|(server, reason)| {
-            *reason == UnavailableReason::Down && before.get(server) != Some(&UnavailableReason::Down)
+            *reason == UnavailableReason::Down
+                && before.get(server) != Some(&UnavailableReason::Down)
         });
         if went_down {
             // A server that is down refuses all objects, so its refusals do not make an object a suspect.

@@ -219,7 +219,9 @@ fn park_at_store(harness: &mut Harness, name: &str) {
 
 fn set_unavailable(harness: &mut Harness, sinks: &[SinkName]) {
     let servers = sinks.iter().map(|sink| Server::main(*sink));
-    let servers = servers.map(|server| (server, UnavailableReason::Down)).collect();
+    let servers = servers
+        .map(|server| (server, UnavailableReason::Down))
+        .collect();
     let actions = harness.queue.set_unavailable(servers, harness.now);
     harness.record(actions);
 }

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::Run;
 use crate::authorization::{
-    AuthorizedOperation, Caller, AuthorizationError, authorize, authorize_handover, check_all_rules,
+    AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_handover, check_all_rules,
 };
 use crate::fault::Fault;
 use crate::handler::Wake;

@@ -14,7 +14,8 @@ use oci_client::Reference;
 use serde::{Deserialize, Serialize};
 
 use super::super::{
-    FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError, SourceError,
+    FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError,
+    SourceError,
 };
 use super::access::Access;
 use super::artifact::Artifact;

@@ -11,8 +11,8 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use super::list_items::ListItems;
 use super::chunks::Chunks;
+use super::list_items::ListItems;
 use super::{generic, parsed};
 
 /// A page without its items.
@@ -68,7 +68,8 @@ fn has_kind(item: &str, prefix: &str) -> bool {
     struct TypeFields {
         kind: Option<IgnoredAny>,
     }
-    let is_typed = || serde_json::from_str::<TypeFields>(item).is_ok_and(|typed| typed.kind.is_some());
+    let is_typed =
+        || serde_json::from_str::<TypeFields>(item).is_ok_and(|typed| typed.kind.is_some());
     // Servers write the kind before the metadata.
     item.starts_with(prefix) || !item.starts_with(r#"{"metadata":"#) && is_typed()
 }

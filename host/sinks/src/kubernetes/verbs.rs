@@ -15,9 +15,9 @@ use http::{Request, StatusCode, header};
 use kube::client::Body;
 use serde_json::{Map, Value};
 
+use super::chunks::Chunks;
 use super::discovery::find_kind;
 use super::page::read_page;
-use super::chunks::Chunks;
 use super::versions::version_of;
 use super::{KubernetesSink, document, generic};
 use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};

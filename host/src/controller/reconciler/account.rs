@@ -7,8 +7,8 @@ use crate::controller::host_context::HostContext;
 use crate::controller::permissions::is_allowed;
 use crate::controller::status::Refusal;
 use crate::objects;
-use crate::resource::ConfiguratorSpec;
 use crate::permissions::{Permissions, WatchedResource};
+use crate::resource::ConfiguratorSpec;
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
 pub(super) async fn check_account(
@@ -69,7 +69,7 @@ async fn check_permissions(
                     "cannot check whether the {account} may {permission}; the host retries: {}",
                     objects::describe_error(&error)
                 );
-                return Err(Refusal::temporary("CannotAsk", message));
+                return Err(Refusal::temporary("CheckFailed", message));
             }
         }
     }

@@ -65,7 +65,11 @@ impl Reconciler {
     }
 
     /// Runs the loaded module for all objects at once, or as a canary if `spec.module.rollout` asks for a canary.
-    pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: LoadedConfigurator) {
+    pub(super) async fn roll_out(
+        &mut self,
+        resource: &resource::Configurator,
+        mut loaded: LoadedConfigurator,
+    ) {
         let candidate = loaded.module.clone();
         let is_same = self.is_same_except_module(&loaded);
         self.promoted = None;

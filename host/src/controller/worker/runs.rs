@@ -23,7 +23,7 @@ use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::slots::{Slot, SlotEvent};
 use crate::observer::Notice;
 use crate::resource::FailureStatus;
-use crate::shards::{ConfiguratorClaim, ShardNotHeld, Permit};
+use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
 use crate::tasks::TaskKind;
 
 impl Worker {

@@ -1,6 +1,6 @@
 //! The requests that read and write members of the stores, authorized like those of handlers.
 
-use configurator_core::authorization::{AuthorizedOperation, AuthorizationError};
+use configurator_core::authorization::{AuthorizationError, AuthorizedOperation};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;

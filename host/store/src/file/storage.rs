@@ -103,7 +103,11 @@ pub(super) struct Storage {
 
 impl Storage {
     /// Opens the storage. Afterward, all readable data is durable.
-    pub(super) fn open(opener: &Opener, unsynced: &UnsyncedRanges, length: &Length) -> io::Result<Self> {
+    pub(super) fn open(
+        opener: &Opener,
+        unsynced: &UnsyncedRanges,
+        length: &Length,
+    ) -> io::Result<Self> {
         let backend = opener()?;
         unsynced.rewrite(&*backend)?;
         Ok(Self {

@@ -297,7 +297,9 @@ async fn drift_is_repaired_and_a_competing_controller_is_named(scene: &Scene) ->
             .await?;
         scene.mentions("Event", "DriftContested").await
     };
-    scene.until("the host reports the contention", contention).await?;
+    scene
+        .until("the host reports the contention", contention)
+        .await?;
     assert!(scene.mentions("Event", "rival").await?);
     scene.until_names("Pod", "db-proxy-0").await?;
     scene.until_phase("Running").await

@@ -55,7 +55,11 @@ struct LoadedModules;
 
 #[async_trait]
 impl ModuleSource for LoadedModules {
-    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<FetchedModule, SourceError> {
+    async fn fetch(
+        &self,
+        spec: &ModuleSpec,
+        _: &ModulePolicies,
+    ) -> Result<FetchedModule, SourceError> {
         Ok(MODULES[spec.display_name().as_str()].0.clone().into())
     }
 }

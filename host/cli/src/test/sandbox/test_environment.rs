@@ -8,7 +8,7 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
-use configurator_host::host::{Host, DefaultPolicy};
+use configurator_host::host::{DefaultPolicy, Host};
 use configurator_host::objects::ObjectError;
 use configurator_host::recording::Recorder;
 use configurator_host::seal::StateKey;

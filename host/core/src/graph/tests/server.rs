@@ -11,7 +11,8 @@ use crate::graph::entry::{Entry, OnDelete, OnExisting, OnImmutable, Orders};
 use crate::graph::member::{Inventory, Member, MemberKey};
 use crate::graph::members::Members;
 use crate::graph::observation::{
-    Presence, Health, MemberOwner, Observation, Observations, PresentMember, Rejection, RejectionKind,
+    Health, MemberOwner, Observation, Observations, Presence, PresentMember, Rejection,
+    RejectionKind,
 };
 use crate::graph::plan::{Action, EntryState, Plan, PlanInput, Pruning, SetState, plan};
 use crate::time::Timestamp;

@@ -5,7 +5,9 @@ use super::leaves::join_path;
 use crate::handler::{Cause, Signal};
 use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
-use crate::machine::state::{MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, Turn, push_bounded};
+use crate::machine::state::{
+    MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, Turn, push_bounded,
+};
 use crate::machine::tree::Node;
 
 impl<'m> Engine<'m> {

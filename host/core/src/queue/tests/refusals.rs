@@ -52,7 +52,10 @@ fn a_server_that_refuses_holds_only_the_runs_that_it_refused() {
     harness.observe("a", 1);
     park_at_store(&mut harness, "a");
     harness.text.clear();
-    let refusing = (Server::main(SinkName::Configstore), UnavailableReason::Refusing);
+    let refusing = (
+        Server::main(SinkName::Configstore),
+        UnavailableReason::Refusing,
+    );
     let actions = harness
         .queue
         .set_unavailable([refusing].into(), harness.now);

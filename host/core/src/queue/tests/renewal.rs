@@ -14,7 +14,9 @@ impl Harness {
     fn start_canary(&mut self, percent: u8) -> &mut Self {
         let canary = Fraction::new(percent);
         self.queue.set_canary(Some(canary), self.now);
-        let actions = self.queue.rerun_matching(|uid| canary.contains(uid), self.now);
+        let actions = self
+            .queue
+            .rerun_matching(|uid| canary.contains(uid), self.now);
         self.record(actions)
     }
 

@@ -257,7 +257,11 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
 
 #[test]
 fn a_stop_in_the_last_step_leaves_the_set_complete() {
-    let mut harness = harness([output_with_set("web"), empty_output(), with_outcome(Outcome::Stop)]);
+    let mut harness = harness([
+        output_with_set("web"),
+        empty_output(),
+        with_outcome(Outcome::Stop),
+    ]);
     assert!(!until_set(&mut harness).is_partial);
 }
 
