@@ -5,10 +5,15 @@ use std::process::Command;
 
 use anyhow::Result;
 
+use crate::conda::Package;
 use crate::{cache, cargo, languages};
 
-/// The version of mdBook. It is only a build tool, so its license (MPL-2.0) does not apply to the project.
-const MDBOOK: &str = "0.5.2";
+/// mdBook is only a build tool, so its license (MPL-2.0) does not apply to the project.
+const MDBOOK: Package = Package {
+    name: "mdbook",
+    version: "0.5.2",
+    program: "mdbook",
+};
 
 /// Builds the documentation site, which works offline. The test `tidy` checks its links.
 #[derive(clap::Args, Default)]
@@ -25,34 +30,12 @@ impl Book {
             Some(folder) => std::path::absolute(folder)?,
             None => cache::target()?.join("book"),
         };
-        let mut build = Command::new(mdbook()?);
+        let mut build = Command::new(MDBOOK.install(compile)?);
         build.arg("build").arg(cargo::workspace().join("docs"));
         languages::run(build.arg("--dest-dir").arg(&output))?;
         println!("{}", output.join("index.html").display());
         Ok(())
     }
-}
-
-/// Returns the path of mdBook. Downloads it from conda-forge if micromamba is installed, and compiles it otherwise.
-fn mdbook() -> Result<PathBuf> {
-    let folder = cache::install(&format!("mdbook-{MDBOOK}"), &[], &[], |folder| {
-        let prefix = folder.join("prefix");
-        download(&prefix).or_else(|_| compile(&prefix))
-    })?;
-    Ok(folder.join("prefix/bin/mdbook"))
-}
-
-fn download(prefix: &Path) -> Result<()> {
-    let mut create = Command::new("micromamba");
-    create
-        .args(["create", "--yes", "--quiet", "--override-channels"])
-        .args([
-            "--channel=conda-forge",
-            &format!("mdbook=={MDBOOK}"),
-            "--prefix",
-        ])
-        .arg(prefix);
-    languages::run(&mut create)
 }
 
 fn compile(prefix: &Path) -> Result<()> {
@@ -63,7 +46,7 @@ fn compile(prefix: &Path) -> Result<()> {
             "install",
             "mdbook",
             "--version",
-            MDBOOK,
+            MDBOOK.version,
             "--locked",
             "--debug",
         ])

@@ -11,7 +11,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::go::{Optimize, Program};
-use crate::{java, kopf};
+use crate::{helm, java, kopf};
 
 /// The control plane. It reports the version of Kubernetes in its `go.mod`, because clients compare their own version with it.
 const CONTROL_PLANE: Program = Program {
@@ -23,8 +23,6 @@ const CONTROL_PLANE: Program = Program {
 };
 /// Informers of client-go, and a manager of controller-runtime.
 pub const CLIENTS: Program = Program::main("controlplane/clients");
-/// Helm.
-pub const HELM: Program = Program::main("controlplane/helm");
 
 /// Starts etcd, a Kubernetes control plane and Vault on loopback, and stops them at the end.
 #[derive(clap::Args)]
@@ -51,8 +49,6 @@ impl Controlplane {
         let servers = build(Optimize::HotPackages)?;
         if self.build {
             build_clients()?;
-            kopf::install()?;
-            java::install()?;
             println!("{}", servers.controlplane.display());
             println!("{}", servers.vault.display());
             return Ok(());
@@ -174,24 +170,21 @@ pub fn build(optimize: Optimize) -> Result<Servers> {
     })
 }
 
-/// Builds the other programs that tests need, unless they are already built.
+/// Builds or installs the other programs that tests need, unless the cache folder has them.
 ///
 /// # Errors
-/// Fails in the same cases as [`build`].
+/// Fails if a build or a download fails.
 pub fn build_clients() -> Result<()> {
     let example = Program {
         is_test: true,
         ..Program::main("controlplane/clients/example")
     };
     let conformance = Program::main("controlplane/conformance");
-    for program in [
-        CLIENTS,
-        example,
-        HELM,
-        conformance,
-        Program::main("registry"),
-    ] {
+    for program in [CLIENTS, example, conformance, Program::main("registry")] {
         program.build(Optimize::HotPackages)?;
     }
+    helm::install()?;
+    kopf::install()?;
+    java::install()?;
     Ok(())
 }

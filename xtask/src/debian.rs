@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -19,6 +20,9 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
         "{} cannot be installed here.\n{instructions}",
         packages.join(" ")
     );
+    // apt fails if another instance is running.
+    static APT: Mutex<()> = Mutex::new(());
+    let _apt = APT.lock().unwrap_or_else(PoisonError::into_inner);
     eprintln!("xtask: installing {}", packages.join(" "));
     let install = [
         &["install", "--yes", "--no-install-recommends"][..],

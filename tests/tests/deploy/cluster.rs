@@ -105,7 +105,7 @@ impl Cluster {
     }
 
     fn try_helm(&self, arguments: &str, values: &str) -> Result<String, String> {
-        let path = guests::cache().unwrap().join("controlplane/helm");
+        let path = guests::cache().unwrap().join("bin/helm");
         assert!(
             path.is_file(),
             "Helm is not built: run the tests with `cargo xtask test`"

@@ -30,7 +30,7 @@ async fn the_production_tutorial_works() -> Result<()> {
         cat {ca:?} {registry_ca:?} > ca.crt; cp {cert:?} tls.crt; cp {key:?} tls.key",
         kubeconfig = info.kubernetes.kubeconfig,
         kubectl = node.programs(),
-        helm = guests::cache()?.join("controlplane"),
+        helm = guests::cache()?.join("bin"),
         registry = registry.address,
         etcd = info.store.endpoints[0],
         vault = info.vault.url,

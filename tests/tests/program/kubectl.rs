@@ -81,7 +81,7 @@ impl Cluster {
 
     /// Runs Helm and returns its output.
     pub fn helm(&self, arguments: &str) -> Result<String> {
-        self.run_tool(&guests::cache()?.join("controlplane/helm"), arguments)
+        self.run_tool(&guests::cache()?.join("bin/helm"), arguments)
     }
 
     fn run_tool(&self, program: &Path, arguments: &str) -> Result<String> {

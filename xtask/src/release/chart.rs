@@ -5,15 +5,14 @@ use xshell::cmd;
 
 use super::staging::TIMESTAMP;
 use super::{Staging, VERSION};
-use crate::controlplane;
-use crate::go::Optimize;
+use crate::helm;
 
 const SOURCES: &str = "deploy/helm/configurator";
 
 /// Packages the chart, and checks that the package deploys this version.
 pub fn build(staging: &Staging) -> Result<()> {
     let Staging { shell, output, .. } = staging;
-    let helm = controlplane::HELM.build(Optimize::HotPackages)?;
+    let helm = helm::install()?;
     cmd!(shell, "{helm} package {SOURCES} --destination {output}")
         .env("SOURCE_DATE_EPOCH", TIMESTAMP)
         .run()?;

@@ -6,11 +6,16 @@ use anyhow::Result;
 use xshell::cmd;
 
 use super::{Staging, VERSION};
+use crate::conda::Package;
 use crate::go::{self, Optimize};
-use crate::{cache, languages};
+use crate::languages;
 
-/// The version of actionlint (MIT).
-const ACTIONLINT: &str = "v1.7.12";
+/// The linter for workflows (MIT).
+const ACTIONLINT: Package = Package {
+    name: "actionlint",
+    version: "1.7.12",
+    program: "actionlint",
+};
 const ACTION: &str = ".github/actions/module";
 /// Runs a script, but appends `--help` to each `configurator` command and removes the separator `--`. The program then rejects unknown
 /// arguments, but does no work.
@@ -55,14 +60,17 @@ pub fn check(staging: &Staging, actionlint: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Builds actionlint in the cache folder if needed, and returns its path.
+/// Installs actionlint in the cache folder if needed, and returns its path.
 pub fn install_actionlint() -> Result<PathBuf> {
-    let folder = cache::install(&format!("actionlint-{ACTIONLINT}"), &[], &[], |folder| {
-        let package = format!("github.com/rhysd/actionlint/cmd/actionlint@{ACTIONLINT}");
+    ACTIONLINT.install(|prefix| {
+        let version = ACTIONLINT.version;
+        let package = format!("github.com/rhysd/actionlint/cmd/actionlint@v{version}");
         let mut go = go::command("install", Optimize::HotPackages)?;
-        languages::run(go.args(["-ldflags=-s", &package]).env("GOBIN", folder))
-    })?;
-    Ok(folder.join("actionlint"))
+        languages::run(
+            go.args(["-ldflags=-s", &package])
+                .env("GOBIN", prefix.join("bin")),
+        )
+    })
 }
 
 #[cfg(test)]

@@ -1,0 +1,54 @@
+//! Prebuilt programs from conda-forge. A download takes seconds, and a build from source takes minutes.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::Result;
+
+use crate::{cache, languages};
+
+/// A package of conda-forge that contains one program.
+pub struct Package {
+    /// The name of the package.
+    pub name: &'static str,
+    /// The exact version.
+    pub version: &'static str,
+    /// The file name of the program.
+    pub program: &'static str,
+}
+
+impl Package {
+    /// Installs the package in the cache folder if needed, and returns the path of its program.
+    ///
+    /// If micromamba is missing or fails, calls `compile` with a prefix. `compile` must put the program in the prefix's `bin` folder.
+    ///
+    /// # Errors
+    /// Fails if both the download and `compile` fail.
+    pub fn install(&self, compile: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
+        let Self {
+            name,
+            version,
+            program,
+        } = self;
+        let folder = cache::install(&format!("{name}-{version}"), &[], &[], |folder| {
+            let prefix = folder.join("prefix");
+            self.download(&prefix).or_else(|error| {
+                eprintln!(
+                    "xtask: building {program} from source, because the download failed: {error:#}"
+                );
+                compile(&prefix)
+            })
+        })?;
+        Ok(folder.join("prefix/bin").join(program))
+    }
+
+    fn download(&self, prefix: &Path) -> Result<()> {
+        let mut create = Command::new("micromamba");
+        create
+            .args(["create", "--yes", "--quiet", "--override-channels"])
+            .args(["--channel=conda-forge", "--prefix"])
+            .arg(prefix)
+            .arg(format!("{}=={}", self.name, self.version));
+        languages::run(&mut create)
+    }
+}
