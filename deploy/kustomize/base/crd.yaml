@@ -68,7 +68,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -214,7 +214,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -2395,7 +2395,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -2541,7 +2541,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -5494,7 +5494,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
@@ -5640,7 +5640,7 @@ spec:
                         namespaces:
                           description: |-
                             The namespaces whose partitions the rule applies to. Defaults to the Configurator's own partition. A ClusterConfigurator must use
-                            exact names. In a policy, `*` matches any number of characters. Not valid in a namespaced Configurator.
+                            exact names. In a policy, `*` matches any number of characters. A namespaced Configurator can name only its own namespace.
                           items:
                             type: string
                           type: array
