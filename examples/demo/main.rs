@@ -14,6 +14,7 @@ use anyhow::{Context as _, Result};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_cli::terminal::{FAINT, GOOD, NAME, Terminal};
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
+use configurator_guest::options::GuestOptions;
 use configurator_host::cluster;
 use configurator_host::controller::report::HostReport;
 use configurator_host::host::Host;
@@ -182,6 +183,10 @@ impl Demo {
             .config_store(config.clone())
             .secret_store(secrets.clone())
             .modules(ModuleDirectory::new(modules))
+            .guest_options(GuestOptions {
+                module_cache: configurator_cli::default_module_cache(),
+                ..GuestOptions::default()
+            })
             .observer(observer)
             .build()?;
         let report = host.report();

@@ -115,6 +115,7 @@ async fn record_on(
 fn runtime() -> GuestRuntime {
     GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
+        module_cache: Some(guests::cache().unwrap().join("modules")),
         ..GuestOptions::default()
     })
     .unwrap()

@@ -11,8 +11,8 @@ use configurator_guest::options::GuestOptions;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 
+use crate::guest::default_module_cache;
 use crate::listing::{Listing, OutputArgs, Row};
-use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD};
 
 /// The note shown for cache entries that this build of the host does not use.
@@ -67,8 +67,7 @@ impl CacheFolderArgs {
     /// Fails if the folder is unusable or writable by other users.
     pub fn open(&self) -> anyhow::Result<CacheFolder> {
         let folder = self.module_cache.clone();
-        let folder =
-            folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules")));
+        let folder = folder.or_else(default_module_cache);
         let folder = folder.context("no cache folder found; pass --module-cache")?;
         Ok(CacheFolder::open(&GuestOptions {
             parallel_calls: 1,

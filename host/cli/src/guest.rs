@@ -1,6 +1,6 @@
 //! The guest runtime for commands that load modules without a host.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use configurator_guest::module::Module;
@@ -16,9 +16,15 @@ pub fn options() -> GuestOptions {
         parallel_calls: 1,
         // The result must not depend on the memory of the machine.
         memory: u64::MAX,
-        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
+        module_cache: default_module_cache(),
         ..GuestOptions::default()
     }
+}
+
+/// Returns the user's cache of compiled modules, or `None` if the user has no home folder.
+#[must_use]
+pub fn default_module_cache() -> Option<PathBuf> {
+    Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules"))
 }
 
 /// Creates a runtime with [`options`].

@@ -50,6 +50,7 @@ use configurator_guest::compiler::compile;
 
 use self::configurators::{ConfiguratorArgs, control, events, get, logs, rollback, status};
 use self::connection::NamespaceArgs;
+pub use self::guest::default_module_cache;
 
 /// The file name under which kubectl finds the program as a plugin.
 const KUBECTL_PLUGIN: &str = "kubectl-configurator";

@@ -22,6 +22,7 @@ use configurator_host::sinks::http::HttpOptions;
 use configurator_host::testplane::{FaultMode, TestSupport};
 use kube::Client;
 
+use crate::guest::default_module_cache;
 use crate::servers::RegistrySettings;
 use crate::settings::{Settings, user_folder};
 use crate::terminal::Terminal;
@@ -69,10 +70,7 @@ pub(super) fn builder(
             time: Duration::from_secs(settings.compile_seconds),
         },
     });
-    guest.module_cache = settings
-        .module_cache
-        .clone()
-        .or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules")));
+    guest.module_cache = settings.module_cache.clone().or_else(default_module_cache);
     let builder = Host::builder()
         .client(cluster)
         .guest_options(guest)

@@ -39,7 +39,7 @@ use super::mutation::Mutator;
 use super::options::{Environment, Options};
 use super::suite::Suite;
 use crate::embedded;
-use crate::settings::user_folder;
+use crate::guest::default_module_cache;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
@@ -147,9 +147,8 @@ impl Sandbox {
                     .filter_map(|module| module.spec.file.clone()),
             );
         }
-        let cache = user_folder("XDG_CACHE_HOME", ".cache");
         let guest = GuestRuntime::new(GuestOptions {
-            module_cache: cache.map(|cache| cache.join("modules")),
+            module_cache: default_module_cache(),
             ..GuestOptions::default()
         })?;
         let secrets = options.secret.iter().map(|(name, file)| {
