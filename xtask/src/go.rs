@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
-use sha2::{Digest as _, Sha256};
 
+use crate::stamp::Stamp;
 use crate::{cache, cargo};
 
 /// The folder of the Go modules, relative to the workspace.
@@ -102,19 +102,15 @@ impl Program {
         go.args(["-v", "-buildvcs=false", "-mod=readonly"])
             .arg(format!("-ldflags=-s -w {}", self.link_flags));
 
-        let mut digest = Sha256::new_with_prefix(format!("{:?}", go.get_args()));
-        hash_files(&sources, &mut digest)?;
-        let digest = digest.finalize();
         let (path, stamp) = (folder.join(name), folder.join(format!("{name}.digest")));
-        if path.is_file() && fs::read(&stamp).is_ok_and(|old| old == *digest) {
-            return Ok(path);
-        }
-        let temporary = folder.join(format!(".{name}.{}", std::process::id()));
-        go.arg("-o").arg(&temporary);
-        run_with_progress(go.current_dir(sources.join(self.package)), name)?;
-        fs::rename(&temporary, &path)
-            .with_context(|| format!("cannot write {}", path.display()))?;
-        fs::write(&stamp, digest)?;
+        let settings = format!("{:?}", go.get_args());
+        go.current_dir(sources.join(self.package));
+        Stamp::new(stamp, &settings, &[sources])?.build(&path, || {
+            let temporary = folder.join(format!(".{name}.{}", std::process::id()));
+            run_with_progress(go.arg("-o").arg(&temporary), name)?;
+            fs::rename(&temporary, &path)
+                .with_context(|| format!("cannot write {}", path.display()))
+        })?;
         Ok(path)
     }
 }
@@ -147,20 +143,5 @@ fn run_with_progress(go: &mut Command, name: &str) -> Result<()> {
         "go could not build {name}: see the output above"
     );
     eprintln!("controlplane: built {name} ({:.0?})", started_at.elapsed());
-    Ok(())
-}
-
-/// Adds the content of all files below a folder to a digest.
-fn hash_files(folder: &Path, digest: &mut Sha256) -> Result<()> {
-    let entries =
-        fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
-    let mut paths = Vec::from_iter(entries.flatten().map(|entry| entry.path()));
-    paths.sort();
-    for path in paths {
-        match path.is_dir() {
-            true => hash_files(&path, digest)?,
-            false => digest.update(fs::read(&path)?),
-        }
-    }
     Ok(())
 }

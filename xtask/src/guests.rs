@@ -16,6 +16,7 @@ use configurator_build::rust_toolchain::Toolchain;
 
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
+use crate::stamp::Stamp;
 use crate::{cache, cargo, languages, toolchain};
 
 /// The folders that contain guests, relative to the workspace.
@@ -26,6 +27,8 @@ const COMPAT: &str = "tests/compat";
 const RELEASED: &str = "compat";
 /// The cargo profile for Rust guests, defined in the workspace's manifest.
 const PROFILE: &str = "guest";
+/// The paths that affect the build of every guest in another language.
+const BUILD_INPUTS: [&str; 4] = ["Cargo.lock", "host/build", "tests/modules/tools", "wit"];
 
 /// Builds handler modules to components, in the cache folder.
 #[derive(clap::Args)]
@@ -137,39 +140,69 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
     Ok(paths)
 }
 
-/// Builds the guests in other languages, each into the output folder for its language, and returns those folders. The program `configurator`
-/// does the work, so it must already be built.
+/// Builds the guests in other languages, each into the output folder for its language, and returns their components. The program
+/// `configurator` does the work, so it must already be built.
+///
+/// Skips unchanged guests. Each Python build has a new digest, so a host would also have to compile the module again.
 ///
 /// # Errors
 /// Fails if the program is missing, or a guest does not compile.
 pub fn build_non_rust(tools: &Tools) -> Result<Vec<PathBuf>> {
-    let program = cache::target()?.join("debug/configurator");
-    let folder = folder()?;
+    let root = cargo::workspace();
+    let go_version = Command::new("go").arg("version").output()?.stdout;
+    let go_version = String::from_utf8_lossy(&go_version);
     let mut paths = Vec::new();
-    for (source, language) in non_rust_guests(&cargo::workspace())? {
-        let start = Instant::now();
-        let name = source.strip_prefix(cargo::workspace()).unwrap_or(&source);
-        let output = folder.join(language.name());
+    for (source, language) in non_rust_guests(&root)? {
+        let output = folder()?.join(language.name());
         fs::create_dir_all(&output)?;
-        let built = Command::new(&program)
-            // Omit the revision, so that the digest depends only on the sources and cached machine code is reused.
-            .args(["build", "--no-revision", "--language", language.name()])
-            .arg("--output")
-            .arg(&output)
-            .arg(&source)
-            .env("CONFIGURATOR_NODE_MODULES", &tools.node_modules)
-            .env("CONFIGURATOR_PYTHON_VENV", &tools.python_venv)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .status()
-            .with_context(|| format!("cannot run {}", program.display()))?;
-        ensure!(built.success(), "cannot build {}", name.display());
-        report_step(&format!("built {}", name.display()), start);
-        paths.push(output);
+        let component = output.join(component_name(&source, language));
+        let mut inputs = Vec::from(BUILD_INPUTS.map(|input| root.join(input)));
+        inputs.extend([root.join("guest-sdk").join(language.name()), source.clone()]);
+        let stamp = Stamp::new(component.with_extension("digest"), &go_version, &inputs)?;
+        stamp.build(&component, || {
+            let start = Instant::now();
+            let name = source.strip_prefix(&root).unwrap_or(&source).display();
+            let mut build = program()?;
+            build
+                // Omit the revision, so that the digest depends only on the sources and cached machine code is reused.
+                .args(["build", "--no-revision", "--language", language.name()])
+                .arg("--output")
+                .args([&output, &source])
+                .env("CONFIGURATOR_NODE_MODULES", &tools.node_modules)
+                .env("CONFIGURATOR_PYTHON_VENV", &tools.python_venv);
+            languages::run(&mut build).with_context(|| format!("cannot build {name}"))?;
+            report_step(&format!("built {name}"), start);
+            Ok(())
+        })?;
+        paths.push(component);
     }
-    paths.sort();
-    paths.dedup();
     Ok(paths)
+}
+
+/// Returns the file name of a guest's component: `go_hello.wasm` for the folder `go-hello`, and `conformance.wasm` for `conformance/go`.
+fn component_name(source: &Path, language: Language) -> String {
+    let name = source.iter().rfind(|folder| *folder != language.name());
+    name.unwrap_or_default().to_string_lossy().replace('-', "_") + ".wasm"
+}
+
+/// Adds the machine code of components to the user's module cache. Tests then do not compile them while a timeout runs.
+///
+/// # Errors
+/// Fails if the program `configurator` is missing, or refuses a component.
+pub fn precompile(components: &[PathBuf]) -> Result<()> {
+    for component in components {
+        let start = Instant::now();
+        languages::run(program()?.arg("inspect").arg(component))?;
+        report_step(&format!("compiled {}", component.display()), start);
+    }
+    Ok(())
+}
+
+/// Returns a command for the program `configurator` that shows only its standard error.
+fn program() -> Result<Command> {
+    let mut command = Command::new(cache::target()?.join("debug/configurator"));
+    command.stdout(Stdio::null());
+    Ok(command)
 }
 
 /// Returns cargo's target folder for all Rust guests.

@@ -21,6 +21,7 @@ mod helm;
 mod languages;
 mod metadata;
 mod packages;
+mod stamp;
 mod toolchain;
 
 use std::process::ExitCode;

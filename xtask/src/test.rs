@@ -7,9 +7,8 @@ use anyhow::{Result, ensure};
 
 use crate::book::Book;
 use crate::go::Optimize;
-use crate::languages::Tools;
 use crate::metadata::Metadata;
-use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages, packages};
+use crate::{cargo, chainsaw, controlplane, debian, guests, languages, packages};
 
 /// The number of test programs that run at the same time. Many tests wait for servers, so one program leaves processors idle.
 const PARALLEL_PROGRAMS: usize = 2;
@@ -22,6 +21,10 @@ const SLOWEST: [&str; 6] = [
     "faults",
     "workloads",
 ];
+/// The test programs whose tests mostly wait for timers of the host.
+const WAITING: [&str; 1] = ["sets"];
+/// The minimum number of tests that these programs run at the same time. Other programs run one test per processor.
+const MIN_WAITING_TESTS: usize = 4;
 /// The test program that runs alone. It checks the share of CPU time that a handler gets, which other programs would reduce.
 const EXCLUSIVE: &str = "guest";
 
@@ -36,8 +39,7 @@ impl Test {
     }
 }
 
-/// Runs `checks` and then all tests. The servers are built meanwhile, because each build has long steps that use one processor or the
-/// network.
+/// Runs `checks`, builds everything that the tests need, and runs them.
 fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
     debian::protoc()?;
     debian::ensure_installed(
@@ -47,14 +49,31 @@ fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
         "the tests use it as an independent client",
     )?;
     let tools = languages::tools()?;
-    thread::scope(|scope| {
-        let servers = scope.spawn(build_servers);
-        let built = checks().and_then(|()| build_workspace(&tools));
-        built.and(join(servers))
-    })?;
-    kopf::install()?;
-    java::install()?;
+    let ((), rust_modules) = concurrently(
+        || {
+            checks()?;
+            // This also builds `configurator`, which the following steps run.
+            cargo::run(&["test", "--workspace", "--no-run"])?;
+            packages::check(&tools)
+        },
+        || build_servers().and_then(|()| guests::build(&[])),
+    )?;
+    concurrently(
+        || guests::precompile(&guests::build_non_rust(&tools)?),
+        || languages::test(&tools).and_then(|()| guests::precompile(&rust_modules)),
+    )?;
     run_programs()
+}
+
+/// Runs two steps at the same time, because each build has long stages that use one processor or the network.
+fn concurrently<A, B: Send>(
+    first: impl FnOnce() -> Result<A>,
+    second: impl FnOnce() -> Result<B> + Send,
+) -> Result<(A, B)> {
+    thread::scope(|scope| {
+        let second = scope.spawn(second);
+        Ok((first()?, join(second)?))
+    })
 }
 
 /// Builds the servers and their clients, and downloads the examples of Chainsaw.
@@ -65,23 +84,22 @@ fn build_servers() -> Result<()> {
     Ok(())
 }
 
-/// Builds the test programs and all modules, and tests the SDKs.
-fn build_workspace(tools: &Tools) -> Result<()> {
-    // This also builds `configurator`, which builds the modules in languages other than Rust.
-    cargo::run(&["test", "--workspace", "--no-run"])?;
-    guests::build(&[])?;
-    guests::build_non_rust(tools)?;
-    languages::test(tools)?;
-    packages::check(tools)
-}
-
 /// Runs all tests of the workspace, even after a failure, and names the programs that failed.
 fn run_programs() -> Result<()> {
     let metadata = Metadata::read()?;
     let mut names = Vec::from_iter(metadata.integration_tests());
     names.retain(|name| *name != EXCLUSIVE);
     names.sort_by_key(|name| SLOWEST.iter().take_while(|slow| *slow != name).count());
-    let tests = names.into_iter().map(|name| vec!["--test", name]);
+    let threads = format!(
+        "--test-threads={}",
+        thread::available_parallelism()?
+            .get()
+            .max(MIN_WAITING_TESTS)
+    );
+    let tests = names.into_iter().map(|name| match WAITING.contains(&name) {
+        true => vec!["--test", name, "--", &threads],
+        false => vec!["--test", name],
+    });
     let queue = Mutex::new(tests.chain([vec!["--lib", "--bins"], vec!["--doc"]]));
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
     let failure = |targets: Vec<&str>| {
