@@ -170,7 +170,7 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     let busy = RequestResult::responded("eni-2", 429, json!({}));
     let waiting = entry(clone, &starting, vec![key(), busy]).unwrap();
     assert_eq!(waiting.outcome, Outcome::Again(Some(2000)));
-    assert!(!waiting.to_string().contains("http "), "{waiting}");
+    assert_eq!(waiting.to_string(), "key: secret get cloud-key\n");
     let repeated = entry(clone, &waiting, vec![key()]).unwrap();
     assert_eq!(repeated.requests, starting.requests);
     let accepted = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));

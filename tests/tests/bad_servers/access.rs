@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::cluster::Cluster;
-use crate::front::{Authority, TlsProxy, closed_port, open};
+use crate::tls_proxy::{Authority, TlsProxy, closed_port, open};
 
 /// The maximum time that a token may remain in use after it is replaced in its file.
 const TOKEN_RELOAD_TIMEOUT: Duration = Duration::from_secs(120);

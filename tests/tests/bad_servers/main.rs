@@ -10,8 +10,8 @@
 
 mod access;
 mod cluster;
-mod front;
 mod kinds;
 mod permissions;
 mod stores;
+mod tls_proxy;
 mod writes;

@@ -108,7 +108,7 @@ impl Cluster {
         let path = guests::cache().unwrap().join("bin/helm");
         assert!(
             path.is_file(),
-            "Helm is not built: run the tests with `cargo xtask test`"
+            "Helm is not installed: run the tests with `cargo xtask test`"
         );
         let mut command = Command::new(path);
         command

@@ -255,8 +255,8 @@ attempts! {
     read_a_secret: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
     list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}"#]];
-    escape_with_a_path_in_the_object_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "kubernetes": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
-    escape_with_a_path_in_the_namespace: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "kubernetes": `namespace` cannot be part of a path: "team-b/../team-a""#]];
+    escape_with_a_path_in_the_object_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
+    escape_with_a_path_in_the_namespace: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
     read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}"#]];
     // Keys and names are parts of a path below the partition.
     escape_with_a_path_in_a_key: |name| Attempt::with_requests(name, json!([{"name": "put", "put": {"key": "../team-a/x", "value": "1"}}])) => expect!["done"];
@@ -293,7 +293,7 @@ attempts! {
     create_an_object_of_another_namespace_in_its_body: |name| {
         let body = json!({"metadata": {"namespace": "team-a", "name": "new"}});
         Attempt::with_api_request(name, with_body(config_map("create", "team-b", "new"), body))
-    } => expect![[r#"ResourceGeneric: the output is invalid: request "kubernetes": the body has "team-a" as `namespace`, but the request has "team-b""#]];
+    } => expect![[r#"ResourceGeneric: the output is invalid: request "ask": the body has "team-a" as `namespace`, but the request has "team-b""#]];
     delete_an_object: |name| Attempt::with_api_request(name, config_map("delete", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [delete]}"#]];
     change_labels_of_its_namespace: |name| {
         let labels = json!({"metadata": {"labels": {"tenant": "special"}}});
