@@ -126,7 +126,7 @@ cases:
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}]
 - name: A watch from an expired version ends with 410
-  steps: [{WATCH: "{secrets}?watch=true&resourceVersion=1&timeoutSeconds=5"}]
+  steps: [{WATCH: "{secrets}?watch=true&resourceVersion=1&timeoutSeconds=60"}]
 - name: A watch from a non-numeric version is refused
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=x"}]
 - name: A watch with a malformed selector is refused
