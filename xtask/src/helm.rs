@@ -1,4 +1,4 @@
-//! Helm, which tests and packages the chart.
+//! Helm, for testing and packaging the chart.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! `configurator rbac`: prints the minimal permissions that the host and the ServiceAccounts of these Configurators need in a cluster.
 //!
-//! The `permissions` module derives the permissions, and this module converts them to roles. Anything that RBAC cannot express is printed as a
-//! comment.
+//! The `permissions` module derives the permissions, and this module converts them to roles. It prints a comment for anything that RBAC
+//! cannot express.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! Checks whether the cluster grants the permissions that a Configurator needs.
 //!
-//! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing permission
-//! before an object fails because of it. Once the permission is granted, permanently failed objects are retried.
+//! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing
+//! permission before an object fails because of it. Once the permission is granted, the host retries permanently failed objects.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -222,7 +222,8 @@ impl PermissionReview {
         self.verdict.as_ref()
     }
 
-    /// Schedules an earlier review if more objects have failed with permission errors. A permission may have been revoked since the last review.
+    /// Schedules an earlier review if more objects have failed with permission errors. A permission may have been revoked since the last
+    /// review.
     pub fn observe_report(&mut self, report: &WorkerReport) {
         let Some(subject) = &mut self.subject else {
             return;
@@ -252,7 +253,7 @@ impl PermissionReview {
         self.due = self.due.map(|due| due.min(soon));
     }
 
-    /// Returns whether the ServiceAccount has lost the permission to read the watched objects. Never true for the host's own identity, whose
+    /// Returns whether the ServiceAccount has lost permission to read the watched objects. Never true for the host's own identity, whose
     /// watch ends on its own.
     #[must_use]
     pub fn is_watch_denied(&self) -> bool {
@@ -334,7 +335,7 @@ fn is_refusal(failed: &FailureStatus) -> bool {
     failed.kind == FaultKind::ResourcePermission.name()
 }
 
-/// Returns the permissions to check, in order: the host's own permissions, the permissions for watching, and the permissions from the capabilities.
+/// Returns the permissions to check, in order: the host's own, those for watching, and those from the capabilities.
 fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
     let Subject {
         configurator,

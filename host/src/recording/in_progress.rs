@@ -223,8 +223,8 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
     serde_json::to_value(result).map_or(true, |value| replacer.has_secret_in_value(&value))
 }
 
-/// A recording that has ended. Calls that involved secrets must be repeated with placeholders. The recording keeps the repeated calls, which
-/// replay like any other call and do not depend on the secrets.
+/// A recording that has ended. Calls that involved secrets must be repeated with placeholders. The recording keeps the repeated calls,
+/// which replay like any other call and do not depend on the secrets.
 pub(crate) struct EndedRecording<M> {
     recorder: Arc<Recorder>,
     replacer: Replacer,

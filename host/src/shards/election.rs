@@ -349,7 +349,7 @@ impl Election {
         let subject = Subject {
             api_version: "coordination.k8s.io/v1".into(),
             kind: "Lease".into(),
-            // Publish in the same namespace as the Events about Configurators, where the host has the permission to do so.
+            // Publish in the same namespace as the Events about Configurators, where the host has permission to do so.
             key: ObjectRef {
                 namespace: String::new(),
                 name,

@@ -1,6 +1,6 @@
 //! Tests `deploy/` and `configurator rbac`: their output, whether a real cluster accepts it, and whether it is sufficient.
 //!
-//! `cargo xtask test` builds Helm; kubectl is on the PATH.
+//! `cargo xtask test` installs Helm. kubectl must be on the PATH.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

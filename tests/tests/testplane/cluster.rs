@@ -30,8 +30,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the servers. The host runs the scheduler and the test controllers. It has the cloud's access key, and may reach these inner
-    /// hosts.
+    /// Starts the servers. The host runs the scheduler and the test controllers. It has the cloud's access key, and may reach these
+    /// internal hosts.
     pub async fn start(internal_hosts: &[&str]) -> Result<Self> {
         let (plane, world) = workloads::real().await?;
         let (client, folder) = (world.client.clone(), Folder::new());

@@ -1,8 +1,8 @@
 //! Fences: keys that record which host may write.
 //!
-//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained the permission to write.
-//! It therefore never replaces a fence that was raised after it lost that permission, and it relies on no clock and no version of another server.
-//! `docs/scale.md` explains why this is safe.
+//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained permission to
+//! write. It therefore never replaces a fence that was raised after it lost that permission. It relies on no clock and no version of
+//! another server. `docs/scale.md` explains why this is safe.
 
 use std::collections::BTreeMap;
 

@@ -38,7 +38,7 @@ pub(super) enum WorkerEvent<E> {
     Retry,
     /// The reconciler has changed the module or the canary for future runs.
     ModuleChanges(Vec<ModuleChange>),
-    /// Runs have lent or taken back their slots.
+    /// Runs have lent or reclaimed their slots.
     Slots(Vec<SlotEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
     TargetChecked(String, bool),
