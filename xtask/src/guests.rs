@@ -28,7 +28,13 @@ const RELEASED: &str = "compat";
 /// The cargo profile for Rust guests, defined in the workspace's manifest.
 const PROFILE: &str = "guest";
 /// The paths that affect the build of every guest in another language.
-const BUILD_INPUTS: [&str; 4] = ["Cargo.lock", "host/build", "tests/modules/tools", "wit"];
+const BUILD_INPUTS: [&str; 5] = [
+    "Cargo.lock",
+    "host/build",
+    "host/cli/src/build.rs",
+    "tests/modules/tools",
+    "wit",
+];
 
 /// Builds handler modules to components, in the cache folder.
 #[derive(clap::Args)]

@@ -30,6 +30,10 @@ pub fn install() -> Result<PathBuf> {
     let folder = cache::dir()?.join("bin");
     fs::create_dir_all(&folder)?;
     let link = folder.join("helm");
+    // The tests of another checkout may be using the link.
+    if link.read_link().is_ok_and(|target| target == program) {
+        return Ok(link);
+    }
     let _ = fs::remove_file(&link);
     std::os::unix::fs::symlink(program, &link)
         .with_context(|| format!("cannot link {}", link.display()))?;

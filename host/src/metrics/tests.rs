@@ -67,6 +67,7 @@ fn the_reference_page_lists_every_metric() {
     let encoded = metrics.encode();
     // Only the debug output of a registry names its empty families.
     let registry = format!("{:?}", metrics.registry);
+    assert!(registry.contains(" name: \"runs\""), "{registry}");
     for rest in registry.split(" name: \"").skip(1) {
         let (name, _) = rest.split_once('"').unwrap();
         let is_encoded = encoded.contains(&format!("# HELP configurator_{name} "));
