@@ -144,8 +144,16 @@ fn lint_and_document() -> Result<()> {
         "-D",
         "warnings",
     ])?;
+    // With the examples, the dependencies have the same features as for clippy, so cargo does not check them again.
     cargo::run_with(
-        &["doc", "--workspace", "--no-deps"],
+        &[
+            "doc",
+            "--workspace",
+            "--no-deps",
+            "--lib",
+            "--bins",
+            "--examples",
+        ],
         &[("RUSTDOCFLAGS", "-D warnings")],
     )?;
     Book::default().run()
