@@ -193,7 +193,7 @@ impl Driver {
         if self.run.is_once(plan)
             && let Err(failure) = self.request_send_permission().await
         {
-            return self.run.fail_leaf(failure);
+            return Step::Finish(self.run.restart(failure));
         }
         let plan = keyed.plan.as_ref().unwrap_or(plan);
         let permit = self.permit.as_deref();

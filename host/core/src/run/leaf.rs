@@ -124,11 +124,6 @@ impl Run {
         self.leaf.as_ref().is_some_and(|leaf| leaf.is_sent)
     }
 
-    /// Fails the entry of the leaf with this failure, although its requests succeeded.
-    pub fn fail_leaf(&mut self, failure: Failure) -> Step {
-        Step::Finish(self.restart(failure))
-    }
-
     /// Returns whether the entry has succeeded, and its handler asks for the next entry without a delay.
     #[must_use]
     pub fn continues_immediately(&self) -> bool {
