@@ -11,7 +11,7 @@ use configurator_build::{
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};
-use crate::{progress, schema};
+use crate::{load_spinner, progress, schema};
 
 /// Build a module.
 #[derive(Args)]
@@ -84,10 +84,11 @@ pub(super) fn work_folder() -> PathBuf {
 pub(super) fn run_with_progress(build: &Build) -> Result<BuiltModule, BuildError> {
     let spinner = progress::spinner("building".into());
     build.run(&mut |progress| {
-        spinner.suspend(|| match progress {
+        let print = || match progress {
             Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
             Progress::Output(line) => anstream::eprintln!("  {line}"),
-        });
+        };
+        load_spinner::suspend(|| spinner.suspend(print));
     })
 }
 

@@ -99,7 +99,9 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
                     manifest_changes.send_replace(());
                 }
                 Ok(_) => {}
-                Err(error) => anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"),
+                Err(error) => {
+                    load_spinner::suspend(|| anstream::eprintln!("{BAD}✗{BAD:#} {error:#}"));
+                }
             }
         }
     })?;

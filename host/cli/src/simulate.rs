@@ -14,7 +14,7 @@ use configurator_simulator::{Simulator, SimulatorError};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
-use crate::{guest, progress};
+use crate::{guest, load_spinner, progress};
 
 /// Run scenarios.
 #[derive(Args)]
@@ -163,7 +163,7 @@ impl ScenarioRunner {
                 passed += 1;
             } else {
                 failed += 1;
-                print(&result, false);
+                load_spinner::suspend(|| print(&result, false));
             }
         }
         Ok((passed, failed))
