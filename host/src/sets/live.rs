@@ -297,8 +297,8 @@ impl LiveSet {
         known.observation.found = found;
         self.completed.take_if(|_| has_changed);
         self.seen.insert(key.clone(), seen);
-        if let Some(contested) = self.contention_backoff(key) {
-            self.members.get_mut(key).observation.rejection = Some(contested);
+        if let Some(backoff) = self.contention_backoff(key) {
+            self.members.get_mut(key).observation.rejection = Some(backoff);
         }
         has_changed
     }

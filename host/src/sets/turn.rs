@@ -327,7 +327,7 @@ impl SetRun<'_> {
                 Some(_) => "stop the other writer, or remove the entry",
             };
             emit_event(
-                "DriftContested",
+                "DriftContention",
                 format!(
                     "{key} is changed by others repeatedly, so the host corrects it with a backoff; {advice}:{conflicts}"
                 ),

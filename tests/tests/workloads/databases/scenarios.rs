@@ -295,7 +295,7 @@ async fn drift_is_repaired_and_a_competing_controller_is_named(scene: &Scene) ->
                 "db-proxy",
             )
             .await?;
-        scene.mentions("Event", "DriftContested").await
+        scene.mentions("Event", "DriftContention").await
     };
     scene
         .until("the host reports the contention", contention)
