@@ -6,7 +6,7 @@
 //! response arrives. Both are in the config store:
 //!
 //! ```text
-//! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "occasion", "cause"}
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a request that has no response yet
 //! ```
 
@@ -92,11 +92,12 @@ struct StoredRequest {
 }
 
 #[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct CauseRecord {
     object: ObjectRef,
     trigger: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    occasion: Option<Timestamp>,
+    scheduled_at: Option<Timestamp>,
     cause: String,
 }
 
@@ -326,7 +327,7 @@ impl Effects {
         let record: Option<CauseRecord> =
             record.and_then(|record| serde_json::from_str(&record).ok());
         if let Some(record) = &record
-            && trigger.is_same(&record.trigger, record.occasion)
+            && trigger.is_same(&record.trigger, record.scheduled_at)
         {
             let effects = ObjectEffects {
                 prefix,
@@ -342,7 +343,7 @@ impl Effects {
         let record = CauseRecord {
             object: member.key.clone(),
             trigger: trigger.digest.clone(),
-            occasion: trigger.occasion,
+            scheduled_at: trigger.scheduled_at,
             cause: cause.clone(),
         };
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;

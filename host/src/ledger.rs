@@ -1,10 +1,10 @@
 //! The ledger of handled objects. It lets the host detect deletions that happened while no host was watching.
 //!
-//! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "life"}`. The host writes
-//! it before the first effect for the object, and removes it when the deletion phases are done.
+//! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "nonce"}`. The host
+//! writes it before the first effect for the object, and removes it when the deletion phases are done.
 //!
 //! An object can reappear with the same uid while its record is being removed, because a label selects it again. Each new record therefore
-//! gets a random number, its *life*. A removal applies only to the life that ended.
+//! gets a random number, its *nonce*. A removal applies only to the record with that nonce.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -25,7 +25,7 @@ const PREFIX: &str = "ledger/";
 pub struct Ledger {
     store: Arc<dyn ConfigStore>,
     prefix: String,
-    /// The life of each object that is recorded, by uid.
+    /// The nonce of each object that is recorded, by uid.
     recorded: Arc<Mutex<HashMap<String, u64>>>,
 }
 
@@ -34,20 +34,20 @@ struct Record {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     namespace: String,
     name: String,
-    /// The life of the record. It is zero in records from earlier versions, which had no such field.
+    /// The nonce of the record. It is zero in records from earlier versions, which had no such field.
     #[serde(default, skip_serializing_if = "is_zero")]
-    life: u64,
+    nonce: u64,
 }
 
 #[expect(
     clippy::trivially_copy_pass_by_ref,
     reason = "serde requires this signature"
 )]
-const fn is_zero(life: &u64) -> bool {
-    *life == 0
+const fn is_zero(nonce: &u64) -> bool {
+    *nonce == 0
 }
 
-/// A record that is due for removal. A later record of the same object has another life and is kept.
+/// A record that is due for removal. A later record of the same object has another nonce and is kept.
 #[derive(Debug)]
 pub struct EndedRecord {
     key: String,
@@ -80,7 +80,7 @@ impl Ledger {
                 .to_owned();
             match serde_json::from_str::<Record>(&value) {
                 Ok(record) => {
-                    recorded.insert(uid.clone(), record.life);
+                    recorded.insert(uid.clone(), record.nonce);
                     found.push((
                         ObjectRef {
                             namespace: record.namespace,
@@ -116,14 +116,14 @@ impl Ledger {
         if new.is_empty() {
             return Ok(());
         }
-        let life = u64::from_be_bytes(random()?);
+        let nonce = u64::from_be_bytes(random()?);
         let writes = new
             .iter()
-            .map(|(key, uid)| Write::Put(self.key(uid), text(key, life)))
+            .map(|(key, uid)| Write::Put(self.key(uid), text(key, nonce)))
             .collect();
         self.store.write(writes, fences).await?;
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
-        recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), life)));
+        recorded.extend(new.into_iter().map(|(_, uid)| (uid.clone(), nonce)));
         Ok(())
     }
 
@@ -151,15 +151,15 @@ impl Ledger {
         recorded.retain(|uid, _| !is_released(uid));
     }
 
-    /// Ends the life of an object in the ledger, and returns the record to [remove](Self::remove). From now on the object is recorded
+    /// Stops tracking an object, and returns the record to [remove](Self::remove). From now on the object is recorded
     /// again before it is handled.
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
-        let life = recorded.remove(uid)?;
+        let nonce = recorded.remove(uid)?;
         Some(EndedRecord {
             key: self.key(uid),
-            text: text(key, life),
+            text: text(key, nonce),
         })
     }
 
@@ -182,11 +182,11 @@ impl Ledger {
     }
 }
 
-fn text(key: &ObjectRef, life: u64) -> String {
+fn text(key: &ObjectRef, nonce: u64) -> String {
     let record = Record {
         namespace: key.namespace.clone(),
         name: key.name.clone(),
-        life,
+        nonce,
     };
     // A record of strings and a number always serializes.
     serde_json::to_string(&record).unwrap_or_default()
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_record_without_a_life_is_removed() {
+    async fn a_record_without_a_nonce_is_removed() {
         let store = Arc::new(EmbeddedConfigStore::memory());
         let record = r#"{"namespace":"shop","name":"web"}"#;
         let write = Write::Put("ledger/c/uid".into(), record.into());

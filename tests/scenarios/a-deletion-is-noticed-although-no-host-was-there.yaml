@@ -27,7 +27,7 @@ objects:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: api, namespace: default, labels: {handled: "yes"}}}
 steps:
   - restart:
-      meanwhile:
+      whileStopped:
         - delete: {apiVersion: v1, kind: ConfigMap, namespace: default, name: web}
         - delete: {apiVersion: v1, kind: ConfigMap, namespace: default, name: api}
         - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: api, namespace: default, labels: {handled: "yes"}}}

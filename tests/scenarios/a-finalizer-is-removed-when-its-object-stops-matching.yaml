@@ -26,7 +26,7 @@ objects:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {handled: "yes"}}, data: {level: "1"}}
 steps:
   - restart:
-      meanwhile:
+      whileStopped:
         - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default, labels: {handled: "no"}}, data: {level: "1"}}
   - delete: {apiVersion: v1, kind: ConfigMap, namespace: default, name: web}
 expect:

@@ -144,13 +144,13 @@ impl World {
         } = servers;
         let client = cluster.client.clone();
         // The same policy as in the program.
-        let unselected = match &server {
+        let default_policy = match &server {
             Some(_) => DefaultPolicy::Allowed,
             None => DefaultPolicy::Denied,
         };
         let builder = Host::builder()
             .client(cluster)
-            .unselected(unselected)
+            .default_policy(default_policy)
             .config_store(config.clone())
             .secret_store(secrets.clone())
             .modules(ModuleDirectory::new(crate::guests::folder()?))

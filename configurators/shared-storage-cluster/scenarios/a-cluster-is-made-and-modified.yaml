@@ -12,7 +12,7 @@ steps:
       metadata: {name: db-data, namespace: default}
       status: {phase: Bound, capacity: {storage: 10Gi}}
   - restart:
-      meanwhile:
+      whileStopped:
         - apply: &rw
             apiVersion: v1
             kind: Pod

@@ -123,14 +123,14 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let policy = settings.policy.as_deref().map(policy::read).transpose()?;
     let policy = policy.unwrap_or_default();
     let modules = module_sources(settings, modules, policy.modules, &client)?;
-    let unselected = match is_cluster {
+    let default_policy = match is_cluster {
         true => DefaultPolicy::Denied,
         // The embedded API has no RBAC, so any client that reaches it has full access.
         false => DefaultPolicy::Allowed,
     };
     let host = builder(settings, cluster, args.functions.clone(), is_interactive)?
         .background(background)
-        .unselected(unselected)
+        .default_policy(default_policy)
         .config_store(config_store)
         .secret_store(secret_store)
         .modules(modules);

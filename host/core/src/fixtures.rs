@@ -95,7 +95,7 @@ pub(crate) fn member(name: &str) -> Member {
         object: Document::empty_object(),
         event: WatchEvent::Added,
         content: content(0),
-        occasion: None,
+        scheduled_at: None,
     }
 }
 

@@ -60,7 +60,7 @@ pub struct Member {
     /// The digest of the object's content when the run started.
     pub content: ContentDigest,
     /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither.
-    pub occasion: Option<Timestamp>,
+    pub scheduled_at: Option<Timestamp>,
 }
 
 /// The chain of phases that a run passes through.

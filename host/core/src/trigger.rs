@@ -15,7 +15,7 @@ pub struct Trigger {
     pub digest: String,
     /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither,
     /// in which case comparisons ignore it.
-    pub occasion: Option<Timestamp>,
+    pub scheduled_at: Option<Timestamp>,
 }
 
 impl Trigger {
@@ -29,7 +29,7 @@ impl Trigger {
             return Self {
                 scope: format!("leaf-{path}"),
                 digest: digest_of([entry.run, &number].map(str::as_bytes)),
-                occasion: None,
+                scheduled_at: None,
             };
         }
         let (chain, content) = match run.chain() {
@@ -40,15 +40,15 @@ impl Trigger {
         Self {
             scope: chain.to_owned(),
             digest: digest_of([&content, parameters.as_bytes(), module]),
-            occasion: member.occasion,
+            scheduled_at: member.scheduled_at,
         }
     }
 
-    /// Returns whether this trigger equals the known trigger with this `digest` and `occasion`, which means that nothing has happened
+    /// Returns whether this trigger equals the known trigger with this `digest` and `scheduled_at`, which means that nothing has happened
     /// since.
     #[must_use]
-    pub fn is_same(&self, digest: &str, occasion: Option<Timestamp>) -> bool {
-        self.digest == digest && (self.occasion.is_none() || self.occasion == occasion)
+    pub fn is_same(&self, digest: &str, scheduled_at: Option<Timestamp>) -> bool {
+        self.digest == digest && (self.scheduled_at.is_none() || self.scheduled_at == scheduled_at)
     }
 }
 
@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn a_trigger_changes_with_its_inputs_but_not_with_a_restart() {
         let first = trigger(|_| (), b"module");
-        let is_same = |other: &Trigger| other.is_same(&first.digest, first.occasion);
+        let is_same = |other: &Trigger| other.is_same(&first.digest, first.scheduled_at);
         assert!(is_same(&trigger(|_| (), b"module")));
         assert!(!is_same(&trigger(|_| (), b"another module")));
         let changed = |start: &mut RunStart| start.members[0].content = content(1);
@@ -94,13 +94,13 @@ mod tests {
 
     #[test]
     fn each_resync_changes_the_trigger_once() {
-        let resynced = |due| trigger(|start| start.members[0].occasion = due, b"module");
+        let resynced = |due| trigger(|start| start.members[0].scheduled_at = due, b"module");
         let [first, second, next] = [None, Some(at(1)), Some(at(2))].map(resynced);
-        assert!(!second.is_same(&first.digest, first.occasion));
-        assert!(second.is_same(&second.digest, second.occasion));
-        assert!(!next.is_same(&second.digest, second.occasion));
+        assert!(!second.is_same(&first.digest, first.scheduled_at));
+        assert!(second.is_same(&second.digest, second.scheduled_at));
+        assert!(!next.is_same(&second.digest, second.scheduled_at));
         // A host that has just started does not know about the resync, whose effects may be in progress.
-        assert!(first.is_same(&second.digest, second.occasion));
+        assert!(first.is_same(&second.digest, second.scheduled_at));
     }
 
     #[test]

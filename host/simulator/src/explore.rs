@@ -443,7 +443,7 @@ impl Explorer<'_> {
 fn deletes(steps: &[Step]) -> bool {
     steps.iter().any(|step| match step {
         Step::Delete(_) => true,
-        Step::Restart { meanwhile } => deletes(meanwhile),
+        Step::Restart { while_stopped } => deletes(while_stopped),
         Step::Apply(_) | Step::Status(_) | Step::Config(_) | Step::Secrets(_) | Step::Wait(_) => {
             false
         }

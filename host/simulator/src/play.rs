@@ -175,7 +175,9 @@ impl<'a> World<'a> {
         self.settle(&mut running).await?;
         for step in &self.scenario.steps {
             match step {
-                Step::Restart { meanwhile } => running = self.restart(running, meanwhile).await?,
+                Step::Restart { while_stopped } => {
+                    running = self.restart(running, while_stopped).await?
+                }
                 step => self.execute_step(step).await?,
             }
             self.settle(&mut running).await?;
@@ -196,10 +198,10 @@ impl<'a> World<'a> {
         })
     }
 
-    async fn restart(&self, running: Running, meanwhile: &[Step]) -> Result<Running, BoxError> {
+    async fn restart(&self, running: Running, while_stopped: &[Step]) -> Result<Running, BoxError> {
         running.stop.cancel();
         running.task.await?;
-        for step in meanwhile {
+        for step in while_stopped {
             self.execute_step(step).await?;
         }
         self.start()
@@ -272,7 +274,7 @@ impl<'a> World<'a> {
             .secret_store(self.secrets.clone())
             .secret_generator(NamedSecrets)
             .state_key(StateKey::new([0; 32]))
-            .unselected(DefaultPolicy::Allowed)
+            .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {
                 true => break_ties(faults.decorate(sinks), seed),

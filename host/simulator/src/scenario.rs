@@ -202,11 +202,11 @@ pub enum Step {
     Secrets(BTreeMap<String, Value>),
     /// Advances virtual time.
     Wait(Duration),
-    /// Stops the host, executes the `meanwhile` steps, and starts a new host on the same stores.
+    /// Stops the host, executes the `whileStopped` steps, and starts a new host on the same stores.
     Restart {
         /// The steps to execute while no host is running.
-        #[serde(default)]
-        meanwhile: Vec<Step>,
+        #[serde(default, rename = "whileStopped")]
+        while_stopped: Vec<Step>,
     },
 }
 

@@ -165,17 +165,17 @@ struct PolicySnapshot {
 #[derive(Clone)]
 pub(crate) struct Policies {
     host: Arc<NamespacePolicy>,
-    unselected: DefaultPolicy,
+    default_policy: DefaultPolicy,
     snapshot: watch::Sender<Arc<PolicySnapshot>>,
 }
 
 impl Policies {
     /// Creates an evaluator that denies everything in all namespaces until the policies are listed. `host` is the policy of the host.
-    pub(crate) fn new(host: Ceiling, unselected: DefaultPolicy) -> Self {
+    pub(crate) fn new(host: Ceiling, default_policy: DefaultPolicy) -> Self {
         let unknown_reason = "the ConfiguratorPolicies are not listed yet".to_owned();
         Self {
             host: Arc::new(NamespacePolicy::of_host(Arc::new(host))),
-            unselected,
+            default_policy,
             snapshot: watch::Sender::new(Arc::new(PolicySnapshot {
                 unknown_reason: Some(unknown_reason),
                 ..PolicySnapshot::default()
@@ -267,7 +267,7 @@ impl Policies {
             policies.push((name.clone(), policy));
         }
         if policies.is_empty() {
-            return match self.unselected {
+            return match self.default_policy {
                 DefaultPolicy::Allowed => NamespacePolicy::of_host(host.clone()),
                 DefaultPolicy::Denied => {
                     let reason = format!(

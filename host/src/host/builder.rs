@@ -100,7 +100,7 @@ pub struct HostBuilder {
     modules: Option<Arc<dyn ModuleSource>>,
     clock: Option<SharedClock>,
     policy: Option<Capabilities>,
-    unselected: Option<DefaultPolicy>,
+    default_policy: Option<DefaultPolicy>,
     guest: Option<GuestRuntime>,
     guest_options: Option<GuestOptions>,
     response_memory: Option<u64>,
@@ -235,8 +235,8 @@ impl HostBuilder {
     /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
     /// [`DefaultPolicy::Denied`]. Consider [`DefaultPolicy::Allowed`] for an API without RBAC, such as the embedded one.
     #[must_use]
-    pub fn unselected(mut self, unselected: DefaultPolicy) -> Self {
-        self.unselected = Some(unselected);
+    pub fn default_policy(mut self, default_policy: DefaultPolicy) -> Self {
+        self.default_policy = Some(default_policy);
         self
     }
 
@@ -446,8 +446,8 @@ impl HostBuilder {
         let availability = Availability::new(seed, max_retry_after, clock.clone(), metrics.clone());
         let sinks = availability.observe(sinks);
         let policy = Arc::new(self.policy.unwrap_or_else(Capabilities::everything));
-        let unselected = self.unselected.unwrap_or(DefaultPolicy::Denied);
-        let policies = Policies::new(Ceiling::of_host(policy.clone()), unselected);
+        let default_policy = self.default_policy.unwrap_or(DefaultPolicy::Denied);
+        let policies = Policies::new(Ceiling::of_host(policy.clone()), default_policy);
         let sinks = policies.enforce(sinks);
         let tasks = Tasks::default();
         let (publisher, events) = Publisher::new(metrics.clone());

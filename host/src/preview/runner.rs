@@ -241,7 +241,7 @@ impl<'a> Runner<'a> {
             object: observed.object,
             event,
             content: observed.content,
-            occasion: None,
+            scheduled_at: None,
         };
         Ok(RunStart {
             configurator: configurator.clone(),

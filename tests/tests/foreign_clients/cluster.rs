@@ -152,15 +152,15 @@ impl Cluster {
         self.restart_after(async |_| ()).await;
     }
 
-    /// Stops the server and restarts it. For the embedded API, runs `meanwhile` on its data while no client is connected.
-    pub async fn restart_after(&mut self, meanwhile: impl AsyncFnOnce(Client)) {
+    /// Stops the server and restarts it. For the embedded API, runs `while_stopped` on its data while no client is connected.
+    pub async fn restart_after(&mut self, while_stopped: impl AsyncFnOnce(Client)) {
         match &mut self.kind {
             Kind::Embedded(embedded) => {
                 let running = embedded.running.take().unwrap();
                 let _ = running.stop.send(());
                 running.done.await.unwrap();
                 let server = embedded.open().await;
-                meanwhile(Client::new(server.clone(), &self.namespace)).await;
+                while_stopped(Client::new(server.clone(), &self.namespace)).await;
                 embedded.serve(server, running.addr).await;
             }
             Kind::Shared(info) => {

@@ -182,7 +182,7 @@ impl Fleet {
             builder
                 .sharding(sharding)
                 .scope(scope)
-                .unselected(DefaultPolicy::Allowed)
+                .default_policy(DefaultPolicy::Allowed)
                 .observer(journal.observer(name))
                 .decorate_sinks(move |sinks| journal.wrap_sinks(&host, sinks))
                 .clock(VirtualClock::starting_at(Timestamp::from_millis(0)))

@@ -57,8 +57,10 @@ fn object(name: &str) -> Value {
 }
 
 async fn start(servers: Servers) -> Result<World> {
-    let world =
-        World::start_on(servers, |builder| builder.unselected(DefaultPolicy::Denied)).await?;
+    let world = World::start_on(servers, |builder| {
+        builder.default_policy(DefaultPolicy::Denied)
+    })
+    .await?;
     create_team(&world, "team-a", json!({"tenant": "yes"})).await?;
     Ok(world)
 }

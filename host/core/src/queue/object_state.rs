@@ -54,8 +54,8 @@ pub(super) struct LiveObject {
     pub(super) resync: Option<TimerKey>,
     /// The timer for the requeue that the last run requested.
     pub(super) requeue: Option<TimerKey>,
-    /// See [`Member::occasion`](crate::run::Member::occasion).
-    pub(super) occasion: Option<Timestamp>,
+    /// See [`Member::scheduled_at`](crate::run::Member::scheduled_at).
+    pub(super) scheduled_at: Option<Timestamp>,
     pub(super) deletion_done: bool,
 }
 

@@ -255,7 +255,7 @@ impl<R> Queue<R> {
                     guard: LoopGuard::default(),
                     resync: None,
                     requeue: None,
-                    occasion: observed.appeared_at,
+                    scheduled_at: observed.appeared_at,
                     deletion_done: false,
                     needs_rerun: false,
                 });

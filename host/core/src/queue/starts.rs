@@ -144,7 +144,7 @@ impl<R> Queue<R> {
                 object: deleted.object.clone(),
                 event: WatchEvent::Deleted,
                 content: deleted.content,
-                occasion: None,
+                scheduled_at: None,
             });
         }
         let live = state.live.as_ref()?;
@@ -154,7 +154,7 @@ impl<R> Queue<R> {
             object: live.object.clone(),
             event: live.pending?,
             content: live.content,
-            occasion: live.occasion,
+            scheduled_at: live.scheduled_at,
         })
     }
 

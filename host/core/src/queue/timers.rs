@@ -71,7 +71,7 @@ impl<R> Queue<R> {
                 {
                     live.resync = None;
                     if is_idle {
-                        live.occasion = Some(timer_key.0);
+                        live.scheduled_at = Some(timer_key.0);
                         live.retry_state = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);

@@ -237,7 +237,7 @@ fn difference(expected: &Outcome, found: &Outcome) -> Vec<String> {
         .collect()
 }
 
-/// Masks the parts of a text that differ between runs: uids, and the `life` field of ledger records.
+/// Masks the parts of a text that differ between runs: uids, and the `nonce` field of ledger records.
 fn mask_random_ids(text: &str) -> String {
     const UID: &str = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
     let replaced = |pattern: &str, text: &str, mask: &str| {
@@ -245,8 +245,8 @@ fn mask_random_ids(text: &str) -> String {
         pattern.replace_all(text, mask).into_owned()
     };
     replaced(
-        "\"life\":[0-9]+",
+        "\"nonce\":[0-9]+",
         &replaced(UID, text, "UID"),
-        "\"life\":LIFE",
+        "\"nonce\":NONCE",
     )
 }

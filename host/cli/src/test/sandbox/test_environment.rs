@@ -185,7 +185,7 @@ impl<'a> TestEnvironment<'a> {
             .config_store(self.config.clone())
             .secret_store(self.secrets.clone())
             .http_sink(sandbox.http.clone())
-            .unselected(DefaultPolicy::Allowed)
+            .default_policy(DefaultPolicy::Allowed)
             .skip_permission_review(self.controller.clone())
             .response_memory(sandbox.response_memory)
             .modules(sandbox.modules.clone())
