@@ -300,7 +300,7 @@ on_both!(
                 })
                 .await?;
         }
-        let events = scene.events("DriftContested").await?;
+        let events = scene.events("DriftContention").await?;
         assert!(events[0].contains("meddler"), "{events:?}");
         let contentions = scene.world.metric("configurator_set_contentions_total");
         assert!(contentions.ends_with(" 1"), "{contentions}");
