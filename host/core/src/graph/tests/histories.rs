@@ -217,12 +217,16 @@ impl History {
         (deletion.actions, deletion.state)
     }
 
-    fn update_inventory(&mut self) {
-        let mut actions = self.plan();
-        actions.retain(Action::is_inventory_write);
-        for action in actions {
+    /// Executes the planned inventory writes. If there are none, the plan is still current, and this returns it.
+    fn update_inventory(&mut self) -> Option<Vec<Action>> {
+        let actions = self.plan();
+        if !actions.iter().any(Action::is_inventory_write) {
+            return Some(actions);
+        }
+        for action in actions.into_iter().filter(Action::is_inventory_write) {
             self.server.execute(&action, self.graph.entries());
         }
+        None
     }
 
     fn key_of(&self, action: &Action) -> MemberKey {
@@ -243,8 +247,7 @@ impl History {
     fn step(&mut self) {
         match self.rng.below(10) {
             0..=4 => {
-                self.update_inventory();
-                let mut actions = self.plan();
+                let mut actions = self.update_inventory().unwrap_or_else(|| self.plan());
                 actions.retain(|action| !action.is_inventory_write());
                 for action in actions {
                     if self.rng.once_in(6) {

@@ -13,6 +13,16 @@ pub struct Comparison {
     pub commands: usize,
 }
 
+/// The state of a node, on which the engine and the specification must agree.
+#[derive(PartialEq, Debug)]
+struct NodeSummary {
+    done: bool,
+    failed: bool,
+    fatal: bool,
+    /// The entry number, the number of failures and the activity of a leaf.
+    leaf: Option<(u32, u32, Activity)>,
+}
+
 impl Comparison {
     pub fn new(machine: Machine) -> Self {
         Self {
@@ -224,25 +234,26 @@ impl Comparison {
             for (path, node) in Spec::all(&self.machine, phase) {
                 let found = state.node(&path).cloned().unwrap_or_default();
                 // The descendants of an interrupted or skipped node are irrelevant.
-                let line = |done, failed, fatal| format!("{path} {done} {failed} {fatal}");
-                engine += &line(found.done, found.failed, found.fatal);
-                expected += &line(
-                    spec.done(node, &path),
-                    spec.failed(node, &path),
-                    spec.fatal(node, &path),
-                );
-                if node.is_leaf() {
-                    let leaf = spec.leaf(&path);
-                    engine += &format!(
-                        " {} {} {}",
-                        found.leaf.entry,
-                        found.leaf.failures,
-                        describe_activity(&found)
-                    );
-                    expected += &format!(" {} {} {:?}", leaf.entry, leaf.failures, leaf.activity);
+                let leaf = node.is_leaf().then(|| spec.leaf(&path));
+                let actual = NodeSummary {
+                    done: found.done,
+                    failed: found.failed,
+                    fatal: found.fatal,
+                    leaf: node
+                        .is_leaf()
+                        .then(|| (found.leaf.entry, found.leaf.failures, activity_of(&found))),
+                };
+                let specified = NodeSummary {
+                    done: spec.done(node, &path),
+                    failed: spec.failed(node, &path),
+                    fatal: spec.fatal(node, &path),
+                    leaf: leaf.map(|leaf| (leaf.entry, leaf.failures, leaf.activity)),
+                };
+                // Formatting every node would dominate the time of the test.
+                if actual != specified {
+                    engine += &format!("{path} {actual:?}\n");
+                    expected += &format!("{path} {specified:?}\n");
                 }
-                engine.push('\n');
-                expected.push('\n');
             }
         }
         for (path, entry) in &self.harness.running {
@@ -289,9 +300,9 @@ pub fn difference(engine: &str, expected: &str) -> String {
     only(engine, expected, "the engine") + &only(expected, engine, "the specification")
 }
 
-fn describe_activity(node: &NodeState) -> String {
+fn activity_of(node: &NodeState) -> Activity {
     use crate::machine::state::Turn;
-    let activity = match node.leaf.turn.clone() {
+    match node.leaf.turn.clone() {
         Turn::Idle => Activity::Idle,
         Turn::Ready(cause) => Activity::Ready(cause_name(&cause)),
         Turn::Running { .. } => Activity::Running,
@@ -301,8 +312,7 @@ fn describe_activity(node: &NodeState) -> String {
             signals,
             objects,
         } => Activity::Waiting(until, signals, !objects.is_empty()),
-    };
-    format!("{activity:?}")
+    }
 }
 
 fn cause_name(cause: &Cause) -> &'static str {

@@ -77,7 +77,7 @@ impl Spec {
             return self.leaf(path).done;
         }
         let group = self.group(path);
-        let is_child_done = |child: &Node| self.done(child, &format!("{path}/{}", child.name));
+        let is_child_done = |child: &Node| self.done(child, &child_path(path, child));
         group.is_broken
             || group.is_skipped
             || (group.started_at.is_some() && node.children().iter().all(is_child_done))
@@ -88,7 +88,7 @@ impl Spec {
             return predicate(&self.leaf(path));
         }
         let group = self.group(path);
-        let any = |child: &Node| self.any(child, &format!("{path}/{}", child.name), predicate);
+        let any = |child: &Node| self.any(child, &child_path(path, child), predicate);
         group.is_broken || (!group.is_skipped && node.children().iter().any(any))
     }
 
@@ -112,7 +112,7 @@ impl Spec {
     fn nodes<'m>(node: &'m Node, path: &str, all: &mut Vec<(String, &'m Node)>) {
         all.push((path.to_owned(), node));
         for child in node.children() {
-            Self::nodes(child, &format!("{path}/{}", child.name), all);
+            Self::nodes(child, &child_path(path, child), all);
         }
     }
 
@@ -290,7 +290,7 @@ impl Spec {
             return true;
         }
         for child in node.children() {
-            let path = format!("{path}/{}", child.name);
+            let path = child_path(path, child);
             if self.enter_ready_leaves(child, &path, now) {
                 return true;
             }
@@ -421,4 +421,8 @@ impl Spec {
             }
         }
     }
+}
+
+fn child_path(path: &str, child: &Node) -> String {
+    [path, "/", child.name.as_str()].concat()
 }
