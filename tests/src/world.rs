@@ -37,7 +37,7 @@ use crate::program::SECRET_KEY;
 /// The label of the Configurators that the host of a scene runs. A scene is one test's part of a cluster.
 pub const SCENE: &str = "scene";
 
-/// The timeout for any wait in a test.
+/// The default timeout for a wait in a test.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running host.
@@ -52,6 +52,8 @@ pub struct World {
     pub secrets: Arc<dyn SecretStore>,
     /// Previews the host's changes before it applies them.
     pub previewer: Previewer,
+    /// The timeout of [`until`](Self::until). Default: [`WAIT_TIMEOUT`].
+    pub wait_timeout: Duration,
     metrics: Arc<Metrics>,
     report: watch::Receiver<HostReport>,
     stop: CancellationToken,
@@ -170,6 +172,7 @@ impl World {
             config,
             secrets,
             previewer,
+            wait_timeout: WAIT_TIMEOUT,
             metrics,
             report,
             stop,
@@ -281,12 +284,12 @@ impl World {
     /// Waits until `condition` returns true.
     ///
     /// # Errors
-    /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `condition` fails.
+    /// Fails if that takes longer than [`wait_timeout`](Self::wait_timeout), or `condition` fails.
     pub async fn until<F>(&self, description: &str, condition: impl FnMut() -> F) -> Result<()>
     where
         F: Future<Output = Result<bool>>,
     {
-        until(description, condition).await
+        until_within(description, self.wait_timeout, condition).await
     }
 
     /// Returns all keys of the config store with their values, except the host's own keys.
@@ -394,7 +397,18 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
 ///
 /// # Errors
 /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `condition` fails.
-pub async fn until<F>(description: &str, mut condition: impl FnMut() -> F) -> Result<()>
+pub async fn until<F>(description: &str, condition: impl FnMut() -> F) -> Result<()>
+where
+    F: Future<Output = Result<bool>>,
+{
+    until_within(description, WAIT_TIMEOUT, condition).await
+}
+
+async fn until_within<F>(
+    description: &str,
+    timeout: Duration,
+    mut condition: impl FnMut() -> F,
+) -> Result<()>
 where
     F: Future<Output = Result<bool>>,
 {
@@ -406,7 +420,7 @@ where
         }
         Ok(())
     };
-    tokio::time::timeout(WAIT_TIMEOUT, waiting)
+    tokio::time::timeout(timeout, waiting)
         .await
         .with_context(|| format!("timed out waiting for: {description}"))?
 }

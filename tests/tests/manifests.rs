@@ -36,7 +36,7 @@ use kube::api::{
 use serde_json::{Value, json};
 
 /// The longest wait for a set of a hundred objects.
-const TIMEOUT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The lease duration of a host.
 const LEASE: Duration = Duration::from_secs(15);

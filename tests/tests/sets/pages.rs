@@ -1,5 +1,7 @@
 //! Sets whose inventory has several pages.
 
+use std::time::Duration;
+
 use configurator_host::resource::object_set::ObjectSet;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, ListParams};
@@ -9,11 +11,14 @@ use crate::scene::{Scene, entry, on_both};
 
 /// The number of entries. They do not fit on one inventory page.
 const ENTRIES: usize = 620;
+/// The timeout for a change to that many members. It takes thousands of requests, and other tests use the same server.
+const WAIT_TIMEOUT: Duration = Duration::from_mins(5);
 
 on_both!(
     /// A large set is created, shrunk and deleted, across a restart.
     a_large_set_has_several_pages,
-    async |scene: Scene| {
+    async |mut scene: Scene| {
+        scene.world.wait_timeout = WAIT_TIMEOUT;
         scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
         scene.owner("web", entries(0, ENTRIES)).await?;
         scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
@@ -41,7 +46,8 @@ on_both!(
 on_both!(
     /// The host detects a page that another client has deleted.
     a_lost_page_blocks_the_set,
-    async |scene: Scene| {
+    async |mut scene: Scene| {
+        scene.world.wait_timeout = WAIT_TIMEOUT;
         scene.owner("web", entries(0, ENTRIES)).await?;
         scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
         let name = scene.object_set("web").await?.unwrap().name_any();

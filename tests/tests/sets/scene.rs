@@ -128,9 +128,11 @@ impl Scene {
             servers,
             name,
         } = self;
+        let wait_timeout = world.wait_timeout;
         world.kill().await?;
         expire_leases(&servers, &name).await?;
-        let world = World::start_scene(servers.clone(), &name, LEASE, change).await?;
+        let mut world = World::start_scene(servers.clone(), &name, LEASE, change).await?;
+        world.wait_timeout = wait_timeout;
         Ok(Self {
             world,
             servers,
