@@ -5,7 +5,8 @@ use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail};
-use sha2::{Digest as _, Sha256};
+
+use crate::stamp::Stamp;
 
 /// Returns `$XDG_CACHE_HOME/configurator`, or `~/.cache/configurator`. The folder may not exist yet.
 pub fn dir() -> Result<PathBuf> {
@@ -41,31 +42,26 @@ pub fn install(
     program: &[&str],
     install: impl FnOnce(&Path) -> Result<()>,
 ) -> Result<PathBuf> {
-    let mut digest = Sha256::new();
-    for file in files {
-        digest.update(fs::read(file).with_context(|| format!("cannot read {}", file.display()))?);
-    }
-    if let [program, arguments @ ..] = program {
-        digest.update(Command::new(program).args(arguments).output()?.stdout);
-    }
-    let digest: String = digest
-        .finalize()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let version = match program {
+        [program, arguments @ ..] => Command::new(program).args(arguments).output()?.stdout,
+        [] => Vec::new(),
+    };
     let folder = dir()?.join(name);
-    let stamp = folder.join(".digest");
-    if fs::read_to_string(&stamp).is_ok_and(|old| old == digest) {
-        return Ok(folder);
-    }
-    eprintln!("xtask: installing {name}");
-    // A Python virtual environment contains its own path, so it cannot be installed elsewhere and moved. The stamp is written last.
-    if folder.exists() {
-        fs::remove_dir_all(&folder)
-            .with_context(|| format!("cannot clear {}", folder.display()))?;
-    }
-    fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    install(&folder)?;
-    fs::write(stamp, digest)?;
+    let stamp = Stamp::new(
+        folder.join(".digest"),
+        &String::from_utf8_lossy(&version),
+        files,
+    )?;
+    stamp.build(&folder, || {
+        eprintln!("xtask: installing {name}");
+        // A Python virtual environment contains its own path, so it cannot be installed elsewhere and moved.
+        if folder.exists() {
+            fs::remove_dir_all(&folder)
+                .with_context(|| format!("cannot clear {}", folder.display()))?;
+        }
+        fs::create_dir_all(&folder)
+            .with_context(|| format!("cannot create {}", folder.display()))?;
+        install(&folder)
+    })?;
     Ok(folder)
 }
