@@ -25,24 +25,34 @@ impl Package {
     /// # Errors
     /// Fails if both the download and `compile` fail.
     pub fn install(&self, compile: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
-        let Self {
-            name,
-            version,
-            program,
-        } = self;
-        let folder = cache::install(&format!("{name}-{version}"), &[], &[], |folder| {
-            let prefix = folder.join("prefix");
-            self.download(&prefix).or_else(|error| {
+        self.install_with(|prefix| {
+            self.create_prefix(prefix).or_else(|error| {
                 eprintln!(
-                    "xtask: building {program} from source, because the download failed: {error:#}"
+                    "xtask: building {} from source, because the download failed: {error:#}",
+                    self.program
                 );
-                compile(&prefix)
+                compile(prefix)
             })
-        })?;
-        Ok(folder.join("prefix/bin").join(program))
+        })
     }
 
-    fn download(&self, prefix: &Path) -> Result<()> {
+    /// Like [`install`](Self::install), without a fallback.
+    ///
+    /// # Errors
+    /// Fails if micromamba is missing or fails.
+    pub fn download(&self) -> Result<PathBuf> {
+        self.install_with(|prefix| self.create_prefix(prefix))
+    }
+
+    fn install_with(&self, create_prefix: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
+        let name = format!("{}-{}", self.name, self.version);
+        let folder = cache::install(&name, &[], &[], |folder| {
+            create_prefix(&folder.join("prefix"))
+        })?;
+        Ok(folder.join("prefix/bin").join(self.program))
+    }
+
+    fn create_prefix(&self, prefix: &Path) -> Result<()> {
         let mut create = Command::new("micromamba");
         create
             .args(["create", "--yes", "--quiet", "--override-channels"])

@@ -8,6 +8,7 @@ mod guests;
 mod install;
 mod java;
 mod kopf;
+mod kubectl;
 mod release;
 mod test;
 

@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use crate::book::Book;
 use crate::go::Optimize;
 use crate::metadata::Metadata;
-use crate::{cargo, chainsaw, controlplane, debian, guests, languages, packages};
+use crate::{cargo, chainsaw, controlplane, debian, guests, kubectl, languages, packages};
 
 /// The number of test programs that run at the same time. Many tests wait for servers, so one program leaves processors idle.
 const PARALLEL_PROGRAMS: usize = 2;
@@ -42,12 +42,7 @@ impl Test {
 /// Runs `checks`, builds everything that the tests need, and runs them.
 fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
     debian::protoc()?;
-    debian::ensure_installed(
-        "kubectl",
-        &["version", "--client"],
-        &["kubernetes-client"],
-        "the tests use it as an independent client",
-    )?;
+    let path = kubectl::install()?;
     let tools = languages::tools()?;
     let ((), rust_modules) = concurrently(
         || {
@@ -62,7 +57,8 @@ fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
         || guests::precompile(&guests::build_non_rust(&tools)?),
         || languages::test(&tools).and_then(|()| guests::precompile(&rust_modules)),
     )?;
-    run_programs()
+    // Go compilers and clients run briefly, and spend much of that time collecting garbage.
+    run_programs(&[("PATH", &path), ("GOGC", "400")])
 }
 
 /// Runs two steps at the same time, because each build has long stages that use one processor or the network.
@@ -85,7 +81,7 @@ fn build_servers() -> Result<()> {
 }
 
 /// Runs all tests of the workspace, even after a failure, and names the programs that failed.
-fn run_programs() -> Result<()> {
+fn run_programs(variables: &[(&str, &str)]) -> Result<()> {
     let metadata = Metadata::read()?;
     let mut names = Vec::from_iter(metadata.integration_tests());
     names.retain(|name| *name != EXCLUSIVE);
@@ -103,7 +99,10 @@ fn run_programs() -> Result<()> {
     let queue = Mutex::new(tests.chain([vec!["--lib", "--bins"], vec!["--doc"]]));
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
     let failure = |targets: Vec<&str>| {
-        let result = cargo::run(&[&["test", "--workspace", "--no-fail-fast"], &*targets].concat());
+        let result = cargo::run_with(
+            &[&["test", "--workspace", "--no-fail-fast"], &*targets].concat(),
+            variables,
+        );
         result.err().map(|error| format!("{error:#}"))
     };
     let work = || Vec::from_iter(std::iter::from_fn(&next).filter_map(failure));
