@@ -1,20 +1,9 @@
 //! Code shared by each namespaced kind and its cluster-scoped counterpart: Configurator and ClusterConfigurator, Flow and ClusterFlow.
 
 use configurator_core::field;
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::{CustomResourceExt, Resource};
+use kube::Resource;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-/// Returns the definition of the cluster-scoped kind `C`, with the printer columns of the namespaced kind `N`.
-pub(super) fn definition<N: CustomResourceExt, C: CustomResourceExt>() -> CustomResourceDefinition {
-    let mut definition = C::crd();
-    let columns = N::crd().spec.versions.into_iter();
-    for (version, namespaced) in definition.spec.versions.iter_mut().zip(columns) {
-        version.additional_printer_columns = namespaced.additional_printer_columns;
-    }
-    definition
-}
 
 /// Parses an object of either kind from a file. As with kubectl, a namespaced object defaults to the namespace `default`, and a
 /// cluster-scoped object has no namespace.

@@ -7,6 +7,7 @@ mod chain;
 mod cluster;
 pub mod command;
 mod counterpart;
+mod definitions;
 mod deletion;
 pub mod flow;
 mod limits;
@@ -22,9 +23,8 @@ mod status;
 mod watch;
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
-use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
+use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 
 pub use self::capabilities::{
@@ -33,6 +33,7 @@ pub use self::capabilities::{
 };
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
+pub use self::definitions::definitions;
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
 pub use self::limits::{LimitsSpec, RetrySpec};
 use self::machine::{MachineSpec, any_object};
@@ -169,53 +170,4 @@ impl ConfiguratorSpec {
 
 fn default_concurrency() -> u32 {
     4
-}
-
-/// Returns the host's CustomResourceDefinitions.
-#[must_use]
-pub fn definitions() -> Vec<serde_json::Value> {
-    // Cache the definitions, because tests start many clusters and generating the schemas is slow. Text takes the least memory.
-    static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
-        generated()
-            .map(|definition| definition.to_string())
-            .collect()
-    });
-    let texts = TEXTS.iter();
-    texts
-        .filter_map(|text| serde_json::from_str(text).ok())
-        .collect()
-}
-
-fn generated() -> impl Iterator<Item = serde_json::Value> {
-    let definitions = [
-        Configurator::crd(),
-        counterpart::definition::<Configurator, ClusterConfigurator>(),
-        flow::Flow::crd(),
-        counterpart::definition::<flow::Flow, flow::ClusterFlow>(),
-        command::Command::crd(),
-        policy::ConfiguratorPolicy::crd(),
-        object_set::definition(),
-    ];
-    definitions.into_iter().map(|definition| {
-        let mut definition = serde_json::to_value(definition).unwrap_or_default();
-        normalize_integer_formats(&mut definition);
-        definition
-    })
-}
-
-/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
-/// excludes negative values.
-fn normalize_integer_formats(schema: &mut serde_json::Value) {
-    match schema {
-        serde_json::Value::Object(fields) => {
-            if let Some(serde_json::Value::String(format)) = fields.get_mut("format")
-                && format.starts_with("uint")
-            {
-                "int64".clone_into(format);
-            }
-            fields.values_mut().for_each(normalize_integer_formats);
-        }
-        serde_json::Value::Array(items) => items.iter_mut().for_each(normalize_integer_formats),
-        _ => {}
-    }
 }

@@ -3,8 +3,7 @@
 use std::fmt;
 
 use configurator_core::graph::member::MemberKey;
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
+use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,16 +62,6 @@ pub struct ObjectSetSpec {
     pub sequence: u64,
     /// A keyed checksum that proves that a host wrote the inventory.
     pub seal: String,
-}
-
-/// Returns the definition of the kind. It has no status subresource, because only the host writes an ObjectSet, and it writes spec and
-/// status in one request.
-pub(super) fn definition() -> CustomResourceDefinition {
-    let mut definition = ObjectSet::crd();
-    for version in &mut definition.spec.versions {
-        version.subresources = None;
-    }
-    definition
 }
 
 /// The object that a set belongs to.

@@ -1,0 +1,64 @@
+//! Generates the definitions from the types. After you change a type or its doc comments, run this test with `UPDATE_EXPECT=1`.
+
+use expect_test::expect_file;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::CustomResourceExt;
+use serde_json::{Value, json};
+
+use crate::command::Command;
+use crate::flow::{ClusterFlow, Flow};
+use crate::object_set::ObjectSet;
+use crate::policy::ConfiguratorPolicy;
+use crate::{ClusterConfigurator, Configurator};
+
+#[test]
+fn the_embedded_definitions_match_the_types() {
+    let mut definitions = json!([
+        Configurator::crd(),
+        cluster_scoped::<Configurator, ClusterConfigurator>(),
+        Flow::crd(),
+        cluster_scoped::<Flow, ClusterFlow>(),
+        Command::crd(),
+        ConfiguratorPolicy::crd(),
+        object_set(),
+    ]);
+    normalize_integer_formats(&mut definitions);
+    expect_file!["generated.json"].assert_eq(&format!("{definitions:#}\n"));
+}
+
+/// Returns the definition of the cluster-scoped kind `C`, with the printer columns of the namespaced kind `N`.
+fn cluster_scoped<N: CustomResourceExt, C: CustomResourceExt>() -> CustomResourceDefinition {
+    let mut definition = C::crd();
+    let columns = N::crd().spec.versions.into_iter();
+    for (version, namespaced) in definition.spec.versions.iter_mut().zip(columns) {
+        version.additional_printer_columns = namespaced.additional_printer_columns;
+    }
+    definition
+}
+
+/// Returns the definition of ObjectSet. It has no status subresource, because only the host writes an ObjectSet, and it writes spec and
+/// status in one request.
+fn object_set() -> CustomResourceDefinition {
+    let mut definition = ObjectSet::crd();
+    for version in &mut definition.spec.versions {
+        version.subresources = None;
+    }
+    definition
+}
+
+/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
+/// excludes negative values.
+fn normalize_integer_formats(schema: &mut Value) {
+    match schema {
+        Value::Object(fields) => {
+            if let Some(Value::String(format)) = fields.get_mut("format")
+                && format.starts_with("uint")
+            {
+                "int64".clone_into(format);
+            }
+            fields.values_mut().for_each(normalize_integer_formats);
+        }
+        Value::Array(items) => items.iter_mut().for_each(normalize_integer_formats),
+        _ => {}
+    }
+}
