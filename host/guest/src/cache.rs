@@ -17,7 +17,6 @@ use std::thread;
 
 use rustix::fs::{AtFlags, FileType, Mode, OFlags, Stat};
 use rustix::io::Errno;
-use sha2::{Digest as _, Sha256};
 use twox_hash::XxHash3_128;
 use wasmtime::Engine;
 use wasmtime::component::Component;
@@ -132,9 +131,9 @@ impl ModuleCache {
             path: path.into(),
             reason,
         })?;
-        let mut hasher = ShaHasher(Sha256::new());
+        let mut hasher = HashInput::default();
         engine.precompile_compatibility_hash().hash(&mut hasher);
-        let compatibility = Digest::from_bytes(hasher.0.finalize().into()).hex();
+        let compatibility = Digest::of(&hasher.0).hex();
         Ok(Self {
             folder,
             path: path.into(),
@@ -481,12 +480,13 @@ fn now() -> std::time::SystemTime {
     std::time::SystemTime::now()
 }
 
-/// A hasher whose result is the same in every process.
-struct ShaHasher(Sha256);
+/// A hasher that only collects its input. The [`Digest`] of this input is the same in every process.
+#[derive(Default)]
+struct HashInput(Vec<u8>);
 
-impl Hasher for ShaHasher {
+impl Hasher for HashInput {
     fn write(&mut self, bytes: &[u8]) {
-        self.0.update(bytes);
+        self.0.extend_from_slice(bytes);
     }
 
     fn finish(&self) -> u64 {

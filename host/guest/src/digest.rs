@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use sha2::{Digest as _, Sha256};
+use ring::digest::{SHA256, SHA256_OUTPUT_LEN};
 
 /// SHA-256 of a module's bytes. Its text is `sha256:` and 64 hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -20,7 +20,9 @@ impl Digest {
     /// Computes the digest of these bytes.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
-        Self(Sha256::digest(bytes).into())
+        let mut digest = [0; SHA256_OUTPUT_LEN];
+        digest.copy_from_slice(ring::digest::digest(&SHA256, bytes).as_ref());
+        Self(digest)
     }
 
     /// Returns the 64 hexadecimal digits, without `sha256:`.
@@ -35,10 +37,6 @@ impl Digest {
 
     pub(crate) fn from_hex(hex: &str) -> Option<Self> {
         format!("sha256:{hex}").parse().ok()
-    }
-
-    pub(crate) const fn from_bytes(bytes: [u8; 32]) -> Self {
-        Self(bytes)
     }
 }
 
