@@ -211,7 +211,7 @@ impl Metrics {
         );
         registry.register(
             "guest_log_lines_dropped",
-            "Log lines of handlers past their limit",
+            "Log lines that the host dropped because a handler exceeded its limit",
             metrics.log_lines_dropped.clone(),
         );
         registry.register(

@@ -13,7 +13,7 @@ use kube::{Client, Config};
 /// The cluster that a command connects to.
 #[derive(Args, Clone, Default)]
 pub struct ConnectionArgs {
-    /// Kubeconfig file. Default: the files in KUBECONFIG, then ~/.kube/config, then the cluster of the Pod this runs in.
+    /// Kubeconfig file. Default: the files in KUBECONFIG, then ~/.kube/config, then the cluster of the current Pod.
     #[arg(long, value_name = "FILE", global = true)]
     pub kubeconfig: Option<PathBuf>,
     /// Context of the kubeconfig. Default: the current context.

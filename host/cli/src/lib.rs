@@ -106,7 +106,7 @@ enum Command {
     Events(events::EventsArgs),
     /// Print the log lines of a Configurator and its handlers, from the Pods of all hosts.
     Logs(logs::LogsArgs),
-    /// Retry the objects of a Configurator that failed permanently.
+    /// Retry the permanently failed objects of a Configurator.
     Retry(ConfiguratorArgs),
     /// Stop a Configurator from starting runs.
     Suspend(ConfiguratorArgs),

@@ -76,7 +76,7 @@ pub struct ShardingSettings {
     /// The namespace of the Leases. Defaults to the namespace of the Pod or the kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// The name of this host in Leases. A random suffix makes it unique. Defaults to the name of its machine or Pod.
+    /// The name of this host in Leases. A random suffix makes it unique. Defaults to the name of its computer or Pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
     /// The duration of a Lease after each renewal, in seconds. Must be at least 2. Defaults to 15.

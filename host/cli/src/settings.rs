@@ -51,7 +51,7 @@ pub struct Settings {
     /// The Unix socket for [`plan` and `undo`](plan.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
     pub admin_socket: Option<PathBuf>,
     /// The folders to search for modules, in order, as a list or a colon-separated string. The host then searches the folders of manifests
-    /// that contain a Configurator. Without either, it searches the current folder.
+    /// that contain a Configurator. If both lists are empty, it searches the current folder.
     #[serde(deserialize_with = "folders")]
     #[schemars(schema_with = "crate::schema::settings::list")]
     pub modules: Vec<PathBuf>,
@@ -118,10 +118,10 @@ pub struct Settings {
     /// The maximum size of a status that handlers may set on an object. Every client that watches the object receives the status. A larger
     /// status fails the run.
     pub max_status_size: ByteSize,
-    /// The maximum number of waiting Commands per Configurator. A Command waits while the Configurator does not select its object. The host
-    /// refuses further [Commands](flows.md#control).
+    /// The maximum number of pending Commands per Configurator. A Command is pending while the Configurator does not select its object. The
+    /// host refuses further [Commands](flows.md#control).
     pub max_pending_commands: usize,
-    /// The number of seconds after which finished Commands are deleted and waiting Commands are rejected. 0 means never.
+    /// The number of seconds after which the host deletes finished Commands and refuses pending Commands. 0 means never.
     pub command_ttl_seconds: u64,
     /// The number of seconds for which the [machine states](phase-machine.md#where-the-state-is) of a deleted Configurator stay valid for a
     /// new one with the same name. 0 disables retention.
@@ -129,7 +129,7 @@ pub struct Settings {
     /// The number of seconds for which the host keeps a
     /// [partition that it finds without its Namespace](tenancy.md#partitions-without-a-namespace). 0 deletes it immediately.
     pub partition_grace_seconds: u64,
-    /// The log format: `text` for people, or `json` for machines.
+    /// The log format: `text` for people, or `json` for programs.
     pub log_format: LogFormat,
     /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
     /// run, and to `info` for JSON. See [the log](program.md#the-log).
@@ -139,8 +139,8 @@ pub struct Settings {
     /// The maximum number of concurrent handler calls, 1 to 1,024. A call that uses more than 10 ms of CPU time continues as a *long call*,
     /// which counts toward `parallel_long_calls` instead. Defaults to one per core.
     pub parallel_calls: Option<u32>,
-    /// The maximum number of concurrent long calls, in addition to `parallel_calls`, 1 to 1,024. On Linux, they prefer idle processors, but
-    /// still run when all processors are busy. Defaults to the number of processors minus one, and at least 1.
+    /// The maximum number of concurrent long calls, in addition to `parallel_calls`, 1 to 1,024. On Linux, long calls prefer idle
+    /// processors, but still run when all processors are busy. Defaults to the number of processors minus one, and at least 1.
     pub parallel_long_calls: Option<u32>,
     /// The maximum number of concurrent low-priority background jobs. These jobs parse responses of 256 KiB or more, and encode large lists
     /// for the embedded API. Defaults to the number of processors minus one, and at least 1.
@@ -157,7 +157,7 @@ pub struct Settings {
     pub compile_memory: ByteSize,
     /// The CPU time limit of a compiler process, in seconds.
     pub compile_seconds: u64,
-    /// The maximum size of a module. No source delivers more than `128Mi`.
+    /// The maximum size of a module. The host fetches at most `128Mi`.
     pub max_module_size: ByteSize,
     /// The maximum total code size of all functions in a module.
     pub max_code_size: ByteSize,
@@ -165,7 +165,7 @@ pub struct Settings {
     pub max_function_size: ByteSize,
     /// The maximum number of functions in a module.
     pub max_functions: u64,
-    /// The folder for precompiled modules. It must belong to the user that runs the program, and must not be writable by other users.
+    /// The folder for compiled modules. It must belong to the user that runs the program, and must not be writable by other users.
     /// Defaults to `~/.cache/configurator/modules`.
     pub module_cache: Option<PathBuf>,
     /// The time that runs have to finish when the host [stops](program.md#stopping), in seconds.

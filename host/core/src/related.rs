@@ -15,7 +15,7 @@ pub struct RelatedKind {
     pub kind: String,
     /// Selects the watched objects that a change affects.
     pub relation: Relation,
-    /// The time for which the host collects further changes after reporting a change.
+    /// The time for which the host collects further changes after a change starts runs.
     pub interval: Duration,
 }
 

@@ -41,7 +41,7 @@ pub struct SetsSpec {
     #[schemars(length(max = 64))]
     pub adopted_managers: Vec<String>,
     /// Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
-    /// owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
+    /// owner's status from its members. By default, the host calls no handler when a member progresses. Requires `spec.chain`.
     #[serde(default)]
     pub rerun_on_member_change: bool,
     /// Keeps earlier revisions of each set in the secret store, so that `configurator undo` can restore them.

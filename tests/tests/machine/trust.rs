@@ -52,17 +52,17 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_forged_phase_is_noticed() -> Result<()> {
+async fn a_forged_phase_is_detected() -> Result<()> {
     check(|_| json!({"phase": "Done"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_phase_that_does_not_exist_is_noticed() -> Result<()> {
+async fn a_phase_that_does_not_exist_is_detected() -> Result<()> {
     check(|_| json!({"phase": "Nowhere"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_forged_node_is_noticed() -> Result<()> {
+async fn a_forged_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"pause": {"done": true}}}}}),
         expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
@@ -71,7 +71,7 @@ async fn a_forged_node_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_malformed_node_is_noticed() -> Result<()> {
+async fn a_malformed_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"done": "yes", "more": [1]}}}),
         expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
@@ -80,7 +80,7 @@ async fn a_malformed_node_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removed_node_is_noticed() -> Result<()> {
+async fn a_removed_node_is_detected() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"before": null}}}}),
         expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
@@ -89,17 +89,17 @@ async fn a_removed_node_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removed_memento_is_noticed() -> Result<()> {
+async fn a_removed_memento_is_detected() -> Result<()> {
     check(|_| json!({"memento": null}), expect!["the stored state is not trusted, so the machine stops: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removed_state_is_noticed() -> Result<()> {
+async fn a_removed_state_is_detected() -> Result<()> {
     check(|_| Value::Null, expect!["the stored state is not trusted, so the machine stops: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_invalid_memento_is_noticed() -> Result<()> {
+async fn an_invalid_memento_is_detected() -> Result<()> {
     check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await?;
     check(
         |_| json!({"memento": "x".repeat(100_000)}),
@@ -109,7 +109,7 @@ async fn an_invalid_memento_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_deeply_nested_state_is_noticed() -> Result<()> {
+async fn a_deeply_nested_state_is_detected() -> Result<()> {
     let deep = (0..40).fold(
         json!({"done": true}),
         |below, _| json!({"state": {"x": below}}),
@@ -118,7 +118,7 @@ async fn a_deeply_nested_state_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_oversized_state_is_noticed() -> Result<()> {
+async fn an_oversized_state_is_detected() -> Result<()> {
     let nodes: Map<String, Value> = (0..5_000)
         .map(|number| {
             (
@@ -135,7 +135,7 @@ async fn an_oversized_state_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_state_of_another_object_is_noticed() -> Result<()> {
+async fn the_state_of_another_object_is_detected() -> Result<()> {
     let things = start_waiting().await?;
     things.world.apply(&thing("two", json!({}))).await?;
     let has_memento = || async { Ok(things.get("two").await?["status"]["memento"].is_string()) };
@@ -152,7 +152,7 @@ async fn the_state_of_another_object_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restored_older_state_is_noticed() -> Result<()> {
+async fn a_restored_older_state_is_detected() -> Result<()> {
     let things = start_waiting().await?;
     let older = things.get("one").await?["status"].clone();
     things

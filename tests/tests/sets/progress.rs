@@ -72,7 +72,7 @@ async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Result<()> {
+async fn a_member_that_becomes_ready_during_the_first_writes_is_detected() -> Result<()> {
     let (scene, gate) = gated_scene("early", |builder| builder).await?;
     // All ConfigMaps share one watch. The repair of the marker shows that the host has seen all earlier events.
     let catch_up = async || {

@@ -304,7 +304,7 @@ copies:
             survived: subject root secret: altered at /operation/secret/name
             survived: subject root put: altered at /operation/config/operations/0/basic/value
             survived: subject root secret: doubled
-            5 of 12 mutations of 4 requests were noticed: 41 % (seed 1)
+            5 of 12 mutations of 4 requests were detected: 41 % (seed 1)
             exit status: 4
         "#]],
     );

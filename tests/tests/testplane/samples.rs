@@ -110,7 +110,7 @@ async fn samples_pass_on_a_cluster() -> Result<()> {
 }
 
 #[test]
-fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
+fn the_tests_detect_95_percent_of_mutations() -> Result<()> {
     let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
     let runtime = tokio::runtime::Runtime::new()?;
     let cloud = runtime.block_on(cloud(Duration::ZERO))?;
@@ -126,7 +126,7 @@ fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
     );
     let suites = SAMPLES.iter().map(|files| format!("{files}/virtual"));
     let suites = Vec::from_iter(suites.chain([mover]));
-    // Returns the numbers of noticed mutations and of distinct requests.
+    // Returns the numbers of detected mutations and of distinct requests.
     let mutate = |files: &str, count: usize| -> Result<(usize, usize)> {
         let options = format!("--mutate {count} --min-score 0 --seed {MUTATION_SEED}");
         let program = folder.program(&format!("test {files} {options}"));
@@ -139,13 +139,13 @@ fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
     // Each configurator runs alone, because `pod-config` would handle the Pods of the others.
     let requests = suites.iter().map(|files| Ok(mutate(files, 1)?.1));
     let requests: Vec<usize> = requests.collect::<Result<_>>()?;
-    let (mut noticed, mut total) = (0, 0);
+    let (mut detected, mut total) = (0, 0);
     for (files, request_count) in suites.iter().zip(&requests) {
         let count = (MUTATIONS * request_count).div_ceil(requests.iter().sum());
-        noticed += mutate(files, count)?.0;
+        detected += mutate(files, count)?.0;
         total += count;
     }
-    println!("{noticed} of {total} mutations were noticed");
-    assert!(noticed * 100 >= total * 95);
+    println!("{detected} of {total} mutations were detected");
+    assert!(detected * 100 >= total * 95);
     Ok(())
 }

@@ -1621,7 +1621,7 @@ spec:
                     default: false
                     description: |-
                       Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
-                      owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
+                      owner's status from its members. By default, the host calls no handler when a member progresses. Requires `spec.chain`.
                     type: boolean
                   undo:
                     description: >-
@@ -1805,7 +1805,7 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after reporting a change.
+                            The time for which the host collects further changes after a change starts runs.
                             At least `10ms`.
                           type: string
                         kind:
@@ -3948,7 +3948,7 @@ spec:
                     default: false
                     description: |-
                       Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
-                      owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
+                      owner's status from its members. By default, the host calls no handler when a member progresses. Requires `spec.chain`.
                     type: boolean
                   undo:
                     description: >-
@@ -4132,7 +4132,7 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after reporting a change.
+                            The time for which the host collects further changes after a change starts runs.
                             At least `10ms`.
                           type: string
                         kind:

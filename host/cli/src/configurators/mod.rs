@@ -21,7 +21,7 @@ use crate::connection::NamespaceArgs;
 /// One Configurator of a cluster.
 #[derive(Args)]
 pub struct ConfiguratorArgs {
-    /// Configurator or ClusterConfigurator: NAME, NAMESPACE/NAME, or /NAME for only a ClusterConfigurator.
+    /// Configurator or ClusterConfigurator: NAME, NAMESPACE/NAME, or /NAME to select the ClusterConfigurator.
     configurator: String,
     #[command(flatten)]
     cluster: NamespaceArgs,

@@ -65,7 +65,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME")]
     #[serde(skip_serializing_if = "Option::is_none")]
     context: Option<String>,
-    /// Use the cluster of the Pod this runs in, with the Pod's service account, instead of the embedded API.
+    /// Use the cluster of the current Pod, with the Pod's service account, instead of the embedded API.
     #[arg(long, conflicts_with = "kubeconfig")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     in_cluster: bool,

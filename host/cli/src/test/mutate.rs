@@ -68,7 +68,7 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
         .for_each(|one| runner.print(&format!("{WAITING}survived:{WAITING:#} {one}")));
     let (detected, requests) = (count - survivors.len(), sites.len());
     let score = detected * 100 / count;
-    runner.print(&format!("{detected} of {count} mutations of {requests} requests were noticed: {score} % (seed {seed})"));
+    runner.print(&format!("{detected} of {count} mutations of {requests} requests were detected: {score} % (seed {seed})"));
     if score >= min_score {
         Verdict::Passed
     } else {
