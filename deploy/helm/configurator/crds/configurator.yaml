@@ -1805,8 +1805,8 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after a change starts runs.
-                            At least `10ms`.
+                            The time for which the host collects further changes after a change starts
+                            runs. At least `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
@@ -4132,8 +4132,8 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after a change starts runs.
-                            At least `10ms`.
+                            The time for which the host collects further changes after a change starts
+                            runs. At least `10ms`.
                           type: string
                         kind:
                           description: The kind, such as `Pod`.
