@@ -43,19 +43,25 @@ impl Test {
 fn test_after(checks: impl FnOnce() -> Result<()>) -> Result<()> {
     debian::protoc()?;
     let path = kubectl::install()?;
-    let tools = languages::tools()?;
-    let ((), rust_modules) = concurrently(
+    let ((), (tools, rust_modules)) = concurrently(
         || {
             checks()?;
             // This also builds `configurator`, which the following steps run.
-            cargo::run(&["test", "--workspace", "--no-run"])?;
-            packages::check(&tools)
+            cargo::run(&["test", "--workspace", "--no-run"])
         },
-        || build_servers().and_then(|()| guests::build(&[])),
+        || {
+            let tools = languages::tools()?;
+            build_servers()?;
+            Ok((tools, guests::build(&[])?))
+        },
     )?;
     concurrently(
         || guests::precompile(&guests::build_non_rust(&tools)?),
-        || languages::test(&tools).and_then(|()| guests::precompile(&rust_modules)),
+        || {
+            packages::check(&tools)?;
+            languages::test(&tools)?;
+            guests::precompile(&rust_modules)
+        },
     )?;
     // Go compilers and clients run briefly, and spend much of that time collecting garbage.
     run_programs(&[("PATH", &path), ("GOGC", "400")])
