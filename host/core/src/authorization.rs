@@ -92,8 +92,8 @@ pub fn authorize(
     authorize_as(operation, None, caller, capabilities, ceiling)
 }
 
-/// Authorizes a patch that changes only which manager owns which field of an object. `target` names the object and carries the preconditions
-/// that it must meet. The patch needs the verb `apply`, because it is part of taking over fields.
+/// Authorizes a patch that changes only which manager owns which field of an object. `target` names the object and carries the
+/// preconditions that it must meet. The patch needs the verb `apply`, because it is part of taking over fields.
 ///
 /// # Errors
 /// Fails like [`authorize`].

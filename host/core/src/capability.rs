@@ -33,8 +33,8 @@ pub struct Capabilities {
     pub extension: Vec<ExtensionRule>,
 }
 
-/// Allows verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
-/// not match the API groups for permissions, for API definitions or for this project. Subresources such as `pods/exec` and
+/// Allows verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards
+/// do not match the API groups for permissions, for API definitions or for this project. Subresources such as `pods/exec` and
 /// `serviceaccounts/token` match only if the rule names both the resource and the subresource.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KubernetesRule {
@@ -469,8 +469,8 @@ impl Capabilities {
     }
 }
 
-/// Returns the lowercase host of an `http` or `https` URL, with the port unless it is the scheme's default. Returns `None` for any other URL
-/// and for a URL that contains credentials.
+/// Returns the lowercase host of an `http` or `https` URL, with the port unless it is the scheme's default. Returns `None` for any other
+/// URL and for a URL that contains credentials.
 #[must_use]
 pub fn host_of(url: &str) -> Option<String> {
     let (rest, default_port) = match url.split_once("://") {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use crate::capability::Capabilities;
 use crate::fault::{Fault, FaultKind};
 
-/// The policy of the host, and the policies for a namespace. All of them must allow a request, in addition to the rules of the Configurator.
+/// The policy of the host, and the policies for a namespace.
+/// All of them must allow a request, in addition to the rules of the Configurator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ceiling {
     layers: Vec<Layer>,

@@ -173,7 +173,8 @@ pub struct MachineMode {
     pub location: StateLocation,
     /// True if the entries of a phase keep using the module that the phase started with, even after a module swap.
     pub pins_modules: bool,
-    /// The maximum time between two writes of the state while entries run back to back. If zero, the host stores the state after each entry.
+    /// The maximum time between two writes of the state while entries run back to back.
+    /// If zero, the host stores the state after each entry.
     pub checkpoint_interval: Duration,
 }
 

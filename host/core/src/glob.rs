@@ -1,6 +1,7 @@
 //! Patterns with `*`.
 
-/// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters. The time is linear in the product of the lengths.
+/// Returns whether `text` matches `pattern`, in which `*` matches zero or more characters.
+/// The time is linear in the product of the lengths.
 #[must_use]
 pub fn matches(pattern: &str, text: &str) -> bool {
     // The core API group is an empty string, and `memcmp` of empty strings is slow on CPUs with AVX-512.

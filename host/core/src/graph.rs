@@ -42,9 +42,11 @@ pub struct Graph {
     entries: Vec<Entry>,
     /// The order that puts each entry after its dependencies.
     depends_on: Order,
-    /// The order that puts each entry after the entries that must be ready before it is created. Set only if an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before it is created.
+    /// Set only if an order replaces dependencies.
     provision: Option<Order>,
-    /// The order that puts each entry after the entries that must be ready before it is updated. Set only if an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before it is updated.
+    /// Set only if an order replaces dependencies.
     update: Option<Order>,
     /// The wave in which the member of each entry is deleted.
     waves: Vec<u32>,
@@ -130,8 +132,8 @@ impl fmt::Display for GraphError {
 impl Graph {
     /// Validates and orders entries. The time is linear in entries and dependencies, up to a logarithmic factor.
     ///
-    /// In addition to its declared dependencies, an object depends on its Namespace and on the CustomResourceDefinition of its kind, if they
-    /// are also entries.
+    /// In addition to its declared dependencies, an object depends on its Namespace and on the CustomResourceDefinition of its kind, if
+    /// they are also entries.
     ///
     /// # Errors
     /// Fails on the first error. Checks names, members, dependencies and their cycles first, and then orders.

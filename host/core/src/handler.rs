@@ -491,7 +491,7 @@ pub enum CallFault {
     /// The handler returned an error.
     #[error("the handler returned an error: {0}")]
     Handler(HandlerError),
-    /// The guest trapped; the message carries the end of its log.
+    /// The guest trapped. The message includes the tail of the guest's log.
     #[error("the handler trapped: {message}")]
     Trap {
         /// The trap, its location, and the tail of the guest's log and stderr.

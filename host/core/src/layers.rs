@@ -1,4 +1,5 @@
-//! The key layout of the config store. Requests name leaf keys. This module maintains their parent keys, cascades deletions and checks uids.
+//! The key layout of the config store. Requests name leaf keys.
+//! This module maintains their parent keys, cascades deletions and checks uids.
 //!
 //! A store reads the keys from [`reads`] and passes the values to [`plan`]. It then writes the planned changes in one transaction, which
 //! commits only if those keys are unchanged.

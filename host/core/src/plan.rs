@@ -306,7 +306,8 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     })
 }
 
-/// Returns the default namespace of a request: the namespace of the object in its `of`, or else the namespace of the run's first object.
+/// Returns the default namespace of a request: the namespace of the object in its `of` field, or else the namespace of the run's first
+/// object.
 #[must_use]
 pub fn namespace_of<'a>(request: &'a Request, default_namespace: &'a str) -> &'a str {
     request
@@ -342,13 +343,13 @@ pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult 
 /// The conclusion that the run draws from a plan's results.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conclusion {
-    /// The results for the next handler, in request order. Results of [`charged`](Self::charged) objects are omitted.
+    /// The results for the next handler, in request order. Omits the results of the objects in [`charged`](Self::charged).
     pub entries: Vec<(String, ResultEntry)>,
     /// The most severe failure that is not attributed to a single object.
     pub failure: Option<Failure>,
     /// In a batch, the objects that failures are attributed to, each with its most severe failure.
     pub charged: BTreeMap<ObjectRef, Failure>,
-    /// True if an object that is not [`charged`](Self::charged) has unsent requests. Such an object must be retried.
+    /// True if an object that is not in [`charged`](Self::charged) has unsent requests. Such an object must be retried.
     pub is_incomplete: bool,
 }
 
@@ -407,7 +408,7 @@ impl Failure {
 ///
 /// A request cannot catch the outage of a store, because the store gave no response. The run waits for the store regardless of the
 /// request's error handling. In the last phase, a caught failure still counts as a failure, because no later handler can see it. In a
-/// batch, a failure is attributed to the object in its request's `of`.
+/// batch, a failure is attributed to the object that its request names in `of`.
 #[must_use]
 pub fn conclude(
     plan: &Plan,

@@ -51,7 +51,7 @@ pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
 /// run that held its slot for this long.
 pub const SUSPECT_THRESHOLD: Duration = Duration::from_secs(3);
-/// The reservation period. After a run without suspects starts, half of the slots stay reserved for such runs for this long.
+/// The time for which half of the slots stay reserved for runs without suspects, counted from the last start of such a run.
 pub const RESERVATION_PERIOD: Duration = Duration::from_secs(10);
 
 /// The identifier of a run in progress.
@@ -189,8 +189,8 @@ pub struct Queue<R> {
     paused: BTreeMap<Ticket, PausedRun<R>>,
     /// The servers that are known to be unavailable.
     unavailable: BTreeMap<Server, UnavailableReason>,
-    /// The sinks that this queue is known to need. A sink is added when it temporarily refuses a run or does not respond. It is removed
-    /// when its server recovers.
+    /// The sinks that the runs of this queue are known to need. A sink is added when it temporarily refuses a run or does not respond. It
+    /// is removed when its server recovers.
     required_sinks: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,

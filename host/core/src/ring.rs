@@ -57,7 +57,7 @@ pub enum RingAction {
     Start {
         /// The shard.
         shard: u16,
-        /// The number of holder changes of the shard's Lease. A later owner has a higher number.
+        /// The number of holder changes of the shard's Lease. A later holder has a higher number.
         transitions: u32,
     },
     /// Start no new runs in the shard. Call [`Ring::mark_idle`] when the runs in progress have ended.
@@ -317,7 +317,7 @@ impl Ring {
         self.options.lease / (2 * RENEWALS)
     }
 
-    /// Returns the time at which this host's hold on a shard expires unless it is renewed.
+    /// Returns the time at which this host's lease on a shard expires unless it is renewed.
     #[must_use]
     pub fn expires_at(&self, shard: u16) -> Option<Timestamp> {
         let held = self.held.get(&shard)?;
@@ -359,7 +359,7 @@ impl Ring {
         for shard in lost {
             let is_released = !self.busy.contains(&shard);
             self.held.remove(&shard);
-            // The watch may show the new owner before the response to the release arrives.
+            // The watch may show the new holder before the response to the release arrives.
             if !is_released {
                 actions.push(RingAction::Lose(shard));
             }

@@ -168,7 +168,7 @@ pub struct Run {
 pub type Attachment = Arc<dyn Any + Send + Sync>;
 
 impl Run {
-    /// Starts a run. The first step is a call of the chain's first handler. A run with an empty chain or without members succeeds at once.
+    /// Starts a run. The first step is a call of the chain's first handler. A run with an empty chain or without objects succeeds at once.
     #[must_use]
     pub fn start(start: RunStart, now: Timestamp) -> (Self, Step) {
         let id = run_id(&start.configurator.uid, start.chain, &start.members);

@@ -19,7 +19,7 @@ pub struct Trigger {
 }
 
 impl Trigger {
-    /// Returns the trigger of `run` for one of its members. `module` is the digest of the run's module.
+    /// Returns the trigger of `run` for one of its objects. `module` is the digest of the run's module.
     #[must_use]
     pub fn of(run: &Run, member: &Member, module: &[u8]) -> Self {
         if run.is_leaf() {

@@ -12,8 +12,8 @@ const MAX_COMBINATIONS: usize = 10_000;
 impl Capabilities {
     /// Returns the text of a rule in `required` that these capabilities do not allow, or `None` if they allow everything.
     ///
-    /// A single rule must allow each combination of group, resource and verb. A required pattern is allowed by any pattern that includes it.
-    /// For example, `pod-*`, `p*` and `*` all allow `pod-*`.
+    /// A single rule must allow each combination of group, resource and verb. A required pattern is allowed by any pattern that includes
+    /// it. For example, `pod-*`, `p*` and `*` all allow `pod-*`.
     #[must_use]
     pub fn first_missing(&self, required: &Self) -> Option<String> {
         self.missing_kubernetes(required)

@@ -1,5 +1,5 @@
-//! Protected kinds, which wildcards never match. Write access to them allows privilege escalation or impersonation, so a rule must name them
-//! in full.
+//! Protected kinds, which wildcards never match. Write access to them allows privilege escalation or impersonation, so a rule must name
+//! them in full.
 
 use super::KubernetesRule;
 

@@ -39,7 +39,7 @@ pub struct Owner<'a> {
 pub struct Defaults<'a> {
     /// The namespace of the owner. Empty for a cluster-scoped owner.
     pub namespace: &'a str,
-    /// The namespace of the default store partition. Empty for the partition of cluster-scoped Configurators.
+    /// The namespace of the default store partition. Empty for the partition of ClusterConfigurators.
     pub partition: &'a str,
 }
 
@@ -49,7 +49,7 @@ pub struct Defaults<'a> {
 pub struct SetRules<'a> {
     /// The object that the set belongs to.
     pub owner: Owner<'a>,
-    /// The namespace of the store partition for entries that name no partition. Empty for the partition of cluster-scoped Configurators.
+    /// The namespace of the store partition for entries that name no partition. Empty for the partition of ClusterConfigurators.
     pub partition: &'a str,
     /// Names of the requests and groups of the same output.
     pub taken_names: &'a [&'a str],
@@ -77,8 +77,8 @@ impl DesiredSet {
     /// compile expressions or check permissions.
     ///
     /// # Errors
-    /// Fails on the first problem and names the entries involved. The fault is [`FaultKind::ResourceNotFound`] if neither the server nor the
-    /// set defines an object's kind, because the kind may appear later. All other faults are [`FaultKind::ResourceGeneric`].
+    /// Fails on the first problem and names the entries involved. The fault is [`FaultKind::ResourceNotFound`] if neither the server nor
+    /// the set defines an object's kind, because the kind may appear later. All other faults are [`FaultKind::ResourceGeneric`].
     pub fn check(self, rules: SetRules<'_>) -> Result<CheckedSet, Fault> {
         let Owner { group, kind, .. } = rules.owner;
         if group.is_empty() && FORBIDDEN_OWNER_KINDS.contains(&kind) {

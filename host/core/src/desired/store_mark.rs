@@ -11,7 +11,7 @@ use crate::graph::member::MemberKey;
 /// The key prefix of marks within a partition.
 pub const PREFIX: &str = "members/";
 
-/// The mark of one member. It claims the key or the name of the member for a set.
+/// The mark of one member. It reserves the member's key or name for a set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct StoreMark {

@@ -68,9 +68,9 @@ pub struct Deletion {
 
 /// Plans the next actions of a deletion.
 ///
-/// Retained members are released immediately. The others are deleted in waves, and each wave starts when the previous wave is absent. A
-/// member is deleted only if its uid and nonce prove that it belongs to the set. Otherwise it is dropped from the inventory and left
-/// untouched.
+/// Retained members are released immediately. The others are deleted in waves, and each wave starts when the members of the previous wave
+/// are gone. A member is deleted only if its uid and nonce prove that it belongs to the set. Otherwise it is dropped from the inventory and
+/// left untouched.
 #[must_use]
 pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     let mut removal = Removal::new(input.policy, input.now, false);

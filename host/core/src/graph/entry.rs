@@ -79,8 +79,8 @@ pub enum Provides {
     Namespace(String),
 }
 
-/// Orders that replace the dependencies between the entries they name. Each is a list of groups of names; a group comes after the one before
-/// it. An empty order changes nothing.
+/// Orders that replace the dependencies between the entries they name. Each order is a list of groups of names. A group waits for the one
+/// before it. An empty order changes nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Orders {

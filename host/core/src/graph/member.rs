@@ -140,8 +140,8 @@ pub struct MemberFacts {
 }
 
 impl Member {
-    /// Returns the position in the deletion order. Members that an earlier version of the set removed come first, because nothing in a later
-    /// version depends on them. Ties are ordered by wave.
+    /// Returns the position in the deletion order. Members that an earlier version of the set removed come first, because nothing in a
+    /// later version depends on them. Ties are ordered by wave.
     pub(super) fn rank(&self) -> (u64, u32) {
         (
             self.removed_in.unwrap_or(u64::MAX),

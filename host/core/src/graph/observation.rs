@@ -46,7 +46,8 @@ pub struct PresentMember {
     pub is_marked: bool,
     /// True if the member differs from its entry, so that a write would change it.
     pub differs: bool,
-    /// The health, which decides whether dependents may proceed. After this plan writes a member, only a status newer than the write counts.
+    /// The health, which decides whether dependents may proceed.
+    /// After this plan writes a member, only a status newer than the write counts.
     pub health: Health,
     /// The time of the last write or, if later, the time at which the member lost its readiness.
     pub unready_since: Timestamp,

@@ -234,13 +234,13 @@ impl Order {
         self.dependents.neighbors_of(index)
     }
 
-    /// Returns the waves in which nodes can be created. Each node is as early as its dependencies allow.
+    /// Returns the waves in which nodes can be created. Each node is in the earliest wave that its dependencies allow.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
         waves(&self.wave_by_node())
     }
 
-    /// Returns the waves in which nodes can be deleted. Each node is as early as its dependents allow.
+    /// Returns the waves in which nodes can be deleted. Each node is in the earliest wave that its dependents allow.
     #[must_use]
     pub fn deletion_waves(&self) -> Vec<Vec<usize>> {
         waves(&self.deletion_wave_by_node())

@@ -146,7 +146,8 @@ pub struct Plan {
 /// - An entry is written after its dependencies are ready. An entry that needs no write keeps its state, regardless of its dependencies. If
 ///   orders contradict each other, a creation runs before an update.
 /// - A failed entry blocks its dependents and all pruning, but nothing else.
-/// - Members without an entry are deleted in waves after all entries are ready. Each wave starts when the previous wave is absent.
+/// - Members without an entry are deleted in waves after all entries are ready.
+///   Each wave starts when the members of the previous wave are gone.
 /// - A member is written or deleted only if its uid or nonce proves that it belongs to this set. Deletion needs both.
 ///
 /// This function also [arranges](Members::arrange) the members for the graph.
@@ -492,8 +493,8 @@ fn step_for_unserved_kind(entry: &Entry, graph: &Graph) -> Step {
     }
 }
 
-/// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. A member is recreated only if it has the
-/// set's labels.
+/// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. A member is recreated only if it has
+/// the set's labels.
 fn step_after_rejection(
     entry: &Entry,
     observation: &Observation,

@@ -7,8 +7,8 @@ use hashbrown::hash_table::Entry;
 
 /// The position of each value of a list.
 ///
-/// Hashing reads memory all over the heap, which would push the table of a large list out of the CPU's cache. So each operation first hashes all its
-/// values, and then uses the table.
+/// Hashing reads memory all over the heap, which would push the table of a large list out of the CPU's cache. So each operation first
+/// hashes all its values, and then uses the table.
 pub(super) struct Positions<'a, T: ?Sized> {
     hasher: RandomState,
     values: Vec<(u64, &'a T)>,

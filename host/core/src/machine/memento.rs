@@ -1,6 +1,6 @@
 //! The stored form of a state.
 //!
-//! The public part is for people and other programs. Its shape follows the original design of the phase machine. The part holds the
+//! The public part is for people and other programs. Its shape follows the original design of the phase machine. This part holds the
 //! phase and, for each phase, a node `{done, startTime, endTime, failed, error, fatal, state}`, where `state` maps names to child nodes. It
 //! consists of strings and booleans, which every server returns unchanged. The engine's private part is a separate string, because handler
 //! data must round-trip byte for byte.

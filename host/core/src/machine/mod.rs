@@ -10,7 +10,7 @@
 //!   concurrently. A `flow` is a serial node with a name and its own rules.
 //! - The state of a composite node is derived. It is done when all children are done, and failed or fatal when any child is.
 //! - A completed node is not entered again. A failed node is retried unless the failure is fatal. Until the retry, the leaves that run
-//!   beside it are canceled.
+//!   in parallel with it are canceled.
 //! - A waiting leaf uses no resources apart from its state.
 
 pub mod action;

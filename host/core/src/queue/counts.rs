@@ -1,4 +1,4 @@
-//! Object counts and refused objects, for status and metrics.
+//! Object counts and delayed objects, for status and metrics.
 
 use super::Queue;
 use super::object_state::Work;

@@ -23,7 +23,7 @@ pub(super) struct ObjectState {
     pub(super) not_before: Option<Timestamp>,
     /// True if the last run failed, even if the object has changed since. The object then shares batches only with other failed objects.
     pub(super) has_failed: bool,
-    /// True if a server that is not down refused the last run, even if the object has changed since.
+    /// True if a server refused the last run and that server is not down. Stays true if the object changes.
     pub(super) was_refused: bool,
     /// True if the last run held its slot for at least [`SUSPECT_THRESHOLD`].
     pub(super) was_slow: bool,

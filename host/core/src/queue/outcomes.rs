@@ -241,8 +241,8 @@ impl<R> Queue<R> {
         state.live.as_mut().map(|live| &mut live.retry_state)
     }
 
-    /// Returns whether the object has changed since the run saw it, in a way that triggers another run. The next attempt picks up a change
-    /// that triggers no run.
+    /// Returns whether the object has changed since the run saw it, in a way that triggers another run. If a change triggers no run, the
+    /// next attempt picks it up.
     pub(super) fn has_changed(&self, chain: Chain, member: &Member) -> bool {
         let Some(state) = self.objects.get(&member.key) else {
             return true;
@@ -309,7 +309,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Records a successful run of an object. `after` is the delay before the next run that the object requests. It applies only if it is
+    /// Records a successful run of an object. `after` is the requested delay before the next run. The delay applies only if it is
     /// shorter than the resync period.
     pub(super) fn succeed(
         &mut self,

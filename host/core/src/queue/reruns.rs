@@ -1,4 +1,4 @@
-//! Runs that the caller requests: after new input, for a renewal, or to retry a permanent failure.
+//! Runs that the caller requests: after new input, after a module change, or to retry a permanent failure.
 
 use super::object_state::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue};
@@ -24,7 +24,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Immediately retries every object that failed permanently, at a person's request.
+    /// Immediately retries every object that failed permanently.
     pub fn retry_failed(&mut self, now: Timestamp) -> Vec<Action<R>> {
         let failed: Vec<ObjectRef> = self
             .objects
@@ -91,7 +91,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Immediately retries this object, at a person's request.
+    /// Immediately retries this object.
     fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         if let Some(live) = self.live_mut(key) {
             live.retry_state = RetryState::default();

@@ -18,7 +18,7 @@ pub(super) enum Timer {
     Requeue(ObjectRef),
     /// Ends the wait for the watch to deliver this resource version.
     OwnWrite(ObjectRef, u64),
-    /// Ends the time for the cleanup of the object with this key and uid.
+    /// The deadline for the cleanup of the object with this key and uid.
     Overdue(ObjectRef, String),
     Paused(Ticket),
     Close(Lane),

@@ -14,9 +14,9 @@ pub fn shard_of(uid: &str, shards: u16) -> u16 {
     u16::try_from(number).unwrap_or_default()
 }
 
-/// Assigns each shard to a member, as evenly as possible. Few shards move when a member joins or leaves.
+/// Assigns each shard to one of the hosts in `members`, as evenly as possible. Few shards move when a host joins or leaves.
 ///
-/// Each shard goes to the highest-ranking member (rendezvous hashing) that does not yet have its full share. Without members, the result is
+/// Each shard goes to the highest-ranking host (rendezvous hashing) that does not yet have its full share. Without hosts, the result is
 /// empty.
 #[must_use]
 pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
@@ -29,7 +29,7 @@ pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
     (0..shards)
         .filter_map(|shard| {
             let shard = shard.to_string();
-            // No member gets more than one of the remainder shards.
+            // No host gets more than one of the shards that remain after an even split.
             let max_load = share + usize::from(remainder > 0);
             let load = |member: &str| loads.get(member).copied().unwrap_or_default();
             let member = members

@@ -118,7 +118,7 @@ impl Run {
             });
         }
         let message = match self.pipeline {
-            // `handle_failure` names the step.
+            // `handle_failure` adds the name of the step to the message.
             Some(_) => fault.to_string(),
             None => format!("phase {:?}: {fault}", self.phase()),
         };

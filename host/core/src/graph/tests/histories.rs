@@ -57,7 +57,8 @@ struct Version {
 }
 
 impl Version {
-    /// Returns whether one entry directly precedes another. The order decides if it names both entries. Otherwise their dependencies decide.
+    /// Returns whether one entry directly precedes another. The order decides if it names both entries.
+    /// Otherwise their dependencies decide.
     fn is_before(
         &self,
         order: &[Vec<String>],

@@ -411,7 +411,7 @@ fn a_once_request_is_recorded_before_sending_and_its_outcome_is_unknown_after_a_
     let token = harness.running["Work/once"].token;
     assert!(harness.running["Work/once"].once);
     harness.crash();
-    // Nothing had been sent.
+    // The entry sent nothing before the crash, so the leaf is entered again.
     check(
         &mut harness,
         expect![[r#"

@@ -57,7 +57,7 @@ fn a_renewal_gives_each_object_exactly_one_more_run() {
         "#]])
         .rerun_matching()
         .check(expect![""])
-        // The queued object starts after the renewal, so that run counts as its additional run.
+        // The queued object starts after the module change, so that run counts as its additional run.
         .succeed("b")
         .succeed("c")
         .succeed("d")
@@ -186,7 +186,7 @@ fn each_canary_object_is_awaited_until_it_has_finished_a_run() {
     assert_eq!(harness.awaited(), (2, 1));
     harness.wait(1000).succeed("d");
     assert_eq!(harness.awaited(), (2, 0));
-    // A second run is not awaited, but a new object is.
+    // The canary waits for the run of a new object, but not for the second run of an object.
     harness.observe("c", 2).observe("e", 1);
     assert_eq!(harness.awaited(), (3, 1));
     harness.gone("e");

@@ -25,7 +25,7 @@ fn members_are_created_after_their_dependencies() {
         ready
     "#]],
     );
-    // A second plan finds nothing to do, and neither does another host.
+    // Neither a second plan nor another host finds anything to do.
     check(
         server.run(&graph),
         expect![[r#"
