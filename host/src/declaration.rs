@@ -129,7 +129,7 @@ pub fn check(
             DeletionBySpec::Finalizer => DeletionDetection::Finalizer,
         },
         phases: match teardown {
-            // The sets are ending, but their owners are not being deleted, so no deletion phases run.
+            // The sets are being torn down, but their owners are not being deleted, so no deletion phases run.
             Some(_) => Vec::new(),
             None => chain::phases("spec.deletion.phases", &spec.deletion.phases)?,
         },
@@ -284,7 +284,7 @@ const MAX_ADOPTED_MANAGERS: usize = 64;
 /// The smallest value of `spec.sets.pollInterval` and `spec.sets.idleAfter`.
 const MIN_SET_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
+/// Returns how to tear down the sets. Returns `None` if the Configurator is not being deleted, or if `spec.deletion.sets` is `Block`.
 fn teardown(resource: &resource::Configurator) -> Option<SetTeardown> {
     let since = resource.metadata.deletion_timestamp.as_ref()?;
     let keeps_members = match resource.spec.deletion.sets {

@@ -48,7 +48,7 @@ pub struct DeclarativeJob {
     pub retry: RetryPolicy,
     /// Redacts the secrets of the run that created the request.
     pub redactor: Arc<Redactor>,
-    /// The claim that the host needs to send the request, if sharding is enabled.
+    /// The shards that the host must hold to send the request, if sharding is enabled.
     pub(crate) claim: Option<Claim>,
 }
 
@@ -164,7 +164,7 @@ impl DeclarativeRequests {
         loop {
             let sink = job.operation.sink();
             let Some(response) = self.send(&job).await else {
-                // Another host now owns the object, and the handler will issue the same request there.
+                // Another host now handles the object, and the handler will issue the same request there.
                 let mut targets = self.targets();
                 let Some(next) = targets.get_mut(&name).and_then(|target| target.next.take())
                 else {
@@ -232,7 +232,7 @@ impl DeclarativeRequests {
         }
     }
 
-    /// Makes one attempt. Returns `None` if this host no longer owns the object.
+    /// Makes one attempt. Returns `None` if this host no longer handles the object.
     async fn send(&self, job: &DeclarativeJob) -> Option<Result<SinkResponse, Fault>> {
         let sink = self.inner.sinks.get(job.operation.sink());
         let responses = self.inner.responses.run();

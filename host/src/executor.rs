@@ -34,11 +34,11 @@ pub(crate) type IdempotencyKeys = BTreeMap<String, String>;
 /// The context that the requests of a plan are sent in.
 #[derive(Clone, Copy)]
 pub(crate) struct SendContext<'a> {
-    /// The run that sends them.
+    /// The run that sends the requests.
     pub(crate) run: &'a Run,
-    /// The keys of its HTTP requests.
+    /// The idempotency keys of the plan's HTTP requests.
     pub(crate) keys: &'a IdempotencyKeys,
-    /// Accounts for the memory of their responses.
+    /// Accounts for the memory of the responses.
     pub(crate) responses: &'a RunResponses,
     /// Redacts the secrets of the run.
     pub(crate) redactor: &'a Arc<Redactor>,
@@ -77,7 +77,7 @@ pub struct PlanOutcome {
     pub results: Vec<RequestResult>,
     /// The indexes of the steps that were sent. Set only if requests remain.
     pub sent: Vec<usize>,
-    /// The requests that remain because they wait for objects. Only for the strategy `graph`.
+    /// The requests that remain because they wait for objects. Set only for the strategy `graph`.
     pub unready: Option<Box<UnreadyPlan>>,
     /// True if a request changed anything on a server.
     pub has_written: bool,

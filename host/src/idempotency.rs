@@ -65,7 +65,7 @@ pub(crate) struct RunEffects {
 }
 
 struct ObjectEffects {
-    /// The prefix of its requests in the config store.
+    /// The prefix of the object's requests in the config store.
     prefix: String,
     cause: String,
     /// The sealed requests that have no response yet, by their keys in the config store.

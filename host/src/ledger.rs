@@ -280,7 +280,7 @@ mod tests {
         ledger.record(&objects, &[]).await.unwrap();
         ledger.remove(first, &[]).await.unwrap();
         assert_eq!(store.scan("ledger/").await.unwrap().len(), 1);
-        // Another host finds it, and removes it.
+        // Another host finds the second record and removes it.
         let other = Ledger::new(store.clone(), "c");
         assert_eq!(other.read().await.unwrap(), objects);
         let second = other.end(&key, "uid").unwrap();

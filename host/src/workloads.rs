@@ -1,6 +1,6 @@
 //! Simulated workloads for the embedded API: Deployments, Jobs and similar kinds get Pods that become ready.
 //!
-//! The controllers are ordinary ClusterConfigurators, with the module in `configurators/workloads`.
+//! The controllers are ordinary ClusterConfigurators that use the module in `configurators/workloads`.
 
 use configurator_core::request::ObjectRef;
 use kube::Client;

@@ -46,7 +46,7 @@ pub(crate) enum PausedWork {
 pub(crate) struct RunReport {
     /// The outcome.
     pub(crate) outcome: RunOutcome<PausedWork>,
-    /// The in-memory state for the machine's next turn, which gets it unless it is evicted first. Set only for a turn.
+    /// The in-memory state for the machine's next turn. The state may be evicted before that turn. Set only for a turn.
     pub(crate) memory: Option<Box<MachineMemory>>,
     /// The objects that the machine waits for. Set only for a turn.
     pub(crate) awaited: Vec<AwaitedObject>,

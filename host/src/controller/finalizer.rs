@@ -43,8 +43,8 @@ struct FinalizerState {
 /// The outcome of a change.
 #[derive(Default)]
 struct ChangeOutcome {
-    /// The resource version at which the object has the desired finalizers. `None` if the object does not exist or the server's versions are
-    /// not numeric.
+    /// The resource version at which the object has the desired finalizers. `None` if the object does not exist or the server's versions
+    /// are not numeric.
     version: Option<u64>,
     /// True if this call changed the object.
     is_changed: bool,
@@ -60,7 +60,8 @@ fn version_of(metadata: &ObjectMeta) -> Option<u64> {
     metadata.resource_version.as_deref()?.parse().ok()
 }
 
-/// Returns the finalizer name of this Configurator: `NAMESPACE.configurator.dev/NAME`, or `configurator.dev/NAME` for a ClusterConfigurator.
+/// Returns the finalizer name of this Configurator: `NAMESPACE.configurator.dev/NAME`, or `configurator.dev/NAME` for a
+/// ClusterConfigurator.
 #[must_use]
 pub fn finalizer_name(configurator: &ObjectRef) -> String {
     let ObjectRef { namespace, name } = configurator;

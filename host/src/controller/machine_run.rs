@@ -167,7 +167,7 @@ struct MachineRun {
 struct TurnWrites {
     /// True if anything changed on any server.
     has_written: bool,
-    /// Versions of the host's own writes to members.
+    /// The resource versions that the host's own writes gave to the objects of the runs.
     own_writes: Vec<(ObjectRef, u64)>,
 }
 

@@ -168,7 +168,8 @@ impl Cleaner<'_> {
     }
 }
 
-/// Returns whether both sets are from one cluster. If the cluster was replaced, its missing namespaces do not count as deleted.
+/// Returns whether both sets of namespaces come from the same cluster. If the cluster was replaced, its missing namespaces do not count as
+/// deleted.
 fn is_same_cluster(before: &NamespaceSet, after: &NamespaceSet) -> bool {
     let [before, after] = [before, after].map(|set| set.get("kube-system").map(|known| &known.uid));
     before == after

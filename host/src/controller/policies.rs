@@ -156,7 +156,7 @@ enum ParsedPolicy {
 /// The combined policies of all namespaces.
 #[derive(Debug, Default)]
 struct PolicySnapshot {
-    /// The reason why the policies are unknown, if they are.
+    /// The reason why the policies are unknown, or `None` if they are known.
     unknown_reason: Option<String>,
     by_namespace: BTreeMap<String, Arc<NamespacePolicy>>,
 }
@@ -183,7 +183,8 @@ impl Policies {
         }
     }
 
-    /// Returns the current policy for a namespace. An empty namespace stands for ClusterConfigurators, which only the policy of the host limits.
+    /// Returns the current policy for a namespace. An empty namespace stands for ClusterConfigurators, which only the policy of the host
+    /// limits.
     pub(crate) fn of(&self, namespace: &str) -> Arc<NamespacePolicy> {
         if namespace.is_empty() {
             return self.host.clone();
@@ -199,7 +200,7 @@ impl Policies {
         Arc::new(NamespacePolicy::denied(self.host.ceiling.clone(), reason))
     }
 
-    /// Waits up to 5 s until the policy for a namespace is known, and returns the current one.
+    /// Waits up to 5 s until the policy for a namespace is known, and returns the current policy.
     pub(crate) async fn wait_for(&self, namespace: &str) -> Arc<NamespacePolicy> {
         let is_known =
             |snapshot: &Arc<PolicySnapshot>| snapshot.by_namespace.contains_key(namespace);

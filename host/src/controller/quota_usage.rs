@@ -1,4 +1,4 @@
-//! Tracks the quota usage of the Configurators in each namespace, ordered from oldest to youngest.
+//! Tracks the quota usage of the Configurators in each namespace, ordered from oldest to newest.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -52,7 +52,7 @@ use crate::resource::{self, SetsDeletionSpec};
 use crate::shards::{ClaimFault, ConfiguratorClaim, Shards};
 use crate::tasks::{TaskKind, Tasks};
 
-/// Changing the value of this annotation immediately retries every object that has failed permanently.
+/// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
 pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
 
 /// The Configurator resource that a reconciler keeps running.
@@ -120,7 +120,7 @@ pub(crate) struct Reconciler {
     rbac: Option<NamespaceReceiver>,
     /// Changes to the quota usage in the Configurator's namespace. `None` for a ClusterConfigurator.
     usage: Option<NamespaceReceiver>,
-    /// The claim of this Configurator; `None` if no hosts share the objects.
+    /// The claim of this Configurator. `None` if sharding is disabled.
     claim: Option<ConfiguratorClaim>,
     /// The claim attempt in progress.
     claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
@@ -252,8 +252,8 @@ impl Reconciler {
         std::mem::replace(&mut self.flow_changes, changes) != changes
     }
 
-    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the running
-    /// one, or if a pending load or a refusal may be based on outdated flows.
+    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the
+    /// running one, or if a pending load or a refusal may be based on outdated flows.
     fn needs_reload_for_flows(&self, resource: &resource::Configurator) -> bool {
         if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
             return false;

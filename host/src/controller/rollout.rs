@@ -90,8 +90,8 @@ impl Rollout {
         canary.is_some_and(|(_, canary)| canary.handle.digest() == module.digest())
     }
 
-    /// Returns whether the module with this digest was the last canary that was rolled back. A phase that is pinned to it continues with another
-    /// module.
+    /// Returns whether the module with this digest was the last canary that was rolled back. A phase that is pinned to it continues with
+    /// another module.
     #[must_use]
     pub fn is_rolled_back(&self, digest: &str) -> bool {
         let modules = self.modules.read();

@@ -5,8 +5,8 @@ use std::task::{Context, Poll};
 /// Polls one source. A source without an item wakes the context when it gets one.
 pub type Source<'a, T> = &'a mut (dyn FnMut(&mut Context<'_>) -> Poll<T> + Send);
 
-/// Polls sources in turn, starting after the source that was last ready. A source that is always ready therefore delays each item of another
-/// source by at most one item. The order depends only on which sources are ready.
+/// Polls sources in turn, starting after the source that was last ready. A source that is always ready therefore delays each item of
+/// another source by at most one item. The order depends only on which sources are ready.
 #[derive(Debug, Default)]
 pub struct RoundRobin {
     first: usize,

@@ -17,7 +17,7 @@ const BURST: Duration = Duration::from_secs(1);
 /// The run rates of all namespaces on this host. Clones share them.
 #[derive(Clone)]
 pub(crate) struct RunRates {
-    /// Hosts that share the objects also share the quota, in the same proportion.
+    /// The shards, if sharding is enabled. A host's part of the quota is proportional to the number of shards that it holds.
     shards: Option<Arc<Shards>>,
     /// The time at which the next run of each namespace is due at a constant rate, in microseconds.
     due: Arc<Mutex<HashMap<String, i64>>>,

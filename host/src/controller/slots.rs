@@ -170,8 +170,8 @@ impl SlotUser {
     }
 
     /// Makes a call. If it takes longer than 20 ms, the slot is lent until it returns. The run then waits for a free slot, unless
-    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::sinks::response_budget) must not wait for runs that wait for
-    /// that reserve.
+    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::sinks::response_budget) must not wait for
+    /// runs that wait for that reserve.
     pub(crate) async fn call<T>(
         &self,
         call: impl Future<Output = T>,
@@ -256,7 +256,7 @@ mod tests {
             names.push(match event {
                 SlotEvent::Lent(_) => "lent",
                 SlotEvent::ForceReclaimed(_) => {
-                    // The worker does the same.
+                    // Drop the pending grants, as the worker does.
                     grants.clear();
                     "taken back"
                 }

@@ -218,8 +218,8 @@ impl StateRecords {
         Ok(entry.and_then(Entry::parse))
     }
 
-    /// Replaces the entry `expected` with `entry`, and applies `writes` in the same transaction. Returns `false` and writes nothing if another
-    /// writer has replaced the entry.
+    /// Replaces the entry `expected` with `entry`, and applies `writes` in the same transaction. Returns `false` and writes nothing if
+    /// another writer has replaced the entry.
     ///
     /// # Errors
     /// Fails if the config store cannot be written.

@@ -1,5 +1,5 @@
-//! Checks that the schema of a kind preserves the fields that a machine writes to the status. The API server silently prunes fields that the
-//! schema lacks, and a pruned state is lost.
+//! Checks that the schema of a kind preserves the fields that a machine writes to the status. The API server silently prunes fields that
+//! the schema lacks, and a pruned state is lost.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ struct Validation {
     root: Node,
 }
 
-/// A node of a schema. Its children stay text, because the check visits only a few of them.
+/// A node of a schema. Its children stay unparsed, because the check visits only a few of them.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Node {

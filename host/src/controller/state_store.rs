@@ -1,15 +1,16 @@
 //! Stores the machine states of objects in the object's status, in a ConfigMap or in the config store.
 //!
 //! A stored state consists of the phase and the nodes, which people and programs read, and a text that only the host reads:
-//! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The seal covers the base, the object's uid, the revision, the
-//! phase, the nodes and the engine part, so the host detects changes by other writers.
+//! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The engine part is the private state of the machine's engine. The
+//! seal covers the base, the object's uid, the revision, the phase, the nodes and the engine part, so the host detects changes by other
+//! writers.
 //!
 //! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an
 //! entry for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one
-//! stored state, the *recorded* state. The base of a state is the seal of the state that was recorded when it was stored. The host accepts
-//! the recorded state, and later states that have it as their base. A new entry starts with a random value instead of a seal, so a state of
-//! another Configurator never has a matching base. Each update of the record invalidates all states that were stored earlier or
-//! concurrently.
+//! stored state, the *recorded* state. When the host stores a new state, it uses the recorded seal as the *base* of that state. The host
+//! accepts the recorded state, and later states whose base is the recorded seal. A new entry starts with a random value instead of a seal,
+//! so a state of another Configurator never has a matching base. Each update of the record invalidates all states that were stored earlier
+//! or concurrently.
 //!
 //! Not every step is recorded. A step that must not be repeated is recorded before it executes.
 //!

@@ -119,7 +119,7 @@ pub struct ObservedState {
     pub refusal: Option<Refusal>,
     /// The digest of the stable module, or of the module that was stable before the host started.
     pub stable: Option<String>,
-    /// The digest of the module that ran before.
+    /// The digest of the previous module.
     pub previous: Option<String>,
     /// The canary, with its progress on all hosts.
     pub canary: Option<CanaryStatus>,
@@ -329,7 +329,8 @@ fn ready(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
     }
 }
 
-/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the module is loading or the objects are being listed.
+/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the module is loading or the objects are being
+/// listed.
 fn ready_condition(
     (is_ready, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {

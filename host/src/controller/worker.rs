@@ -251,7 +251,7 @@ struct Worker {
     related: Option<RelatedStream>,
     /// With a machine: the watch of Commands.
     command_events: CommandStream,
-    /// If hosts share the objects: notifies of shard changes.
+    /// Notifications of shard changes, if hosts share the objects.
     changes: Option<watch::Receiver<()>>,
     /// The previously handled objects, kept until the first listings are complete.
     recorded: Vec<(ObjectRef, String)>,

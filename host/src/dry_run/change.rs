@@ -76,7 +76,7 @@ fn deserialize_present<'de, D: Deserializer<'de>>(
 pub enum Approximation {
     /// The same plan writes the object's Namespace, ServiceAccount or CustomResourceDefinition, so the server cannot check the change.
     Prerequisite,
-    /// The same plan already wrote the object, and the server is unaware of that write.
+    /// The same plan already wrote the object, and the server has not stored that write.
     EarlierWrite,
     /// A webhook or the endpoint does not support dry runs.
     NoDryRun,

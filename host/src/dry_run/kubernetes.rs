@@ -25,7 +25,7 @@ use crate::objects::text;
 use crate::sinks::kubernetes::KubernetesSink;
 use crate::sinks::{Scope, Sink, misrouted};
 
-/// The subresources that are known to honor a dry run. Others may not: a proxy, for example, would forward the request.
+/// The subresources that are known to honor a dry run. Other subresources may ignore it. For example, a proxy would forward the request.
 const SUBRESOURCES: [&str; 2] = ["scale", "status"];
 /// The resources for which the server generates addresses, labels or volume names.
 const RESOURCES_WITH_GENERATED_FIELDS: [&str; 3] = ["jobs", "pods", "services"];
@@ -388,7 +388,7 @@ fn is_secret(request: &KubernetesRequest) -> bool {
     request.group.is_empty() && request.plural == "secrets"
 }
 
-/// Returns whether a conflict is only with field managers that the planned object no longer has.
+/// Returns whether a conflict involves only field managers that the planned object no longer has.
 fn is_handed_over(conflict: &Fault, planned: &Value) -> bool {
     let mut entries = objects_at(planned, "/metadata/managedFields");
     conflict.message.contains("Apply failed with")

@@ -82,7 +82,7 @@ pub enum BuildError {
 /// The default time for which the states of machines outlive their Configurator.
 pub const DEFAULT_STATE_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
 
-/// The default time for which the host keeps a partition that it finds without its Namespace.
+/// The default time for which the host keeps a partition whose Namespace is missing.
 pub const DEFAULT_PARTITION_GRACE: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// Builds a [`Host`]. Only [`client`](Self::client) is required. Stores that you omit are kept in memory.
@@ -184,8 +184,8 @@ impl HostBuilder {
         self
     }
 
-    /// Delays Events for up to this time, or until 64 are queued, so that current runs take priority. A host that stops publishes them
-    /// immediately, but a crash loses them. Default: no delay.
+    /// Delays Events for up to this time, or until 64 are queued, so that current runs take priority. A host that stops publishes the
+    /// delayed Events immediately, but a crash loses them. Default: no delay.
     #[must_use]
     pub const fn event_delay(mut self, delay: Duration) -> Self {
         self.event_delay = delay;
@@ -255,8 +255,8 @@ impl HostBuilder {
     }
 
     /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
-    /// [`MIN_RESPONSE_MEMORY`](crate::sinks::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its response. Default: an
-    /// eighth of the process's memory limit.
+    /// [`MIN_RESPONSE_MEMORY`](crate::sinks::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its
+    /// response. Default: an eighth of the process's memory limit.
     #[must_use]
     pub fn response_memory(mut self, bytes: u64) -> Self {
         self.response_memory = Some(bytes);
@@ -306,8 +306,8 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the largest status, in bytes, that handlers may give an object. Every client that watches the object receives it. Default:
-    /// [`DEFAULT_MAX_STATUS_SIZE`].
+    /// Sets the largest status, in bytes, that handlers may give an object. Every client that watches the object receives the status.
+    /// Default: [`DEFAULT_MAX_STATUS_SIZE`].
     #[must_use]
     pub fn max_status_size(mut self, bytes: u64) -> Self {
         self.max_status_size = Some(bytes);
@@ -322,7 +322,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets how long the host keeps a partition of the stores that it finds without its Namespace, for example after a restore that
+    /// Sets how long the host keeps a store partition whose Namespace is missing, for example after a restore that
     /// changed uids. If the host sees the deletion of a Namespace, it removes the partition immediately. Default: 7 days.
     #[must_use]
     pub fn partition_grace(mut self, grace: Duration) -> Self {

@@ -37,7 +37,8 @@ const CONCURRENCY: usize = 4;
 
 /// A handle that computes previews on a running host, one at a time.
 ///
-/// A request may name any declaration and module, so its author can read everything that the host can. Accept requests only from operators.
+/// A request may name any declaration and module, so its author can read everything that the host can read. Accept requests only from
+/// operators.
 #[derive(Clone)]
 pub struct Previewer {
     host: Weak<HostContext>,

@@ -65,7 +65,8 @@ impl OwnerPreview {
             for field in &mut change.fields {
                 texts.push(&mut field.path);
                 let mut values = field.before.iter().chain(&field.after);
-                // If one value contains a secret, redact both. The old value is probably an old secret, which the redactor does not know.
+                // If one value contains a secret, redact both the old and the new value. The old value is probably an old secret, which the
+                // redactor does not know.
                 if values.any(|value| redactor.redact_value(value.clone()) != *value) {
                     for value in field.before.iter_mut().chain(&mut field.after) {
                         *value = REDACTED.into();

@@ -200,7 +200,7 @@ impl RecordingInProgress<Arc<Module>> {
 }
 
 /// Returns the previous call if it is repeated with placeholders and this input contains its plan. That plan may hold values derived from a
-/// secret, which no search finds, so the recording rebuilds it.
+/// secret. A search cannot find such values, so the recording rebuilds the plan.
 fn repeated_editor<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,

@@ -86,7 +86,7 @@ impl Recorder {
         self
     }
 
-    /// Leaves all writes to a backlog. Runs then do not wait for the disk, so virtual time stays deterministic.
+    /// Defers all writes to a backlog. Runs then do not wait for the disk, so virtual time stays deterministic.
     #[must_use]
     pub fn deferred(mut self, backlog: &Arc<Backlog>) -> Self {
         self.backlog = Some(Arc::downgrade(backlog));

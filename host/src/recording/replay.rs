@@ -107,8 +107,8 @@ impl Recording {
 
     /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.
     ///
-    /// Exceeding a time, memory or stack limit depends on the hardware, so such a call is not compared. If a different module exceeds a
-    /// limit that the recorded module did not, that counts as a difference.
+    /// Exceeding a time, memory or stack limit depends on the hardware, so such a call is not compared. However, if a different module
+    /// exceeds a limit and the recorded module stayed within it, the call counts as a difference.
     #[must_use]
     pub fn replay(
         &self,

@@ -28,7 +28,7 @@ const BUILT_IN_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-publ
 /// The external state that a run observed. It becomes the scenario's initial state.
 #[derive(Default)]
 struct World {
-    /// The Configurator's namespace, whose partition holds its keys and secrets. Empty if they are in no namespace's partition.
+    /// The namespace whose partition holds the Configurator's keys and secrets. Empty if their partition does not belong to a namespace.
     configurator: String,
     objects: Vec<Value>,
     config: Map<String, Value>,

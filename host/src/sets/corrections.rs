@@ -9,7 +9,7 @@ use configurator_core::time::Timestamp;
 const CONTENTION_THRESHOLD: u32 = 5;
 /// The quiet period after which the count of corrections resets. It is longer than any pause.
 const QUIET_PERIOD: Duration = Duration::from_mins(15);
-/// The pause before the next correction once contention starts. Each further pause doubles.
+/// The first pause between corrections after contention starts. Each later pause is twice as long as the previous one.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 const MAX_PAUSE: Duration = Duration::from_mins(5);
 

@@ -1,5 +1,5 @@
-//! Idle sets. The host keeps only a summary of each in memory, enough to detect whether an event changes anything. The host reloads the set
-//! after an event that changes it.
+//! Idle sets. The host keeps only a summary of each set in memory. The summary is enough to detect whether an event changes anything. The
+//! host reloads the set after an event that changes it.
 
 use std::collections::HashMap;
 use std::collections::hash_map::RandomState;

@@ -128,7 +128,7 @@ impl ServedKinds {
         }
     }
 
-    /// Removes a kind from the cache, because the API reported that it no longer serves it.
+    /// Removes a kind from the cache, because the API reported that the kind is no longer served.
     pub(crate) fn forget(&self, group: &str, kind: &str) {
         self.cache()
             .retain(|name, _| name.group != group || name.kind != kind);

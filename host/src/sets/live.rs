@@ -193,7 +193,7 @@ impl LiveSet {
         }
     }
 
-    /// Adopts the entries that a handler returned. A member whose entry has changed counts as differing until it is written.
+    /// Stores the entries that a handler returned. A member whose entry has changed counts as differing until it is written.
     pub(crate) fn set_desired(&mut self, desired: CompiledSet) {
         for (index, graph_entry) in desired.checked.graph.entries().iter().enumerate() {
             let Some(entry) = desired.entries.get(index) else {

@@ -78,7 +78,7 @@ pub(super) async fn check_pruned(
             MemberKey::Kubernetes { group, kind, .. } if !unavailable.contains(&(group, kind)) => {
                 match kinds.preferred(key).await {
                     Ok(Some(served)) => review.check(key, Some(&served), None)?,
-                    // The entries may repair the server of this kind, so only the prune reports a failed lookup.
+                    // Applying the entries may repair the server that serves this kind, so only the prune reports a failed lookup.
                     Ok(None) | Err(_) => drop(unavailable.insert((group, kind))),
                 }
             }

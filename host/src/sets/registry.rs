@@ -89,7 +89,8 @@ pub(super) struct Inbox {
 struct PendingEvents {
     members: HashMap<MemberKey, MemberObservation>,
     listings: Vec<Arc<Listing>>,
-    /// Events of members whose creation is in flight. Each is probably the echo of that write, so the write's response makes it redundant.
+    /// Events of members whose creation is in flight. Each event was probably caused by that write, so the write's response makes it
+    /// redundant.
     deferred: HashMap<MemberKey, MemberObservation>,
 }
 
@@ -298,7 +299,7 @@ impl Sets {
         }
     }
 
-    /// Routes the events of a set's members to it from now on. Call this before the first member is read or written: another set may have
+    /// Subscribes a set to the events of its members. Call this before the first member is read or written. Another set may have
     /// started the watch of their kind, and a watch delivers each event only once.
     pub(super) fn subscribe(&self, set: &LiveSet) {
         let mut state = self.state();

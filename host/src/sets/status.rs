@@ -40,7 +40,7 @@ pub(super) fn of_plan(
     let entries = graph.entries().iter().zip(&plan.entries).enumerate();
     let unready = entries.filter(|(_, (_, state))| **state != EntryState::Ready);
     let mut unready: Vec<_> = unready.collect();
-    // Keep only the most relevant entries, because a set may have more than a user can read.
+    // Keep only the most relevant entries, because a set may have more entries than a user can read.
     unready.sort_by_key(|(_, (_, state))| rank(name_of_state(state)));
     unready.truncate(MAX_LISTED_MEMBERS);
     let unready = unready

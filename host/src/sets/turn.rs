@@ -114,7 +114,7 @@ impl SetRun<'_> {
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
-            // A member must be in the inventory before it is created. All other inventory changes are written at the end of the turn.
+            // A member must be in the inventory before it is created. All other inventory changes are written at the end of the attempt.
             if std::mem::take(&mut has_new_members) {
                 window.prepare_during(self.save(set)).await?;
                 is_dirty = false;

@@ -35,7 +35,8 @@ impl StoredHistory {
     /// or parameters.
     fn requested(&self, key: &StateKey, owner: &Value) -> Option<Undo> {
         let (request, token) = marks::annotation(owner, marks::UNDO)?.rsplit_once(':')?;
-        // An empty history has nothing to restore, so it needs no token. It only skips the revision numbers of a leftover annotation.
+        // An empty history has nothing to restore, so the request needs no token. The history uses the request only to skip the revision
+        // numbers of a leftover annotation.
         let is_empty = self.history.latest() == 0;
         Undo::parse(request).filter(|_| is_empty || key.verify(&self.token_parts(request), token))
     }

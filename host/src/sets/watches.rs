@@ -200,7 +200,8 @@ impl MemberWatches {
         }
     }
 
-    /// Applies an event, and the events that its watch has ready. Returns the owners that need a run because of them.
+    /// Applies an event, and further events that are already available from the same watch. Returns the owners that need a run because of
+    /// them.
     pub(crate) fn apply_batch(
         &mut self,
         first: MemberEvent,

@@ -260,8 +260,8 @@ impl ClaimClient {
         Ok(leases.into_iter().filter(is_theirs).collect())
     }
 
-    /// Returns whether each of these Leases has been unchanged for 1.5 times its duration. A request of its holder can be in flight for that
-    /// long.
+    /// Returns whether each of these Leases has been unchanged for 1.5 times its duration. A request from a Lease's holder can be in flight
+    /// for that long.
     fn have_expired(&self, group: &str, leases: &[Lease]) -> bool {
         let now = Instant::now();
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
@@ -356,7 +356,7 @@ impl ClaimClient {
     }
 }
 
-/// Repeats an attempt if other hosts have changed the Lease between its read and its write.
+/// Repeats an attempt if other hosts have changed the Lease between the attempt's read and write.
 async fn retry_on_conflict<F>(mut attempt: impl FnMut() -> F) -> Result<(), ClaimFault>
 where
     F: Future<Output = Result<(), ClaimFault>>,

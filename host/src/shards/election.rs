@@ -43,7 +43,7 @@ pub(crate) struct Election {
     started: Instant,
     in_flight: FuturesUnordered<BoxFuture<'static, Completion>>,
     listing: Vec<(LeaseId, Lease)>,
-    /// The shards that are draining or lost. The ring is notified once each has no work in progress.
+    /// The shards that are draining or lost. The ring is notified when one of them has no more work in progress.
     ending: BTreeSet<u16>,
     listing_marker: QueryMarker,
     /// The fence of each shard, as it was read before the shard was claimed.
@@ -379,7 +379,7 @@ impl Election {
                     LeaseId::Shard(_) | LeaseId::Host(_) => None,
                 };
                 self.write(lease, async move {
-                    // Read the fence before the claim. It is replaced after the claim.
+                    // Read the fence before claiming the shard. The host replaces the fence afterward.
                     let previous_fence = match fence {
                         Some(fence) => {
                             let read = CurrentFence::read(store.as_ref(), &fence).await;

@@ -34,7 +34,7 @@ use crate::sinks::configstore::Fence;
 /// The settings with which the hosts of a group share the objects of their Configurators. All hosts must use the same values, except for
 /// `host`.
 ///
-/// With one shard, one host does all the work and the others stand by: leader election.
+/// With one shard, one host does all the work and the others stand by. This is leader election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sharding {
     /// The number of shards to split the objects into, from 1 to 256. Choose a few per host for the largest number of hosts you expect.
@@ -136,7 +136,7 @@ pub(crate) struct ShardNotHeld;
 #[derive(Debug)]
 struct Shard {
     ownership: ShardOwnership,
-    /// The send time of the last successful renewal, on two clocks, because one of them stops while the system is suspended.
+    /// The send time of the last successful renewal. It is read from two clocks, because one clock stops while the system is suspended.
     renewed: (Instant, Timestamp),
     fence: Fence,
     in_flight: usize,

@@ -21,7 +21,7 @@ pub(crate) struct Claim {
     configurator: Option<ConfiguratorClaim>,
 }
 
-/// A guard for work in progress. While a permit exists, the host does not release its shards, but it can still lose them.
+/// A guard for work in progress. While a permit exists, the host does not release the permit's shards, but it can still lose them.
 pub(crate) struct Permit {
     claim: Claim,
     lost: Vec<CancellationToken>,

@@ -108,7 +108,7 @@ impl Driver {
         })
     }
 
-    /// Redacts the parts of a leaf's output that are persisted, because people can read them there.
+    /// Redacts the parts of a leaf's output that are persisted, because users can read the stored state.
     fn redact_persisted(&self, output: &mut HandlerOutput) {
         let clean = |document: &mut Document| {
             let value = document.to_value();

@@ -299,7 +299,8 @@ impl MachineRun {
         (run, pause)
     }
 
-    /// Returns the key under which this handler's results are kept. The handler is either the leaf's own or a remedy that runs in its place.
+    /// Returns the key under which this handler's results are kept. The handler is either the leaf's own or a remedy that runs in its
+    /// place.
     pub(super) fn results_key(&self, path: &str, handler: &HandlerRef) -> String {
         match self.handler_of(path) == Some(handler) {
             true => path.to_owned(),

@@ -87,15 +87,15 @@ impl MachineRun {
             .await
     }
 
-    /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state was
-    /// restored.
+    /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state
+    /// was restored.
     pub(super) async fn try_record_revision(&mut self) {
         if let Err(fault) = self.record_revision().await {
             tracing::warn!(object = %self.member.key, %fault, "the newest revision of the object's state could not be recorded");
         }
     }
 
-    /// Stores that an entry is sending at-most-once requests, and then lets the entry send them.
+    /// Records in the stored state that an entry is sending at-most-once requests, and then lets the entry send them.
     pub(super) async fn grant_send_permission(
         &mut self,
         token: u64,

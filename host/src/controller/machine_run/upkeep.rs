@@ -1,5 +1,5 @@
-//! Maintains the object's set while its phase is idle. The phase's upkeep repairs the set. Without an upkeep, the host only reports external
-//! changes to members.
+//! Maintains the object's set while its phase is idle. The phase's upkeep repairs the set. Without an upkeep, the host only reports
+//! external changes to members.
 
 use std::sync::Arc;
 

@@ -9,8 +9,8 @@ use configurator_guest::module::Module;
 use crate::controller::status::Refusal;
 use crate::declaration;
 
-/// Checks that the module has the handlers that the Configurator names, and that the capabilities they declare are granted. `key` is the
-/// module's key in `spec.modules`.
+/// Checks that the module has the handlers that the Configurator names, and that the capabilities that those handlers declare are granted.
+/// `key` is the module's key in `spec.modules`.
 pub(super) fn check_handlers(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,

@@ -71,7 +71,7 @@ pub(super) async fn check_objects(
         })?;
         objects = objects.saturating_add(page.items.len() as u64);
         if objects > remaining {
-            // Record the count, so that younger Configurators do not take the remaining quota.
+            // Record the count, so that newer Configurators do not take the remaining quota.
             usage.set_objects(&key, &resource.metadata, objects);
             let quota = policy.quotas.objects.unwrap_or_default();
             return Err(Refusal::denied(

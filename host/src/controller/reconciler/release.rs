@@ -113,7 +113,7 @@ impl Reconciler {
         self.publish_warning(resource, "SetsRemain", message);
     }
 
-    /// Releases a Configurator that is being deleted: removes the finalizers from its objects, then its own.
+    /// Releases a Configurator that is being deleted: removes the finalizers from its objects, and then from the Configurator itself.
     pub(super) async fn release(&mut self, resource: &resource::Configurator) {
         if let Some(worker) = self.worker.take() {
             worker.stop().await;

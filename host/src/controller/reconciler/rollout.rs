@@ -143,8 +143,8 @@ impl Reconciler {
         self.status_reporter.schedule_write();
     }
 
-    /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and the
-    /// others follow.
+    /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and
+    /// the others follow.
     pub(super) fn decide_canary(&mut self) {
         self.decide_at = None;
         let (Some(canary), Some(worker)) = (&self.canary, &self.worker) else {

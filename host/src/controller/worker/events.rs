@@ -171,7 +171,7 @@ impl Worker {
             WorkerEvent::Drift(owner) => self.on_members(owner).await,
             WorkerEvent::Member(event) => {
                 if let CallMode::Parallel = self.parts.context.call_mode {
-                    // Most events only confirm a write, so runs may send their next requests first.
+                    // Most events only confirm a write, so let runs send their next requests first.
                     tokio::task::yield_now().await;
                 }
                 let now = self.now();

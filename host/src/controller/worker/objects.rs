@@ -287,7 +287,8 @@ impl Worker {
         self.parts.tasks.spawn(TaskKind::Publisher, queueing);
     }
 
-    /// Records an observed object. `appeared_at` is the time when it appeared, used if the queue does not know the object yet.
+    /// Records an observed object. `appeared_at` is the time when the object appeared. It applies only if the queue does not know the
+    /// object yet.
     pub(super) fn observe(
         &mut self,
         object: LazyObject,

@@ -265,7 +265,7 @@ impl Worker {
         });
     }
 
-    /// Starts a turn of one object's machine. A turn is a machine's unit of work.
+    /// Starts a turn of one object's machine.
     pub(super) fn take_turn(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
         let context = self.parts.context.clone();
         let (Some(machine_context), Some(member)) =
@@ -422,8 +422,8 @@ fn is_failure_of(failed: &FailureStatus, key: &ObjectRef) -> bool {
     failed.namespace == key.namespace && failed.name == key.name
 }
 
-/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when another
-/// host takes over a shard of its objects. The remaining objects run again.
+/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when
+/// another host takes over a shard of its objects. The remaining objects run again.
 fn aborted_outcome(members: Vec<Member>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,

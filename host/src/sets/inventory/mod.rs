@@ -1,4 +1,4 @@
-//! Stores the inventories of sets: the record of each member is written before the member is created and removed after it is gone.
+//! Stores the inventories of sets. The record of each member is written before the member is created and removed after it is gone.
 //!
 //! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page is
 //! sealed, so that the host does not trust content from another writer. Each page also has a sequence number, whose newest value is in the

@@ -120,8 +120,8 @@ impl InventoryStore {
         Ok(Some(found))
     }
 
-    /// Writes a page unless its spec is already stored, and returns whether it wrote. The given spec has no sequence number or seal. On
-    /// success, updates `page` to match.
+    /// Writes a page unless its spec is already stored, and returns whether the page was written. The given spec has no sequence number or
+    /// seal. On success, updates `page` to match.
     ///
     /// # Errors
     /// Fails if a request to a server fails, or if another writer has changed the page. The caller must then read the inventory again.
@@ -139,7 +139,8 @@ impl InventoryStore {
         }
         // A host may have stopped before it wrote the sequence number of the stored page.
         self.record_sequence(page, fences).await?;
-        // Rolling back only uids is harmless: it equals a crash before they were recorded, and the nonces still identify the members.
+        // A rollback that affects only uids is harmless. It has the same effect as a crash before the uids were recorded, and the nonces
+        // still identify the members.
         spec.sequence = match stored {
             Some(stored) if stored.records == content.records => page.sequence,
             _ => page.sequence + 1,

@@ -1,4 +1,4 @@
-//! The extension `measurements`. `get` takes a Configurator as its target, and `watch` a namespace.
+//! The extension `measurements`. `get` takes a Configurator as its target, and `watch` takes a namespace.
 
 use std::sync::{Arc, Mutex};
 
