@@ -185,7 +185,7 @@ impl Deletion {
         })
     }
 
-    /// Checks the preconditions, and restricts the deletion to this object, so that it cannot hit a later one of the same name.
+    /// Checks the preconditions, and restricts the deletion to this object, so that it cannot affect a later object with the same name.
     pub(crate) fn pin(&mut self, resource: &Resource, live: &Value) -> Result<()> {
         self.check(resource, live)?;
         self.preconditions.uid = Some(object::uid(live).to_owned());

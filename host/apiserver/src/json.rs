@@ -128,7 +128,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
             Some(Value::Object(before)) => before,
             _ => Map::new(),
         };
-        // A repeated object is merged into the earlier one. The first use of an inherited name does not count as a duplicate.
+        // A repeated object is merged into the earlier one.
+        // A field of the earlier object may appear once more without counting as a duplicate.
         let mut inherited: BTreeSet<String> = map.keys().cloned().collect();
         let length = self.path.len();
         while let Some(name) = fields.next_key::<String>()? {

@@ -42,8 +42,8 @@ impl LabelRequirement {
 /// selects everything.
 ///
 /// # Errors
-/// Fails with the message of a Kubernetes server if the text is invalid. Also fails if the text contains `<` or `>`, which a `LabelSelector`
-/// does not support.
+/// Fails with the message of a Kubernetes server if the text is invalid. Also fails if the text contains `<` or `>`, which a
+/// `LabelSelector` does not support.
 pub fn label_selector(text: &str) -> Result<Value, String> {
     let expression = |requirement| {
         Ok(match requirement {

@@ -1,7 +1,7 @@
 //! The embedded Kubernetes-style API.
 //!
-//! [`ApiServer`] implements the Kubernetes API over HTTP messages. kube-rs, kubectl and client-go informers use it like a real server. It is
-//! a [`tower::Service`], so a client in the same process needs no socket. [`ApiServer::serve`] exposes it to other processes over TLS.
+//! [`ApiServer`] implements the Kubernetes API over HTTP messages. kube-rs, kubectl and client-go informers use it like a real server. It
+//! is a [`tower::Service`], so a client in the same process needs no socket. [`ApiServer::serve`] exposes it to other processes over TLS.
 //!
 //! Requests and responses use JSON or, for built-in kinds and for metadata, protobuf. Request bodies may also be YAML.
 //!

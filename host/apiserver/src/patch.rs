@@ -84,7 +84,7 @@ fn patched(
 ) -> Result<Value> {
     let mut object = merged(call, live, kind, patch)?;
     update::check_name(&object, object::name(&live.value))?;
-    // The stored form of a built-in kind is decoded already, so its large parts are skipped unless the patch changed them.
+    // A stored object of a built-in kind is already decoded. Decode its large parts again only if the patch changed them.
     let is_decoded = call.resource.custom.is_none() && !conversion::is_converted(&call.resource);
     let unchanged = is_decoded.then(|| Unchanged::take(&mut object, &live.value));
     let decoded = create::decode(call, object, duplicates.to_vec(), warnings);

@@ -28,7 +28,7 @@ pub(crate) struct Resource {
     pub(crate) scale: Option<ScalePaths>,
     /// The storage name, `group/plural`. All versions are stored in the same place.
     pub(crate) storage: Arc<str>,
-    /// The apiVersion that new objects are stored with.
+    /// The `apiVersion` that new objects are stored with.
     pub(crate) stored_api_version: String,
     pub(crate) rules: Rules,
     /// True for a review resource, which supports only `create` and is never stored.

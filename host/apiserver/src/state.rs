@@ -56,7 +56,7 @@ impl Inner {
             collector: Arc::new(Notify::new()),
             stopping: watch::Sender::new(false),
             openapi: OpenApiCache::default(),
-            // A store in memory runs everything on the caller's thread.
+            // An in-memory store runs everything on the caller's thread.
             background: match store.is_in_memory() {
                 true => Background::inline(),
                 false => options.background.clone(),

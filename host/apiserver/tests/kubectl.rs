@@ -446,7 +446,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
         deployment.apps/web
         job.batch/now"#]]
     .assert_eq(&outputs.join("\n"));
-    // The earlier form of explain reads OpenAPI v2 in protobuf.
+    // The earlier form of `kubectl explain` reads OpenAPI v2 in protobuf.
     let field = "horizontalpodautoscaler.spec.minReplicas";
     let explain = format!("explain {field} --output=plaintext-openapiv2");
     let explained = cluster.kubectl(&explain).await;

@@ -22,8 +22,8 @@ pub(crate) fn start_job() {
     LAST_PAUSE.set(Some(Instant::now()));
 }
 
-/// Pauses a [background](crate::work::Background) job if it has worked for 1 ms. Does nothing on other threads. Jobs call this between steps
-/// that each take less than 1 ms.
+/// Pauses a [background](crate::work::Background) job if it has worked for 1 ms. Does nothing on other threads. Jobs call this between
+/// steps that each take less than 1 ms.
 pub fn pause_if_due() {
     let is_due = LAST_PAUSE
         .get()

@@ -39,8 +39,8 @@ pub fn lower_priority(share: CpuShare) {
 }
 
 /// Permanently restricts this thread to idle processors, as far as the system allows. Every other thread preempts it immediately. If all
-/// processors are busy, it makes almost no progress, so its work must be able to continue elsewhere. On systems other than Linux, this calls
-/// [`lower_priority`] with a tenth.
+/// processors are busy, it makes almost no progress, so its work must be able to continue elsewhere. On systems other than Linux, this
+/// calls [`lower_priority`] with a tenth.
 pub fn run_when_idle() {
     #[cfg(target_os = "linux")]
     linux::set_policy(linux::Policy::Idle, 0, Duration::ZERO);
@@ -74,8 +74,8 @@ mod linux {
         period: u64,
     }
 
-    /// Sets the scheduler policy, the niceness and the slice of this thread. A slice of zero is the scheduler's default. Has no effect if the
-    /// system refuses.
+    /// Sets the scheduler policy, the niceness and the slice of this thread. A slice of zero is the scheduler's default. Has no effect if
+    /// the system refuses.
     #[allow(unsafe_code, reason = "libc has no safe interface to sched_setattr")]
     pub(super) fn set_policy(policy: Policy, nice: i32, slice: Duration) {
         let attributes = Attributes {

@@ -1,8 +1,8 @@
 //! Builds handler modules: compiles sources in any supported language to a component.
 //!
 //! A module's folder has the manifest of its language ([`Language::of`]). `Build::run` finds and runs the compilers, or reports the command
-//! that installs them. It encodes their output as a component, and checks that the component exports handlers and imports only what the host
-//! offers. Finally, it embeds provenance metadata.
+//! that installs them. It encodes their output as a component, and checks that the component exports handlers and imports only what the
+//! host offers. Finally, it embeds provenance metadata.
 
 //!
 //! Without the feature `languages`, the crate has only what this workspace needs to build its own modules: the Rust toolchain and the

@@ -18,8 +18,8 @@ const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_LINKER: &str = "/usr/bin/wasm-ld-19";
 
-/// A toolchain that can build modules. The default is the ordinary toolchain with rustup's target. The fallback is Debian's toolchain, which
-/// includes the sources of the standard library and builds it for the target.
+/// A toolchain that can build modules. The default is the ordinary toolchain with rustup's target. The fallback is Debian's toolchain,
+/// which includes the sources of the standard library and builds it for the target.
 #[derive(Debug)]
 pub struct Toolchain {
     kind: Kind,

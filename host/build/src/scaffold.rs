@@ -60,7 +60,7 @@ pub struct Scaffold {
 }
 
 impl Scaffold {
-    /// Describes a module in a subfolder of `folder` that is named after the module.
+    /// Returns the scaffold for a module in `folder/name`.
     #[must_use]
     pub fn within(folder: &Path, language: Language, name: &str) -> Self {
         Self {

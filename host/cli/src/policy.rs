@@ -19,8 +19,8 @@ pub struct Policy {
     pub modules: ModulePolicy,
 }
 
-/// Reads a policy, which consists of rules in the format of `spec.capabilities` and a `modules` section. A file that contains only `modules`
-/// does not limit capabilities.
+/// Reads a policy, which consists of rules in the format of `spec.capabilities` and a `modules` section. A file that contains only
+/// `modules` does not limit capabilities.
 ///
 /// # Errors
 /// Fails if the file cannot be read or has the wrong format.

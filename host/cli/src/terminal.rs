@@ -101,7 +101,7 @@ impl RunObserver for Terminal {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .remove(run.id());
-        // Thousands of simulated Pods would bury the runs of the user's Configurators. Failures still reach the log and Events.
+        // The runs of thousands of simulated Pods would hide the runs of the user's Configurators. Failures still reach the log and Events.
         if configurator_host::workloads::is_controller(&run.configurator().key) {
             return;
         }

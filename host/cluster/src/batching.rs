@@ -33,7 +33,7 @@ const MAX_WAVE: u32 = 20;
 /// The batch size, in bytes, at or above which no pause follows. New requests still start a pause.
 const LARGE_BATCH: usize = 32 << 10;
 
-/// The way to read a connection. Batching depends on how many applies of set members are in flight.
+/// The read mode of a connection. Batching depends on how many applies of set members are in flight.
 #[derive(Debug, Clone)]
 pub(super) enum ReadMode {
     /// Reads data as soon as it arrives.
@@ -122,7 +122,7 @@ impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        // The first packets after a wave of requests only acknowledge it.
+        // Pause after sending a wave of requests, because the first packets that arrive are only acknowledgments.
         let awaits_responses =
             take(&mut self.has_written) && matches!(self.reads, ReadMode::Responses(_));
         if awaits_responses && self.batch == 0 && self.pause.is_none() {
@@ -212,7 +212,7 @@ mod tests {
         expected.assert_eq(&seen.join(", "));
     }
 
-    /// Returns applies that never end.
+    /// Returns a counter with `count` applies that stay in flight forever.
     fn applies(count: usize) -> Arc<InFlight> {
         let applies = Arc::<InFlight>::default();
         (0..count).for_each(|_| std::mem::forget(applies.start()));

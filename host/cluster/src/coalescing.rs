@@ -15,8 +15,8 @@ const MAX_BUFFERED: usize = 16 << 10;
 
 /// A stream that defers each flush until its task runs again.
 ///
-/// A deferred flush wakes the task, and the next read sends the data. An open HTTP/2 connection reads whenever its task runs. Other protocols
-/// may not, so their writes are not deferred.
+/// A deferred flush wakes the task, and the next read sends the data. An open HTTP/2 connection reads whenever its task runs. Other
+/// protocols may not, so their writes are not deferred.
 pub(super) struct CoalescingStream<S> {
     stream: S,
     is_enabled: bool,

@@ -1,9 +1,9 @@
 //! The client for a real Kubernetes cluster.
 //!
-//! The client uses HTTP/2 if the server supports it, and pings idle connections. It detects a stopped server or a network that drops packets
-//! within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does not limit the host, because watches
-//! are spread over as many connections as they need. The client never retries on its own, since only the caller knows which requests are
-//! safe to repeat.
+//! The client uses HTTP/2 if the server supports it, and pings idle connections. It detects a stopped server or a network that drops
+//! packets within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does not limit the host,
+//! because watches are spread over as many connections as they need. The client never retries on its own, since only the caller knows which
+//! requests are safe to repeat.
 
 pub mod faults;
 pub mod identification;
@@ -118,8 +118,8 @@ pub struct RequestSender(BoxCloneSyncService<Request<Body>, Response<ResponseBod
 /// The body of a response.
 pub type ResponseBody = UnsyncBoxBody<Bytes, kube::Error>;
 
-/// Creates a cluster client as described in the [crate documentation](crate). `config` holds the address and credentials, as kube reads them from a
-/// kubeconfig or a Pod's service account. Its `default_retry` is ignored.
+/// Creates a cluster client as described in the [crate documentation](crate). `config` holds the address and credentials, as kube reads
+/// them from a kubeconfig or a Pod's service account. Its `default_retry` is ignored.
 ///
 /// # Errors
 /// Fails if a certificate or key in the configuration is unusable.

@@ -288,7 +288,7 @@ pub fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// Asks a server to respond with only the metadata of an object, if it can.
+/// The `Accept` header that asks for only the metadata of an object, with the whole object as a fallback.
 const PREFER_METADATA: HeaderValue = HeaderValue::from_static(
     "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
 );

@@ -291,7 +291,7 @@ mod tests {
         let first = commit(&[key("fence"), key("index"), layer("a/")], &[put("a/1")]);
         for (reads, writes, expected) in [
             (vec![], vec![put("b/1")], true),
-            // Both depend on the same keys, and neither writes them.
+            // Both commits depend on the same keys, and neither writes them.
             (vec![key("fence"), key("index")], vec![put("b/1")], true),
             (vec![], vec![put("index")], false),
             (vec![key("a/1")], vec![put("b/1")], false),
@@ -302,7 +302,7 @@ mod tests {
             (vec![], vec![put("a/2/3")], false),
             (vec![layer("a/")], vec![put("b/1")], false),
             (vec![], vec![put("ab")], true),
-            // The keys that these affect are unknown.
+            // The keys that these commits affect are unknown.
             (vec![], vec![Write::DeletePrefix("c/".into())], false),
             (vec![layer("c")], vec![put("d")], false),
         ] {

@@ -53,7 +53,7 @@ pub(crate) enum InstanceRequirement {
     Any,
     /// A new instance.
     New,
-    /// A new instance, with as much memory as the call may ever have.
+    /// A new instance, with as much memory as the call's limit allows.
     FullMemory,
 }
 

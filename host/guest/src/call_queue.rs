@@ -18,7 +18,7 @@ use crate::owner::owner_of;
 /// The input size, in bytes, at or above which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
 /// The tick divisor for calls that yield to others. Such a call counts as long once its CPU time exceeds a tick divided by this number. A
-/// short call keeps a thread of the runtime until it ends, so many calls that use most of a tick would delay others.
+/// short call occupies a thread of the runtime until it ends, so many calls that use most of a tick would delay others.
 const YIELDING_TICK_DIVISOR: u32 = 10;
 
 /// Hands out the short and long turns of calls.

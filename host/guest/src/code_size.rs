@@ -65,7 +65,7 @@ pub(crate) fn check(bytes: &[u8], limits: &CodeLimits) -> Result<(), CodeTooLarg
             break;
         };
         match payload {
-            // The header has the count. Reading each body first would be too late.
+            // Check the function count in the section header before reading any function body.
             Payload::CodeSectionStart { count, .. } => {
                 let count = functions.saturating_add(u64::from(count));
                 if count > limits.functions {

@@ -74,7 +74,7 @@ impl CompileQueue {
             if state.next() == Some(id) {
                 state.begin(id, owner, module);
                 drop(state);
-                // There may be room for one more.
+                // Another waiting load may also be able to start.
                 self.changed.notify_all();
                 return Ok(Turn {
                     queue: self,

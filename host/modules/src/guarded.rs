@@ -10,7 +10,8 @@ use futures::FutureExt as _;
 
 use super::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 
-/// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's reconciler.
+/// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's
+/// reconciler.
 pub struct PanicGuard(pub Arc<dyn ModuleSource>);
 
 async fn catch_panic<T>(

@@ -69,8 +69,8 @@ pub trait ModuleSource: Send + Sync + 'static {
     ) -> Result<FetchedModule, SourceError>;
 
     /// Returns a version string for the module that [`fetch`](Self::fetch) would return now, without fetching it. A changed version tells
-    /// the host to fetch again. The host calls this every [`interval`](Self::interval), so it must be cheap. The default returns `None`, and
-    /// the current module keeps running.
+    /// the host to fetch again. The host calls this every [`interval`](Self::interval), so it must be cheap. The default returns `None`,
+    /// and the current module keeps running.
     ///
     /// # Errors
     /// Fails if the source is unavailable. The current module keeps running, and the Configurator's status reports why it may be outdated.

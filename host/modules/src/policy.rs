@@ -62,7 +62,7 @@ pub enum PolicyError {
     /// The source names an object that may not be read.
     #[error("spec.module.{field}: the policy of this host has {missing}")]
     Reference {
-        /// The field that names it.
+        /// The field that names the object.
         field: &'static str,
         /// The rule that is missing.
         missing: String,

@@ -16,8 +16,8 @@ use super::{
 
 /// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
 ///
-/// With a cache, a module pinned by `spec.module.digest` is found even if its source has changed or is unavailable. A module cached from one
-/// kind of source is never returned for another kind, because each kind has its own rules for what may run.
+/// With a cache, a module pinned by `spec.module.digest` is found even if its source has changed or is unavailable. A module cached from
+/// one kind of source is never returned for another kind, because each kind has its own rules for what may run.
 #[derive(Default)]
 pub struct ModuleSources {
     files: Option<ModuleDirectory>,
@@ -218,7 +218,7 @@ mod tests {
                 .unwrap();
             assert_eq!(*fetched.bytes, *b"one");
         }
-        // A cached module that never was a file came from a source with other rules.
+        // This cached module did not come from a file, so different rules apply to it.
         copies.put(&b"three".into());
         let fetched = sources
             .fetch(&pinned_file("a.wasm", b"three"), &policies)

@@ -30,7 +30,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// - A client follows no redirects, so each URL is checked separately.
 pub struct Clients {
     options: Arc<ClientOptions>,
-    /// Reading the system's certificates takes milliseconds, so all clients share them.
+    /// The TLS configuration. All clients share it, because reading the system's certificates takes milliseconds.
     tls: Mutex<Option<ClientConfig>>,
     pools: Mutex<Pools>,
 }
@@ -283,8 +283,8 @@ impl Guard {
         })
     }
 
-    /// Resolves a name to all its addresses. If any address is forbidden, the whole name is refused, so a mix of addresses cannot bypass the
-    /// check.
+    /// Resolves a name to all its addresses. If any address is forbidden, the whole name is refused, so a mix of addresses cannot bypass
+    /// the check.
     async fn resolve(&self, name: &str) -> Result<Vec<SocketAddr>, NetworkError> {
         let found = self.options.names.resolve(name).await;
         let found = found.map_err(NetworkError::Unresolved)?;

@@ -58,8 +58,8 @@ pub fn kind_of(key: &ObjectRef) -> ApiResource {
     }
 }
 
-/// Returns a Configurator's name as one segment of a path or key: `NAMESPACE_NAME`, or `NAME` for a ClusterConfigurator. This is unambiguous
-/// because names cannot contain underscores.
+/// Returns a Configurator's name as one segment of a path or key: `NAMESPACE_NAME`, or `NAME` for a ClusterConfigurator. This is
+/// unambiguous because names cannot contain underscores.
 #[must_use]
 pub fn segment_of(key: &ObjectRef) -> String {
     let ObjectRef { namespace, name } = key;

@@ -42,7 +42,7 @@ impl Resource<'_> {
         json!({"group": self.group, "version": self.version, "kind": self.kind})
     }
 
-    /// Returns the name of its definition, such as `io.k8s.api.core.v1.Pod`, or `com.example.v1.Widget` for a custom kind.
+    /// Returns the name of the resource's definition, such as `io.k8s.api.core.v1.Pod`, or `com.example.v1.Widget` for a custom kind.
     fn definition(&self) -> String {
         match kinds::find(self.group, self.version, self.kind) {
             Some((_, entry)) if self.crd_schema.is_none() => entry.definition.to_owned(),

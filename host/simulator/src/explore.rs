@@ -1,8 +1,8 @@
 //! Searches for faults that a module does not tolerate.
 //!
-//! The explorer first runs a scenario unchanged. It then reruns the scenario once for each fault on each request that reaches the sinks, and
-//! then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must match
-//! the state without faults.
+//! The explorer first runs a scenario unchanged. It then reruns the scenario once for each fault on each request that reaches the sinks,
+//! and then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must
+//! match the state without faults.
 
 mod comparison;
 mod injection;
@@ -36,7 +36,7 @@ const SPARE_CALLS: usize = 200;
 const BASELINE_CALLS: usize = 10_000;
 /// The offset added to the clock when a call is repeated.
 const CLOCK_OFFSET: Duration = Duration::from_millis(40_271_803);
-/// The explorer injects faults into only this many occurrences of each request, starting with the first.
+/// The number of occurrences of each request that the explorer injects faults into, starting with the first.
 const INJECTED_OCCURRENCES: u32 = 2;
 /// The maximum number of times that a call is repeated.
 const REPEATS: usize = 4;
@@ -307,8 +307,8 @@ impl Explorer<'_> {
         }
     }
 
-    /// Runs the scenario with these faults and checks its calls. Returns the result and the number of calls, or `None` if the call budget is
-    /// exhausted.
+    /// Runs the scenario with these faults and checks its calls. Returns the result and the number of calls, or `None` if the call budget
+    /// is exhausted.
     fn play(
         &mut self,
         faults: &[InjectedFault],

@@ -7,8 +7,8 @@ use chacha20poly1305::{Key, XChaCha20Poly1305, XNonce};
 
 use crate::random::random;
 
-/// Seals values with XChaCha20-Poly1305 under one key. Each value is bound to a purpose, such as the name it is stored under, and opens only
-/// for that purpose.
+/// Seals values with XChaCha20-Poly1305 under one key. Each value is bound to a purpose, such as the name it is stored under, and opens
+/// only for that purpose.
 #[derive(Clone)]
 pub struct Cipher(XChaCha20Poly1305);
 

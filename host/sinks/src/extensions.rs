@@ -71,8 +71,8 @@ impl Sink for Extensions {
     }
 }
 
-/// Maps an extension's "unavailable" fault to the extension itself. Otherwise the host would hold back requests to the unrelated server that
-/// the fault names.
+/// Attributes an extension's "unavailable" fault to the extension itself. Otherwise the host would hold back requests to the unrelated
+/// server that the fault names.
 fn attribute_to_extension(fault: Fault) -> Fault {
     let kind = match fault.kind.sink() {
         Some(_) => FaultKind::ExtensionUnavailable,

@@ -270,7 +270,8 @@ impl HeldMemory {
     }
 }
 
-/// The memory reservation of one response. A sink reserves memory before it reads. Test sinks and probes use a reservation without a budget.
+/// The memory reservation of one response. A sink reserves memory before it reads. Test sinks and probes use a reservation without a
+/// budget.
 #[derive(Clone, Default)]
 pub struct ResponseReservation(Option<Arc<ReservationState>>);
 
@@ -304,8 +305,8 @@ impl ResponseReservation {
         Ok(())
     }
 
-    /// Keeps memory for this response until its run ends or pauses, and releases the surplus. If a store read the response without reserving
-    /// memory first, the wait happens here.
+    /// Keeps memory for this response until its run ends or pauses, and releases the surplus. If a store read the response without
+    /// reserving memory first, the wait happens here.
     pub async fn keep(&self, response: &SinkResponse) -> Result<(), Fault> {
         let Some(reservation) = &self.0 else {
             return Ok(());

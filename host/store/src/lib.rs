@@ -55,7 +55,7 @@ pub use read::{Read, Visit};
 pub use redb::StorageBackend;
 pub use transaction::Transaction;
 
-/// A handle to a store; clones share it. The file is released when the last clone is dropped.
+/// A handle to a store. Clones share the store. The file is released when the last clone is dropped.
 #[derive(Clone)]
 pub struct Store {
     engine: Engine,

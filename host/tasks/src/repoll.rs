@@ -46,7 +46,7 @@ pub fn repoll<F: Future + Unpin>(mut future: F) -> impl Future<Output = F::Outpu
     poll_fn(move |context| {
         shared.task.register(context.waker());
         for _ in 0..MAX_POLLS {
-            // Unlike a store, a swap makes the writes before the last wakeup visible.
+            // Unlike an atomic `store`, a swap makes the writes before the last wakeup visible.
             shared.state.swap(POLLING, Ordering::AcqRel);
             let polled = future.poll_unpin(&mut Context::from_waker(&waker));
             if polled.is_ready() || shared.state.swap(IDLE, Ordering::AcqRel) == POLLING {

@@ -35,8 +35,8 @@ const MAX_CONFLICTS: u32 = 8;
 
 /// A secret store on Vault's KV version 2 engine.
 ///
-/// A value is stored as text in the field `json`, so that it is returned unchanged. For a secret that another client wrote, its fields are
-/// the value. Deleting hides the current version, and version numbers continue after it.
+/// A value is stored as text in the field `json`, so that it is returned unchanged. If another client wrote a secret, the value consists of
+/// the secret's fields. A deletion hides the current version and does not reset the version numbers.
 pub struct VaultSecretStore {
     client: Arc<Client>,
     sessions: Arc<Sessions>,

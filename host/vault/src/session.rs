@@ -418,8 +418,8 @@ impl Sessions {
         }
     }
 
-    /// Returns the lease for a grant made at `granted_at`, with a renewal after about two thirds of its duration. A lease much shorter than the
-    /// first has reached the token's maximum lifetime and is not renewed.
+    /// Returns the lease for a grant made at `granted_at`, with a renewal after about two thirds of its duration. A lease much shorter than
+    /// the initial lease has reached the token's maximum lifetime and is not renewed.
     fn lease(
         &self,
         grant: &Grant,

@@ -169,7 +169,8 @@ fn put_item(message: &[Field], item: &Map<String, Value>, out: &mut Vec<u8>) {
     });
 }
 
-/// Returns the message for the items of a list kind. Returns `None` if the kind is not a list, or if its items have no message in the table.
+/// Returns the message for the items of a list kind.
+/// Returns `None` if the kind is not a list, or if its items have no message in the table.
 fn item_message(api_version: &str, kind: &str) -> Option<&'static [Field]> {
     let item = kind.strip_suffix("List")?;
     message::table().fields(&message_name(api_version, item))

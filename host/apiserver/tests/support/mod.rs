@@ -1,4 +1,4 @@
-//! A server in memory, and requests as any HTTP client would send them.
+//! An in-memory server, and requests as any HTTP client would send them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};

@@ -37,7 +37,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
         };
         line.draw(0, &mut text);
     }
-    // Entries that are not in the inventory yet.
+    // Draw the entries that are not in the inventory yet.
     for member in status.members.iter() {
         if unready.contains_key(member.object.as_str()) {
             Line::unready(member).draw(0, &mut text);
@@ -46,8 +46,8 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     text
 }
 
-/// Renders the members that block others, each with its reason and the members that wait for it. If `entry` is given, renders only what that
-/// entry waits for.
+/// Renders the members that block others, each with its reason and the members that wait for it. If `entry` is given, renders only what
+/// that entry waits for.
 ///
 /// # Errors
 /// Fails if the set has no such entry.

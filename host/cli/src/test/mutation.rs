@@ -15,8 +15,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-/// The loop detection factor. A mutated run counts as looping if its calls at one instant exceed this multiple of all calls in the unmutated
-/// run.
+/// The loop detection factor. A mutated run counts as looping if its calls at one instant exceed this multiple of all calls in the
+/// unmutated run.
 const LOOP_FACTOR: usize = 3;
 
 /// A mutation site: a request, a read or an entry of a set. Byte-identical items from one handler are the same site.

@@ -53,7 +53,7 @@ impl Runner {
             Environment::Virtual | Environment::Embedded => {
                 let sandbox = Sandbox::new(options, suite, allows_faults).await?;
                 let cores = std::thread::available_parallelism().ok();
-                // The extra test uses the core that is idle between the end of one test and the start of the next.
+                // Run one more test than there are cores. Otherwise a core is idle between the end of one test and the start of the next.
                 let parallel = cores.map(|cores| cores.saturating_add(1));
                 (Target::Sandbox(Box::new(sandbox)), parallel)
             }

@@ -3,7 +3,7 @@
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use crate::state::CallState;
 
-/// The maximum number of bytes that one call may request.
+/// The maximum number of bytes that a guest may request at once.
 const MAX_BYTES: u64 = 1 << 20;
 
 /// A SplitMix64 generator. It is unsuitable for cryptographic keys. Handlers are deterministic, so the host generates such keys for them.

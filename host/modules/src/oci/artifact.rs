@@ -27,9 +27,9 @@ pub struct ArtifactMetadata {
     pub revision: Option<String>,
     /// The creation time, in RFC 3339 format.
     pub created: String,
-    /// The interfaces that it imports.
+    /// The interfaces that the module imports.
     pub imports: Vec<String>,
-    /// The interfaces that it exports.
+    /// The interfaces that the module exports.
     pub exports: Vec<String>,
 }
 

@@ -50,8 +50,8 @@ pub struct RegistryOptions {
     pub ca: Vec<CaCertificates>,
     /// The permitted addresses of registries, their token servers and their redirect targets. Default: public addresses only.
     pub egress: EgressPolicy,
-    /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
-    /// sent to them in plain text. All other servers require TLS.
+    /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins
+    /// are sent to them in plain text. All other servers require TLS.
     pub plain_http: Vec<String>,
 }
 
@@ -522,8 +522,8 @@ impl FetchedSignatures<'_> {
         groups.all(|signers| is_signed(&self.manifest, &self.signatures, signers))
     }
 
-    /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, since that is permanent. An unavailable one
-    /// is remembered, because it may be the valid signature.
+    /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, because that failure is permanent. The
+    /// error for an unavailable signature is remembered, because that signature may be the valid one.
     fn record_error(&mut self, error: RegistryError) {
         match error {
             RegistryError::Unavailable(_)

@@ -18,7 +18,7 @@ use super::client::RegistryError;
 use super::login::{Credentials, Login};
 use super::refusal::{refusal, shortened};
 
-/// The time that a registry may stay silent, except during an upload.
+/// The maximum time without data from a registry, except during an upload.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum size of a token response, in bytes.
 const MAX_TOKEN: usize = 256 << 10;
@@ -294,8 +294,8 @@ impl Transport {
         Ok(auth_header)
     }
 
-    /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because they
-    /// could name their own token server and receive the login.
+    /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because
+    /// they could name their own token server and receive the login.
     async fn respond_to_challenge(
         &self,
         response: &Response,

@@ -164,7 +164,7 @@ impl<'a> Check<'a> {
             Expr::Call(call) => {
                 self.function(&call.func_name)?;
                 let target = match &call.target {
-                    // `optional.of(x)` is a name, not a field of a variable.
+                    // In `optional.of(x)`, `optional` is part of the function's name rather than a variable.
                     Some(target) if matches!(&target.expr, Expr::Ident(n) if n == "optional" || n == "strings") => {
                         None
                     }

@@ -30,7 +30,7 @@ pub(super) const PATTERN: &str = "@pattern";
 const VALUE_SIZE: usize = 32;
 /// The size classes of compiled regular expressions, in bytes. A pattern is charged for each class up to the first that it fits.
 const PATTERN_SIZES: [usize; 5] = [2 << 10, 16 << 10, 128 << 10, 1 << 20, 10 << 20];
-/// Matching costs one unit per byte of the subject for every this many bytes of the compiled pattern.
+/// The divisor for the cost of matching. Each byte of the subject costs the size of the compiled pattern divided by this number.
 const PATTERN_SIZE_PER_UNIT: usize = 64;
 /// The cost of each byte of a pattern that ignores case. Folding one character class can visit all of Unicode.
 const CASE_FOLDING_COST: usize = 32 << 10;

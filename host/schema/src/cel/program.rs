@@ -75,7 +75,7 @@ impl Rewrite {
                 self.visit(&mut comprehension.iter_range);
                 let before = self.fixed_cost;
                 self.visit(&mut comprehension.loop_step);
-                // Iterations are paid in advance, because `all` and `exists` continue after an error.
+                // Iterations are charged in advance, because `all` and `exists` continue after an error.
                 let body = IdedExpr {
                     id: expression.id,
                     expr: Expr::Literal(LiteralValue::UInt(

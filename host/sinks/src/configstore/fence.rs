@@ -1,8 +1,8 @@
 //! Fences: keys that record which host may write.
 //!
-//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained permission to
-//! write. It therefore never replaces a fence that was raised after it lost that permission. It relies on no clock and no version of
-//! another server. `docs/scale.md` explains why this is safe.
+//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained permission to write.
+//! It therefore never replaces a fence that was raised after it lost that permission. Fences do not depend on clocks or on another server's
+//! versions. `docs/scale.md` explains why this is safe.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub struct Fence {
     /// The sequence number of this fence for its key.
     number: u64,
     holder: String,
-    /// The number of times the permission to write had changed hands when the holder gained it.
+    /// The number of times the permission to write had been handed over when the holder gained it.
     term: u32,
 }
 
@@ -41,7 +41,7 @@ impl CurrentFence {
         Ok(Self { key, value })
     }
 
-    /// Returns the fence for the next holder. `term` is the number of times the permission to write has changed hands.
+    /// Returns the fence for the next holder. `term` is the number of times the permission to write has been handed over.
     #[must_use]
     pub fn next(&self, holder: &str, term: u32) -> Fence {
         let (number, _, _) = self.parts();

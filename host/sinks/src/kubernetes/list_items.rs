@@ -276,7 +276,7 @@ mod tests {
             item 1 is empty"#]],
         );
         check(r#"{"items":[,1]}"#, expect!["item 0 is empty"]);
-        // The caller detects that these are malformed.
+        // The caller detects that these lists are malformed.
         check(r#"{"items":[{"a":1}"#, expect![[r#"{"items":["#]]);
         check(
             r#"{"items":[1}]"#,

@@ -62,7 +62,7 @@ fn type_prefix(request: &KubernetesRequest) -> Option<String> {
     (!request.kind.is_empty()).then(|| format!("{{\"apiVersion\":{api_version},\"kind\":{kind}"))
 }
 
-/// Returns whether an item names its kind. Kubernetes lists built-in kinds without it.
+/// Returns whether an item names its kind. Kubernetes omits the kind from list items of built-in kinds.
 fn has_kind(item: &str, prefix: &str) -> bool {
     #[derive(Deserialize)]
     struct TypeFields {

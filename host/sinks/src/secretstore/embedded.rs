@@ -46,8 +46,8 @@ struct StoredSecret {
     sealed: String,
 }
 
-/// The key that holds the highest version of any deleted secret. A new secret starts above that version. Two values under one name therefore
-/// never share a version, and deleted names need no record.
+/// The key that holds the highest version of any deleted secret. A new secret starts above that version. Two values under one name
+/// therefore never share a version, and deleted names need no record.
 const DELETED_KEY: &str = "deleted";
 
 /// The key that holds a sealed text, used to check that the sealing key is correct.

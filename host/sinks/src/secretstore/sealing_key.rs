@@ -105,8 +105,8 @@ impl SealingKey {
     }
 }
 
-/// Creates the key file atomically, and never overwrites a key that another process has just created. Once this returns, the file survives a
-/// power loss. Losing the file would lose all data sealed with the key.
+/// Creates the key file atomically, and never overwrites a key that another process has just created. Once this returns, the file survives
+/// a power loss. Losing the file would lose all data sealed with the key.
 fn create_key_file(
     path: &Path,
     key: [u8; 32],

@@ -126,7 +126,7 @@ async fn a_redirect_is_returned_and_not_followed() {
             other.url("/elsewhere")
         ))
         .await;
-        // This holds even if the other host is allowed.
+        // The sink does not follow the redirect, even if the other host is allowed.
         let sink = sink(&[&server.host, &other.host]);
         let result = send(&sink, get(server.url("/"))).await.unwrap();
         let response = result.http_response.unwrap();

@@ -10,7 +10,7 @@ use crate::{OpenError, StoreError};
 /// A failure inside redb.
 pub(super) enum Failure {
     Error(redb::Error),
-    /// redb asserts its invariants; a file with flipped bits makes it panic.
+    /// A panic in redb. Flipped bits in a file can violate the invariants that redb asserts.
     Panic(Arc<str>),
 }
 

@@ -1,4 +1,4 @@
-//! A store in a file: redb, one writer thread, group commit.
+//! A store in a file. It uses redb, with one writer thread and group commit.
 
 mod compaction;
 mod failure;
@@ -163,7 +163,7 @@ impl Drop for File {
         if let Some(writer) = self.writer.take()
             && writer.thread().id() != std::thread::current().id()
         {
-            // The writer catches panics. Even if a panic ended it, no data is lost.
+            // The writer catches panics. Even if a panic ended the thread, no data is lost.
             let _ = writer.join();
         }
     }

@@ -401,7 +401,7 @@ fn a_failed_write_returns_even_if_a_reader_reopens_the_file() {
         for _ in 0..2 {
             scope.spawn(|| {
                 while !is_finished.load(Ordering::Relaxed) {
-                    // The read may fail whenever the disk does.
+                    // The read may fail whenever the disk fails.
                     let _ = value(&store, "a");
                 }
             });

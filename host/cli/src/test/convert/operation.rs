@@ -178,8 +178,8 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
     Ok(None)
 }
 
-/// Rewrites an expected error message from create to apply. Chainsaw creates an object, but a step applies it, and the API server reports an
-/// unknown field differently for each.
+/// Rewrites an expected error message from create to apply. Chainsaw creates an object, but a step applies it, and the API server reports
+/// an unknown field differently for each.
 fn as_applied(message: &str) -> String {
     match message.split_once("strict decoding error: unknown field ") {
         Some((_, field)) => format!(

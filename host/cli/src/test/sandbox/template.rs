@@ -60,7 +60,7 @@ pub async fn open(
     }
     let name = case.kind.install(client).await?;
     let mut spec = Map::new();
-    // Only a restarted host reads the stored states of a test.
+    // Without restarts, store the state of a test less often, because only a restarted host reads it.
     if !may_restart {
         spec.insert("machine".into(), json!({"checkpointInterval": "1s"}));
     }
