@@ -35,7 +35,7 @@ pub struct ControlPlane {
 struct Pipe {
     commands: ChildStdin,
     responses: Lines<BufReader<ChildStdout>>,
-    /// Kept so that the process is reaped.
+    /// The child process, which is kept so that it is reaped.
     _child: Child,
 }
 

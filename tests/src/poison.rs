@@ -27,7 +27,7 @@ use crate::world::{StoreLocation, World};
 const NAMESPACES: [&str; 3] = ["one", "two", "three"];
 /// The number of ConfigMaps, about 1 MB each, in a large response.
 const LARGE_CONFIG_MAPS: usize = 60;
-/// The number of requests from a handler that returns many.
+/// The number of requests that the handler returns for `Poison::ManyRequests`.
 const REQUESTS: usize = 1000;
 /// The Configurators of the healthy objects.
 pub const CONFIGURATORS: [&str; 2] = ["same", "other"];

@@ -48,7 +48,8 @@ impl Polling {
         }
     }
 
-    /// Waits 20 to 500 ms until the next check is due. Above the minimum, a pause lasts at most half as long as the wait so far.
+    /// Waits 20 to 500 ms until the next check is due. Above the minimum, a pause lasts at most half as long as the total time since
+    /// polling started.
     pub async fn pause(&mut self) {
         let pause = self.check_started_at.elapsed() * PAUSE_FACTOR;
         let pause = pause.min(self.started_at.elapsed() / 2);

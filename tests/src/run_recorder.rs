@@ -84,7 +84,7 @@ impl RunRecorder {
             .map_or(0, |recorded| recorded.calls.len())
     }
 
-    /// Waits until each object of `changes` has made its latest call to a module other than `module`.
+    /// Waits until the latest call for each object of `changes` uses a module other than `module`.
     ///
     /// The host merges swaps that happen during one run. If the last swap restores the module of that run, the next run looks like a
     /// duplicate. Call this before you swap back to an earlier module.

@@ -1,4 +1,5 @@
-//! Clusters that run workloads. Their hosts ignore ClusterConfigurators with the label [`SCENE`]. Each test runs those on its own host.
+//! Clusters that run workloads. Their hosts ignore ClusterConfigurators with the label [`SCENE`]. Each test runs its labeled
+//! ClusterConfigurators on its own host.
 
 use std::collections::hash_map::{Entry, HashMap};
 use std::time::Duration;
@@ -116,7 +117,7 @@ pub async fn simulated() -> Result<World> {
     Ok(world)
 }
 
-/// Starts a real control plane with KWOK and the default Nodes. It has no kube-scheduler, so a host runs the simulated scheduler, and nothing else.
+/// Starts a real control plane with KWOK and the default Nodes. It has no kube-scheduler, so a host runs only the simulated scheduler.
 ///
 /// # Errors
 /// Fails if a server does not start.
@@ -155,7 +156,8 @@ pub async fn real() -> Result<(ControlPlane, World)> {
     Ok((plane, world))
 }
 
-/// Adds a label selector to a request that lists or watches ClusterConfigurators. Keeps an existing selector instead.
+/// Adds a label selector to a request that lists or watches ClusterConfigurators. Leaves the request unchanged if it already has a label
+/// selector.
 #[must_use]
 pub fn with_label_selector(mut request: Request<Body>, selector: &str) -> Request<Body> {
     let uri = request.uri();

@@ -182,7 +182,7 @@ impl World {
     }
 
     /// Starts a host for one scene. Scenes share a real API, so on a real API the host runs only Configurators whose label [`SCENE`] is
-    /// `name`. Unless this host stops cleanly, the scene's next host waits for the duration `lease` to acquire its Leases.
+    /// `name`. Unless this host stops cleanly, the scene's next host must wait for `lease` to elapse before it acquires the Leases.
     ///
     /// # Errors
     /// Same as [`start_on`](Self::start_on).

@@ -34,7 +34,8 @@ use tokio::time::Instant;
 /// The number of healthy objects per Configurator. There are two Configurators.
 const HEALTHY: usize = 100;
 const POISONED: usize = 50;
-/// The number of concurrent calls. It exceeds the number of Configurators, because they share the calls evenly and a hot loop takes two.
+/// The number of concurrent calls. It exceeds the number of Configurators, because they share the calls evenly and a hot loop involves two
+/// Configurators.
 const PARALLEL_CALLS: u32 = 4;
 /// The head start of poisoned objects over healthy ones.
 const HEAD_START: Duration = Duration::from_secs(2);

@@ -184,7 +184,8 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
             .map(|call| &*call.input.context.phase)
             .collect();
         assert_eq!(phases, ["root", "write"]);
-        // Both calls saw the secret, the first before it was known to be one. Both are recorded with a placeholder of the same length.
+        // Both calls saw the secret. The first call saw it before the host knew that it was secret. Both calls are recorded with a
+        // placeholder of the same length.
         assert!(recording.calls.iter().all(|call| call.has_placeholders));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
         let replayed = recording.replay(&guest, &module, MatchMode::Bytes);

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::poison::{self, CONFIGURATORS, Poison, percentile};
 use configurator_tests::world::StoreLocation;
 
-/// The number of healthy objects per Configurator (there are two) from which one percentile is computed.
+/// The number of healthy objects per Configurator from which one percentile is computed. There are two Configurators.
 const HEALTHY: usize = 200;
 /// The number of consecutive series of healthy objects on one host.
 const SERIES: usize = 3;

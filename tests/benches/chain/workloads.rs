@@ -23,8 +23,8 @@ const REPLICAS: i32 = 100;
 const ROUNDS: usize = 5;
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Measures the simulation and the real control plane. The time of the simulation includes its startup, while the time of the real control
-/// plane does not.
+/// Measures the simulation and the real control plane. The time of the simulation includes its startup. The time of the real control plane
+/// excludes its startup.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let start = Instant::now();
     let world = World::start().await?;

@@ -28,7 +28,7 @@ pub struct Subnet {
     pub zone: String,
 }
 
-/// A machine.
+/// A compute instance.
 #[derive(Debug, Clone)]
 pub struct Instance {
     /// Its id.

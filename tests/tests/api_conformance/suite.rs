@@ -33,7 +33,7 @@ pub struct Topic {
 pub struct Case {
     /// The name, as a sentence.
     pub name: String,
-    /// The reason the responses differ, if they do.
+    /// The reason why the responses differ, or `None` if they must match.
     pub left_out: Option<String>,
     pub steps: Vec<Step>,
 }

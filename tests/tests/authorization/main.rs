@@ -79,8 +79,8 @@ impl Rules {
         Ok(authorized)
     }
 
-    /// Returns whether a request is sent. All rules must allow its verb. If the early rules let the handler see the response, the late rules
-    /// must too.
+    /// Returns whether a request is sent. All rules must allow its verb. If the early rules let the handler see the response, the late
+    /// rules must also allow that.
     fn allow<V>(&self, verb: V, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
         let early = |verb: &V| self.early.iter().all(|rules| allows(rules, verb));
         let late = |verb: &V| self.late.iter().all(|rules| allows(rules, verb));

@@ -1,5 +1,5 @@
-//! Real servers that are unreachable, untrusted, deny access or misbehave. Tests the message for each case, and that the host recovers by
-//! itself once the cause is fixed.
+//! Real servers that are unreachable, are untrusted, deny access or misbehave. Tests the message for each case, and that the host recovers
+//! by itself once the cause is fixed.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -48,7 +48,7 @@ async fn check(misbehavior: &str, expected: Expect) -> Result<()> {
         .await
         .with_context(|| misbehavior.to_owned())?;
     let message = message.lines().next().unwrap_or_default();
-    // The amount used differs between runs. On a busy machine, a loop reaches the limit on wall time before the one on CPU time.
+    // The amount used differs between runs. On a busy machine, a loop reaches the wall time limit before the CPU time limit.
     let message = message.split(": it used").next().unwrap_or_default();
     let message = message.split(": it took").next().unwrap_or_default();
     expected.assert_eq(message);

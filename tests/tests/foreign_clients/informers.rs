@@ -70,7 +70,7 @@ async fn check(mut cluster: Cluster) {
     until_changes(&program, "widgets", 2);
     until_changes(&program, "red", 1);
 
-    // A watcher with a selector sees an addition when an object starts to match, and a deletion when it stops.
+    // A watcher with a selector sees an addition when an object starts to match, and a deletion when the object stops matching.
     cluster
         .create(config_map("second", json!({"watched": "yes"}), "1"))
         .await;

@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, merge, widget};
 use crate::program::{ClientOutput, Program};
 
 impl Program {
-    /// Waits until the manager has done `action` to the Widget `count` times.
+    /// Waits until the manager has performed `action` on the Widget `count` times.
     #[track_caller]
     fn until_done(&self, count: usize, action: &str, widget: &str) {
         self.until(count, &format!("{action} {widget}"), |document| {

@@ -130,8 +130,8 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     things.world.stop().await
 }
 
-/// Restores an older status during a send-once request, and returns the reason that the next host refuses it. The host records the state's
-/// revision in the config store before it sends such a request.
+/// Restores an older status during a send-once request, and returns the reason why the next host refuses that status. The host records the
+/// state's revision in the config store before it sends such a request.
 async fn refusal_after_rollback(state_location: Value) -> Result<String> {
     let servers = StoreLocation::default().open().await?;
     let gate = Gate::new(GateMode::Open);

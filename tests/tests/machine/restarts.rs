@@ -1,4 +1,4 @@
-//! A host that stops leaves its states behind, and the next host resumes from them.
+//! Machine states persist when a host stops, and the next host resumes from them.
 
 use anyhow::Result;
 use configurator_tests::gate::GateMode;

@@ -13,7 +13,7 @@ use crate::sandbox::{Sandbox, mask_durations};
 
 const PODS: usize = 40;
 
-/// Returns Pods with enough configuration to need about 800 KiB in the API and as much in the config store.
+/// Returns Pods with enough configuration to need about 800 KiB in the API and another 800 KiB in the config store.
 fn shop() -> String {
     let value = "x".repeat(20_000);
     let mut text = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n".to_owned();

@@ -472,7 +472,7 @@ fn the_example_for_a_shell_works() -> Result<()> {
     let program = target_path("configurator");
     let folder = program.parent().context("no parent folder")?.display();
     let path = std::env::var("PATH")?;
-    // The trap ends the background job with the shell.
+    // The trap ends the background job when the shell exits.
     sandbox.write(
         "example.sh",
         &format!("set -e\ntrap 'kill %1; wait' EXIT\n{example}"),

@@ -210,7 +210,7 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
     let get = |arguments: &str| isolated(sandbox, "get -o name").args(arguments);
     let mut lines = get("").fails()?;
 
-    // A second file adds a context for the cluster and the user of the first.
+    // A second file adds a context for the cluster and the user that the first file defines.
     let mut shop = Kubeconfig::from_yaml(&sandbox.read("kubeconfig")?)?;
     (shop.clusters, shop.auth_infos) = (Vec::new(), Vec::new());
     shop.current_context = Some("shop".into());

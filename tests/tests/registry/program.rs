@@ -324,7 +324,7 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
                 error: REGISTRY/team/login-ui:1: the registry denied this operation: use a login that has permission; log in with `docker login REGISTRY`, or pass --username
             "]],
         ),
-        // An upload without a location to continue at.
+        // The registry accepts the upload, but sends no `Location` header.
         (
             "202 Accepted",
             expect![[r"

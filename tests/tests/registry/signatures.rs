@@ -52,7 +52,7 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     registry.sign(&first, &trusted).await?;
     until_running(&first_host, &variant(1)).await?;
 
-    // The replacement must be signed too. Until it is, the last good module runs.
+    // The replacement must be signed too. Until it is signed, the last good module runs.
     let second = push(&server, name, variant(2)).await?;
     until_module_condition(&first_host, ("False", "ModuleNotFound"), "has no signature").await?;
     until_running(&first_host, &variant(1)).await?;

@@ -285,7 +285,7 @@ on_both!(
 );
 
 on_both!(
-    /// The host reports contention over a field, and corrects the field less and less often.
+    /// The host reports contention over a field, and corrects the field with increasing backoff.
     repairs_of_a_contested_field_back_off,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// Members are deleted in reverse order, and the owner after all of them.
+    /// Members are deleted in reverse order, and the owner is deleted last.
     an_owner_is_deleted_after_its_members,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -62,7 +62,7 @@ on_both!(
 );
 
 on_both!(
-    /// With DoNotTerminate nothing changes, and a different policy takes effect immediately.
+    /// With `DoNotTerminate`, nothing changes, and a different policy takes effect immediately.
     do_not_terminate_keeps_members_until_the_policy_changes_mid_deletion,
     async |scene: Scene| {
         let set = json!({"entries": [entry("a", "1")], "terminationPolicyAt": ".metadata.annotations.policy"});
@@ -244,7 +244,7 @@ on_both!(
 );
 
 on_both!(
-    /// Deleting a namespace deletes its sets, and they do not block it.
+    /// Deleting a namespace deletes its sets, and the sets do not block the deletion.
     a_namespace_is_deleted_with_its_sets,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
@@ -263,7 +263,7 @@ on_both!(
 );
 
 on_both!(
-    /// The set continues when the Configurator selects the owner again.
+    /// The host resumes reconciling the set when the Configurator selects the owner again.
     a_deselected_owner_keeps_its_members,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "1")])).await?;

@@ -110,7 +110,7 @@ on_both!(
 );
 
 on_both!(
-    /// A member wakes the set when a change of its status or content makes it unready.
+    /// A member triggers a run of the set when a change of its status or content makes it unready.
     an_idle_set_notices_that_a_member_is_not_ready,
     async |scene: Scene| {
         scene.with_idle_sets().await?;

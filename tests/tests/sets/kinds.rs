@@ -78,8 +78,8 @@ fn grant(configurator: &mut Value, group: &str, verbs: &[&str]) {
 }
 
 on_both!(
-    /// A deleted kind causes an error that names it, and the host notices when it is served again. An omitted member of that kind is
-    /// forgotten, because it was deleted with its kind.
+    /// A deleted kind causes an error that names the kind, and the host notices when the kind is served again. An omitted member of that
+    /// kind is forgotten, because it was deleted with its kind.
     an_absent_kind_fails_its_entry_and_is_skipped_by_a_prune,
     async |scene: Scene| {
         let group = "gone.example";

@@ -177,7 +177,7 @@ on_both!(
         scene.owner("web", json!([gated_entry("a", "no")])).await?;
         until_phase(&scene, "web", "Broken").await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
-        // The upkeep of the phase continues with the set.
+        // The upkeep of the phase continues to reconcile the set.
         scene.owner("web", json!([gated_entry("a", "ready")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await

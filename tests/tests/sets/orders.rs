@@ -197,7 +197,7 @@ on_both!(
 );
 
 on_both!(
-    /// If its wave were known, `b` would be deleted before `a`.
+    /// If the deletion wave of `b` were known, `b` would be deleted before `a`.
     a_member_without_a_known_order_is_deleted_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;

@@ -52,7 +52,7 @@ on_both!(
 );
 
 on_both!(
-    /// A field that another manager has set to the same value belongs to both, and remains when the set releases it.
+    /// A field that another manager has set to the same value belongs to both managers, and remains when the set releases it.
     a_field_with_the_same_value_belongs_to_both,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -178,7 +178,7 @@ on_both!(
 );
 
 on_both!(
-    /// The dependents of a failed entry are not written, but all other entries are.
+    /// The dependents of a failed entry are not written. The host writes all other entries.
     a_failure_blocks_only_dependents,
     async |scene: Scene| {
         let mut a = entry("a", "1");

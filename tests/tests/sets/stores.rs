@@ -21,7 +21,7 @@ pub fn secret(scene: &Scene, name: &str) -> Value {
 }
 
 impl Scene {
-    /// Lets the Configurator write to the stores, and polls the members in them every second.
+    /// Lets the Configurator write to the stores, and sets the poll interval for store members to one second.
     pub async fn with_stores(&self) -> Result<()> {
         self.configure(|object| {
             let verbs = ["get", "create", "update", "delete"];
@@ -102,7 +102,7 @@ on_both!(
         expect![[r#"["ConfigMap SCENE/web", "config-store key basic/SCENE-limits", "secret-store secret SCENE-password"]"#]]
             .assert_eq(&format!("{keys:?}").replace(&scene.name, "SCENE"));
 
-        // A change of one entry leaves the others alone. A generated value is stable.
+        // A change of one entry does not affect the other entries. A generated value is stable.
         let mut password = secret(&scene, "password");
         password["dependsOn"] = json!(["web"]);
         scene.owner("shop", json!([key(&scene, "limits", "20"), password, entry("web", "1")])).await?;
@@ -110,7 +110,7 @@ on_both!(
         scene.until_state("shop", "Ready").await?;
         assert_eq!(scene.secret("password").await?, generated);
 
-        // An entry that is left out is pruned.
+        // The member of an omitted entry is pruned.
         scene.owner("shop", json!([secret(&scene, "password"), entry("web", "1")])).await?;
         scene.until_value("limits", None).await?;
         scene.until_state("shop", "Ready").await?;
@@ -142,7 +142,7 @@ on_both!(
 );
 
 on_both!(
-    /// WipeOut deletes the members that all other policies retain.
+    /// `WipeOut` deletes the members that all other policies retain.
     wipe_out_deletes_members_in_all_stores,
     async |scene: Scene| {
         scene.with_stores().await?;

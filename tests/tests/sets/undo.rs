@@ -1,4 +1,4 @@
-//! Sets that go back to an earlier revision.
+//! Sets that are restored to an earlier revision.
 
 use anyhow::Result;
 use base64::Engine as _;

@@ -33,7 +33,7 @@ async fn start_groups(scope: impl Fn(&str) -> HostScope) -> Result<Fleet> {
     Ok(fleet)
 }
 
-/// Returns the index of the group that has handled objects since `before`. Panics if both have.
+/// Returns the index of the group that has handled objects since `before`. Panics if both groups have handled objects.
 fn active_group(fleet: &Fleet, before: &[usize; 2]) -> usize {
     let now = loads(fleet);
     let done = [now[0] - before[0], now[1] - before[1]];
@@ -57,7 +57,7 @@ fn labels(tier: &str) -> Patch<Value> {
     Patch::Merge(json!({"metadata": {"labels": {"tier": tier}}}))
 }
 
-/// The hosts of one group are killed or cut off in turn, while objects change.
+/// The hosts of one group are killed or disconnected in turn, while objects change.
 #[tokio::test(start_paused = true)]
 async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
     let mut fleet = start_groups(|_| HostScope::default()).await?;

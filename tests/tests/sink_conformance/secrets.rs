@@ -72,7 +72,7 @@ async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
             update(1, r#""early""#).await,
             update(0, r#""a""#).await,
             update(0, r#""b""#).await,
-            // Sent again after a lost response.
+            // Resend the update, as if its response had been lost.
             update(0, r#""a""#).await,
             update(1, r#""b""#).await,
             update(1, r#""c""#).await,

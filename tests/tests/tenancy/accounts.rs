@@ -63,7 +63,7 @@ async fn status(world: &World) -> Result<ConfiguratorStatus> {
     Ok(found.status.unwrap_or_default())
 }
 
-/// Awaits the condition Ready with this reason, and returns its message.
+/// Waits until the `Ready` condition has this reason, and returns its message.
 async fn until_ready_reason(world: &World, reason: &str) -> Result<String> {
     let found = || async {
         let conditions = status(world).await?.conditions;

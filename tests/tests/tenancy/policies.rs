@@ -79,7 +79,7 @@ async fn status_of(world: &World, name: &str) -> Result<ConfiguratorStatus> {
     Ok(found.status.unwrap_or_default())
 }
 
-/// Waits until the message of the condition Ready contains `part`, and returns it with its reason.
+/// Waits until the message of the `Ready` condition contains `part`, and returns the message with the reason.
 async fn until_message(world: &World, part: &str) -> Result<String> {
     until_message_of(world, "worker", part).await
 }

@@ -477,7 +477,7 @@ copies:
     subject["spec"]["chain"]["phases"] =
         json!([{"name": "root"}, {"name": "copy", "handler": "root"}]);
     let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", specs);
-    // The search first tries four single faults. They are harmless, so it must reduce a longer list.
+    // The search first tries four single faults. They are harmless, so the search must minimize a longer list of faults.
     let printed = masked_output(folder.test(&format!("{arguments} 8")));
     expect![[r#"
         ✗ copies fails in 3 of 3 replays with these faults, and passes if any one of them is removed

@@ -28,7 +28,7 @@ const STEPS: usize = 1_000;
 #[derive(Default)]
 struct Killer {
     stored: Notify,
-    /// The round and the text of each state, without its signature, times and counters.
+    /// The round and the text of each state, without its seal, times and counters.
     seen: Mutex<HashSet<(Option<u64>, String)>>,
 }
 

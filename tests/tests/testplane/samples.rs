@@ -59,7 +59,7 @@ fn key_option(folder: &Folder) -> String {
 async fn check(cloud: &Cloud, select_backend: impl Fn(Program, &Folder) -> Program) -> Result<()> {
     let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
     let mover = write_mover(&folder, cloud)? + " move-to-vpc/tests";
-    // The garbage collector of a cluster takes 30 s to learn of a new kind.
+    // The garbage collector of a cluster takes 30 s to discover a new kind.
     let kinds = ["shared-storage-cluster/crd.yaml", "cluster/crd.yaml"].join(" ");
     for files in [&*format!("{mover} {kinds}")].into_iter().chain(SAMPLES) {
         let program = select_backend(

@@ -1,4 +1,4 @@
-//! Real applications come up, roll out, roll back and survive a drain, in virtual and in real time.
+//! Real applications start, roll out, roll back and survive a drain, in virtual and in real time.
 
 use anyhow::Result;
 use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, Time, exercise};

@@ -65,7 +65,7 @@ fn change(kind: &str, object: &Value, exists: bool) -> Option<String> {
             ));
         }
         "Pod" if !exists => "deleted",
-        // KWOK leaves such a Pod ready, unlike a kubelet.
+        // Unlike a kubelet, KWOK still reports a completed Pod as ready.
         "Pod" if object["status"]["phase"] == "Succeeded" => "succeeded",
         "Pod" if summary::conditions(object).contains(&"Ready=True".to_owned()) => "ready",
         "Pod" => "created",

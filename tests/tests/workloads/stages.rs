@@ -1,4 +1,4 @@
-//! KWOK's Stages, played for a custom resource in virtual time.
+//! KWOK's Stages, run for a custom resource in virtual time.
 
 use std::time::Duration;
 

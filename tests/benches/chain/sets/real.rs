@@ -283,7 +283,7 @@ async fn until_idle(host: &Host, sets: usize) -> Result<()> {
     Ok(())
 }
 
-/// Returns an owner for the controller-runtime program, which reads the members from it.
+/// Returns an owner for the controller-runtime program, which reads the members from the owner.
 fn listing_owner(name: &str, members: usize) -> Value {
     let entries = (0..members)
         .map(|number| json!({"name": format!("m{number}"), "object": member(name, number)}));

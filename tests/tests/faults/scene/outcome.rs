@@ -130,7 +130,8 @@ impl Scene {
             .iter()
             .filter_map(|(change, times)| {
                 let mut expected = expected.changes.get(change).copied().unwrap_or_default();
-                // A deleted Pod is terminating first. The host does not always run for that state, because the Pod may disappear earlier.
+                // A deleted Pod first enters the terminating state. The host does not always start a run for that state, because the Pod
+                // may disappear earlier.
                 if expected > 0 && DELETED.clone().any(|number| change.contains(&pod(number))) {
                     expected = expected.max(2);
                 }

@@ -14,7 +14,7 @@ impl Scene {
         self.change_and_delete().await
     }
 
-    /// Gives the host all Pods at once, so that it cannot keep pace with their creation. Returns when it has started on them.
+    /// Gives the host all Pods at once, so that it cannot keep pace with their creation. Returns when the host has started to process them.
     pub async fn start_work(&self) -> Result<()> {
         let api = self
             .world

@@ -39,7 +39,7 @@ impl Kills {
 pub struct HostLifetime {
     kills: Arc<Kills>,
     killed: CancellationToken,
-    /// Held during a write to the API, so that no write escapes its kill by overlapping with another.
+    /// A lock that serializes writes to the API. Without it, a write that overlaps with another might not trigger its own kill.
     write_lock: Arc<tokio::sync::Mutex<()>>,
     /// The current write to the config store.
     current_write: Arc<Mutex<String>>,
