@@ -127,7 +127,7 @@ pub fn test(tools: &Tools) -> Result<()> {
         for folder in folders {
             let path = workspace.join(&folder);
             let commands = match language {
-                // Members of the workspace, which cargo tests.
+                // The Rust crates are workspace members, so cargo tests them.
                 Language::Rust => continue,
                 Language::Go => vec![go()],
                 Language::JavaScript => javascript(&workspace, &path, tools)?,

@@ -28,7 +28,7 @@ pub struct Target {
 }
 
 impl Metadata {
-    /// Asks cargo about the workspace, without its dependencies.
+    /// Reads the workspace metadata from cargo, without dependencies.
     pub fn read() -> Result<Self> {
         let output = cargo::command()
             .args(["metadata", "--no-deps", "--format-version=1"])

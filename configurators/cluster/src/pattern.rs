@@ -25,7 +25,7 @@ pub fn select<'a, S>(
         .collect())
 }
 
-/// Returns whether a pattern matches. An invalid pattern matches nothing, so that one broken template does not stop all Clusters.
+/// Returns whether any pattern matches. An invalid pattern matches nothing, so that one broken template does not stop all Clusters.
 pub fn any_matches(patterns: &[String], name: &str) -> bool {
     patterns
         .iter()

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The phase of a Cluster, a sharding or a Component.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
-    /// It has not run yet.
+    /// The object has not run yet.
     Creating,
     /// All replicas are up to date and ready.
     Running,
@@ -13,15 +13,15 @@ pub enum Phase {
     Updating,
     /// A stopped Component is starting.
     Starting,
-    /// Its replicas are shutting down.
+    /// The replicas are shutting down.
     Stopping,
-    /// It has no replicas, and keeps its volumes.
+    /// The object has no replicas, and keeps its volumes.
     Stopped,
-    /// It has failed. A Cluster has this phase when all its components have failed.
+    /// The object has failed. A Cluster has this phase when all its components have failed.
     Failed,
     /// Some components of the Cluster have failed.
     Abnormal,
-    /// It is being deleted.
+    /// The object is being deleted.
     Deleting,
 }
 

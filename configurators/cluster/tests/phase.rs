@@ -29,7 +29,7 @@ fn the_cluster_phase_is_derived_from_each_pair_of_component_phases() {
         let cells = PHASES.map(|second| cell(of_cluster(&[first, second])));
         format!("{}| {}\n", cell(first), cells.concat().trim_end())
     };
-    // The columns are in the order of the rows.
+    // The columns list the phases in the same order as the rows.
     expect![[r#"
         -        | Creating Creating -        -        Updating Stopping -        Abnormal
         Creating | Creating Creating Updating Updating Updating Stopping -        Abnormal

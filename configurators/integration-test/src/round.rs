@@ -39,10 +39,10 @@ impl Round {
         }
     }
 
-    /// Advances the round. Returns its first failure, or `None`, once it is over.
+    /// Advances the round. When the round is over, returns its first failure, if any.
     pub fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
         if !self.is_counting {
-            // Handle only `Pending` here. Any other stall recurs when the final expectations run, and ends them.
+            // Handle only `Pending` here. Any other stall occurs again when the final expectations run, and is handled there.
             let expectations = context
                 .variables()
                 .render(&spec.expectations)
@@ -97,7 +97,7 @@ impl Round {
     }
 }
 
-/// Returns the final expectations as a step. By default they look at all objects that the steps have left.
+/// Returns the final expectations as a step. By default, they check all objects that remain after the steps.
 fn final_step(spec: &Spec, context: &Context<'_>) -> Step {
     Step {
         expectations: spec.expectations.clone(),

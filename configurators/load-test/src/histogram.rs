@@ -39,7 +39,7 @@ impl Histogram {
         self.buckets.values().sum()
     }
 
-    /// Returns a percentile by the nearest rank. `None` without values.
+    /// Returns a percentile by the nearest-rank method, or `None` if the histogram is empty.
     pub fn percentile(&self, percent: u64) -> Option<u64> {
         let (rank, mut seen) = ((self.count() * percent).div_ceil(100), 0);
         let (bucket, _) = self.buckets.iter().find(|(_, count)| {

@@ -34,7 +34,7 @@ impl Stage {
         self.qps.midpoint(self.to_qps.unwrap_or(self.qps)) * f64::from(self.seconds)
     }
 
-    /// Returns the seconds after which this many writes are due.
+    /// Returns the time in seconds at which this many writes are due.
     fn time_of(&self, writes: f64) -> f64 {
         let slope = (self.to_qps.unwrap_or(self.qps) - self.qps) / f64::from(self.seconds);
         let rate = (self.qps * self.qps + 2.0 * slope * writes).max(0.0).sqrt();

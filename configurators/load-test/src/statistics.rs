@@ -24,7 +24,7 @@ pub struct Statistics {
     response: Histogram,
     /// The time from the intended start of a write until it is sent.
     pub lag: Histogram,
-    /// Settled objects in each window that lies within the stages.
+    /// The number of objects that became ready per window. Only windows within the stages count.
     throughput: Histogram,
     /// The windows that are not closed, by number.
     open: BTreeMap<i64, Point>,
@@ -71,7 +71,7 @@ impl Statistics {
         });
     }
 
-    /// Counts the measurements that were taken this long after the start of the load.
+    /// Records measurements that were taken at `time`, measured from the start of the load.
     pub fn observe(&mut self, time: Millis, measurements: Vec<Measurement>) {
         let cpu = |all: &[Measurement]| all.first().map(|one| one.cpu_millis);
         let used = cpu(&measurements).zip(cpu(&self.latest));

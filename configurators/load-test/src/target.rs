@@ -50,7 +50,7 @@ impl Target {
         }
     }
 
-    /// Applies the target, and applies it again if it has changed. Returns its failure, or `None`, once the step has finished.
+    /// Applies the target, and applies it again if it has changed. When the step has finished, returns its failure, if any.
     pub fn advance(
         &mut self,
         spec: &TargetSpec,

@@ -171,7 +171,8 @@ impl<'a> Index<'a> {
         Ok(found)
     }
 
-    /// Returns a Service and the workloads that it selects. A Service of the type LoadBalancer is left out, because it may become ready late.
+    /// Returns a Service and the workloads that it selects.
+    /// A Service of the type LoadBalancer is left out, because it may become ready late.
     fn with_backends(&self, service: usize) -> Vec<usize> {
         let Some(object) = self.objects.get(service) else {
             return Vec::new();

@@ -16,7 +16,7 @@ use crate::source::{APPLICATION, ConfigMap, REVISION};
 /// The name of the request for the ConfigMaps.
 pub const MANIFESTS: &str = "manifests";
 
-/// The wait for ConfigMaps that are missing.
+/// The retry delay while a ConfigMap is missing.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Requests the ConfigMaps of an Application.
@@ -88,8 +88,8 @@ struct Owner {
     metadata: Metadata,
 }
 
-/// Returns the objects in the parameter `manifests`, which is a list of objects or a text in YAML, as one set. The parameters `addresses` and
-/// `rules` are as in the spec of an Application.
+/// Returns the objects in the parameter `manifests`, which is a list of objects or a text in YAML, as one set. The parameters `addresses`
+/// and `rules` are as in the spec of an Application.
 ///
 /// # Errors
 /// Fails fatally if the parameters cannot be read.

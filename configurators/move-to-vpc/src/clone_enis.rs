@@ -10,8 +10,8 @@ use crate::operations::{Job, Notes, StepOutcome, execute};
 use crate::plan::{Move, Plan, Replacement};
 use crate::subnets::matching;
 
-/// Plans the move, and creates an interface in the target network for each secondary interface of an instance. The plan is the output of the
-/// step.
+/// Plans the move, and creates an interface in the target network for each secondary interface of an instance. The plan is the output of
+/// the step.
 ///
 /// # Errors
 /// Fails if the plan cannot be created. See also [`execute`].

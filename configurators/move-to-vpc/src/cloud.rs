@@ -69,8 +69,8 @@ impl<'a> Cloud<'a> {
     /// Creates the client for this call.
     ///
     /// # Errors
-    /// Fails fatally if the object or the parameters lack a field, or the secret is not text. Also fails if the key could not be read, which
-    /// a retry may fix.
+    /// Fails fatally if the object or the parameters lack a field, or the secret is not text. Also fails if the key could not be read,
+    /// which a retry may fix.
     pub fn of(input: &'a Input) -> Result<Cloud<'a>, HandlerError> {
         #[derive(Deserialize)]
         struct StoredSecret {

@@ -1,8 +1,8 @@
 //! Cloud operations, one for each object of a step. Each operation is started, polled until it finishes, and restarted if it fails.
 //!
-//! The handler's notes record the progress of each operation, so a restarted host continues where the previous one stopped. Each attempt has
-//! its own idempotency key, derived from the run. An attempt that is repeated because its response was lost reuses the key. An attempt after
-//! a failure gets a new key.
+//! The handler's notes record the progress of each operation, so a restarted host continues where the previous one stopped. Each attempt
+//! has its own idempotency key, derived from the run. An attempt that is repeated because its response was lost reuses the key. An attempt
+//! after a failure gets a new key.
 
 use std::collections::BTreeMap;
 

@@ -43,8 +43,8 @@ impl<'a> Entry<'a> {
         self.uid.as_deref() == Some(uid)
     }
 
-    /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, only the index is returned, because replacing the
-    /// entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
+    /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, only the index is returned, because replacing
+    /// the entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
     pub fn previous(&self, uid: &str) -> PreviousEntry<'_> {
         let mut previous: PreviousEntry<'_> = serde_json::from_str(&self.value).unwrap_or_default();
         if !self.belongs_to(uid) {

@@ -1,8 +1,8 @@
 //! Configures Deployments in batches.
 //!
-//! Each Deployment gets an entry in the config store. The entry has the replicas, the service account, and each container's image, ports and
-//! environment variable names. It also has the configuration from the annotations `config.configurator.dev/<key>: <value>`. The Deployment's
-//! annotations override those of its Namespace.
+//! Each Deployment gets an entry in the config store. The entry has the replicas, the service account, and each container's image, ports
+//! and environment variable names. It also has the configuration from the annotations `config.configurator.dev/<key>: <value>`. The
+//! Deployment's annotations override those of its Namespace.
 //!
 //! | phase | handler | does, for a whole batch |
 //! |---|---|---|

@@ -29,7 +29,7 @@ pub struct Summary<'a> {
 pub struct ContainerSummary<'a> {
     /// The name.
     pub name: &'a str,
-    /// The image; empty where the template has none.
+    /// The image. Empty if the template specifies no image.
     pub image: &'a str,
     /// The ports that it declares.
     pub ports: Vec<u16>,

@@ -54,7 +54,7 @@ struct Slot<'a> {
     new: Option<&'a Pod>,
 }
 
-/// The slots by the name of their Node.
+/// The slots, by Node name.
 type Slots<'a> = BTreeMap<&'a str, Slot<'a>>;
 
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {

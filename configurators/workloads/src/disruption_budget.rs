@@ -118,7 +118,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     Ok(reconcile.finish())
 }
 
-/// Sums the `replicas` of the Pods' controllers. A Deployment stands for all its ReplicaSets.
+/// Sums the `replicas` of the Pods' controllers. A Deployment counts once, in place of its ReplicaSets.
 fn expected_scale(input: &Input, pods: &[Pod]) -> Result<i64, HandlerError> {
     let mut owners: Vec<Object<Scale>> = Vec::new();
     for kind in SCALED {

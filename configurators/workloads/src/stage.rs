@@ -27,7 +27,7 @@ struct Spec {
 #[derive(Default, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Reference {
-    /// The API version, despite its name.
+    /// The API version, despite the name of the field.
     api_group: String,
     kind: String,
 }

@@ -1,4 +1,4 @@
-//! Declares the termination policy, and deletes Backups under WipeOut.
+//! Declares the termination policy, and deletes Backups if the policy is `WipeOut`.
 
 use configurator_sdk::{DesiredSet, HandlerError, Input, Json, Output, Request, WatchEvent};
 
@@ -56,7 +56,7 @@ fn deletion_of(backup: &Backup) -> Option<Request> {
     (backup.spec.deletion_policy == "Delete").then(|| Request::new(&metadata.name, delete))
 }
 
-/// Returns whether an operator has suspended or abandoned the set. The host then leaves the members alone, and the Backups stay too.
+/// Returns whether an annotation suspends or abandons the set. The host then leaves the members alone, and the Backups stay too.
 fn is_suspended_or_abandoned(cluster: &Cluster) -> bool {
     let annotation = |name: &str| cluster.metadata.annotations.get(name);
     annotation("configurator.dev/abandon-set").is_some()

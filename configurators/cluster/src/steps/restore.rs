@@ -118,7 +118,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
                 |key: &str| live.is_some_and(|live| live.metadata.annotations.contains_key(key));
             if let Some(target) = target {
                 let is_pending = source.is_post_ready() && !has(POST_READY_DONE);
-                // The request stays even if the restore makes a Component unready.
+                // Keep an existing `POST_READY` annotation even if the restore makes a Component unready.
                 if is_pending && (is_cluster_ready && !group.spec.stop || has(POST_READY)) {
                     component
                         .annotations

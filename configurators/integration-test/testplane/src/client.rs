@@ -272,7 +272,7 @@ impl<'a> Client<'a> {
     }
 }
 
-/// Returns a request without a plural and a name. As a `get`, it looks up the kind.
+/// Returns a request that has neither a plural nor a name. With the verb `get`, such a request looks up the kind.
 fn request(selector: &Selector, verb: KubernetesVerb) -> KubernetesResourceRequest {
     let (group, version) = selector.group_version();
     KubernetesResourceRequest {

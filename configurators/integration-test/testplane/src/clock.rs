@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// A duration in milliseconds, or an instant in milliseconds since the start of the test.
 pub type Millis = i64;
 
-/// The maximum lateness of a call. A later call indicates an outage.
+/// The maximum delay of a call past its expected time. A longer delay indicates an outage.
 const TOLERANCE: Millis = 15_000;
 /// The time that an outage adds to the clock. Even a test whose calls are all late reaches its deadlines.
 const OUTAGE_DURATION: Millis = 1_000;

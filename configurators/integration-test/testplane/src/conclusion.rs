@@ -1,4 +1,4 @@
-//! The outcome of a test or a step, and the reasons why it has none yet.
+//! The outcome of a test or a step, and the reasons why an outcome is not available yet.
 
 use serde::{Deserialize, Serialize};
 

@@ -95,7 +95,7 @@ impl Expectations {
         self.all_of.is_empty() && self.any_of.is_empty() && self.never.is_empty()
     }
 
-    /// Returns whether a short-lived state can decide the outcome.
+    /// Returns whether the expectations need frequent checks, because a short-lived state can decide their outcome.
     pub(crate) const fn needs_frequent_checks(&self) -> bool {
         self.holds_seconds > 0 || !self.never.is_empty()
     }

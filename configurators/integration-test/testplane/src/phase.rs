@@ -17,9 +17,9 @@ use crate::field_path::text;
 use crate::test::Test;
 use crate::variables::has_reference;
 
-/// The signal that stops a test and its clock.
+/// The signal that pauses a test and its clock.
 const PAUSE: &str = "pause";
-/// The signal that continues it.
+/// The signal that resumes a paused test.
 const RESUME: &str = "resume";
 /// The argument in which a phase passes its [`Execution`] to the next.
 const EXECUTION: &str = "execution";
@@ -29,7 +29,7 @@ pub trait Phase: Default + Serialize + DeserializeOwned {
     /// The spec of the test.
     type Spec: DeserializeOwned;
 
-    /// A field of the spec whose changes take effect while the test runs. Changes of all others are ignored.
+    /// A field of the spec whose changes take effect while the test runs. Changes to all other fields are ignored.
     const LIVE_FIELD: Option<&str> = None;
 
     /// Advances the phase as far as currently possible. Returns the next phase when this one has finished.

@@ -37,7 +37,7 @@ pub(crate) enum Problem {
 }
 
 impl Response {
-    /// Reduces a result. With `keeps_document`, its first document becomes the text.
+    /// Converts a request result. If `keeps_document` is true, the result's first document becomes `text`.
     pub(crate) fn of(result: &RequestResult, keeps_document: bool) -> Self {
         let millis = |time: &str| time.parse().map_or(0, Timestamp::as_millisecond);
         let sent = millis(&result.created_timestamp);

@@ -61,7 +61,7 @@ pub struct Sequence {
 }
 
 impl Sequence {
-    /// Advances the steps, and publishes their Events. Returns the first failure, or `None`, once they have finished.
+    /// Advances the steps, and publishes their Events. When the steps have finished, returns the first failure, if any.
     ///
     /// `field` is the field of the status that shows the steps.
     pub fn advance(

@@ -101,7 +101,7 @@ impl StepRun {
         *self = Self::default();
     }
 
-    /// Advances the step. Returns its failure, or `None`, once it has finished. `id` is unique among the steps in progress.
+    /// Advances the step. When the step has finished, returns its failure, if any. `id` is unique among the steps in progress.
     pub fn advance(
         &mut self,
         id: &str,

@@ -47,7 +47,7 @@ pub struct Teardown {
 }
 
 impl Teardown {
-    /// Runs `finally`, and then deletes the created objects, newest first. Returns the first failure, or `None`, once both are over.
+    /// Runs `finally`, and then deletes the created objects, newest first. When both are done, returns the first failure, if any.
     pub fn advance(
         &mut self,
         spec: &TeardownSpec,

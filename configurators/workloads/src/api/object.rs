@@ -91,7 +91,7 @@ pub fn count<T>(items: impl IntoIterator<Item = T>) -> i64 {
     items.into_iter().map(|_| 1).sum()
 }
 
-/// Adds seconds to a time, and saturates.
+/// Adds seconds to a time. Saturates on overflow.
 pub fn after(time: Timestamp, seconds: i64) -> Timestamp {
     time.checked_add(SignedDuration::from_secs(seconds))
         .unwrap_or(Timestamp::MAX)

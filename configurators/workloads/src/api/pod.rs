@@ -78,7 +78,8 @@ impl Pod {
         matches!(self.status.phase.as_str(), "Succeeded" | "Failed")
     }
 
-    /// Returns the time at which the last container of a finished Pod exited. Falls back to the last change of `Ready`, then to the creation.
+    /// Returns the time at which the last container of a finished Pod exited.
+    /// Falls back to the last change of `Ready`, then to the creation.
     pub fn finish_time(&self) -> Timestamp {
         let containers = self.status.container_statuses.iter();
         containers

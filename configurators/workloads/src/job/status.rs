@@ -105,7 +105,7 @@ impl Status {
     }
 }
 
-/// Lists and annotates newly finished Pods. Returns the number of Pods that have left the list.
+/// Adds newly finished Pods to `uncounted`, and annotates them. Returns the number of Pods removed from `uncounted`.
 fn track<'a>(
     reconcile: &mut Reconcile,
     uncounted: &mut Vec<String>,

@@ -108,7 +108,7 @@ impl RequestsMade {
         );
         if finding.state == State::Unmet {
             finding.diff = Vec::from_iter(requests.iter().map(describe));
-            // The count only grows.
+            // The count never decreases, so an exceeded upper bound can never be met.
             if is_bounded && count >= u64::from(self.value) {
                 finding.state = State::Impossible;
             }

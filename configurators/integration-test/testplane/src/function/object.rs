@@ -156,7 +156,7 @@ impl ObjectFunction {
     }
 }
 
-/// Returns the condition of a type.
+/// Returns the object's condition of this type.
 pub(super) fn condition_of<'v>(object: &'v Value, kind: &str) -> Option<&'v Value> {
     let mut conditions = items(object, "/status/conditions").iter();
     conditions.find(|condition| condition["type"] == kind)

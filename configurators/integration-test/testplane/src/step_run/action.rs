@@ -53,7 +53,7 @@ pub(super) fn perform(
             Ok(()) => is_sending = true,
             Err(Stall::Pending) => {
                 let later = Vec::from_iter(objects.iter().skip(index).map(|o| Selector::of(o)));
-                // Reads the other objects in the same round.
+                // Read the other objects in the same round.
                 let _ = context.objects(&later);
                 break;
             }
@@ -150,7 +150,7 @@ fn check_response(
         let conclusion = Conclusion::new(Verdict::Failed, reason, message);
         Err(Stall::Final(conclusion))
     };
-    // Without a status, the host has refused the request, and the server has not seen it.
+    // A missing status means that the host refused the request before it reached the server.
     let is_expected = |expected: &ExpectedError| {
         response.status != 0
             && expected.code.is_none_or(|code| code == response.status)
@@ -190,7 +190,7 @@ fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Re
     }
     let body = serde_json::from_str(&response.text).unwrap_or(Value::String(response.text));
     match super::set_outputs(step, &json!({"status": status, "body": body}), context) {
-        // Waiting would send the request again.
+        // Fail at once if an output is missing, because waiting would send the request again.
         Err(Stall::Unmet(absent)) => Err(Stall::Final(Conclusion::new(
             Verdict::Failed,
             "HttpFailed",
