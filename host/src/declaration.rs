@@ -198,7 +198,7 @@ pub fn check(
     }
     let uid = resource.metadata.uid.as_deref().unwrap_or_default();
     let limits = limits(&spec.limits, spec.instance_policy)?;
-    let limits = limits.owned_by(uid).shared_in(&key.namespace);
+    let limits = limits.owned_by(uid).with_namespace(&key.namespace);
     let parameters = serde_json::Value::Object(spec.parameters.clone().into_iter().collect());
     let configurator = Configurator {
         key,

@@ -97,7 +97,7 @@ pub fn authorize(
 ///
 /// # Errors
 /// Fails like [`authorize`].
-pub fn authorize_handover(
+pub fn authorize_field_transfer(
     target: &KubernetesRequest,
     managed_fields: &Value,
     caller: Caller<'_>,

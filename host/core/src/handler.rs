@@ -437,7 +437,7 @@ impl CallLimits {
     /// Returns these limits for a Configurator in this namespace. All Configurators in a namespace share CPU time. A ClusterConfigurator
     /// has an empty namespace and does not share its CPU time.
     #[must_use]
-    pub fn shared_in(self, namespace: &str) -> Self {
+    pub fn with_namespace(self, namespace: &str) -> Self {
         match namespace {
             "" => self,
             namespace => Self {
@@ -449,7 +449,7 @@ impl CallLimits {
 
     /// Returns these limits for a call that handles the objects with these uids.
     #[must_use]
-    pub fn called_for<'a>(self, uids: impl IntoIterator<Item = &'a str>) -> Self {
+    pub fn with_objects<'a>(self, uids: impl IntoIterator<Item = &'a str>) -> Self {
         let mut hash = DefaultHasher::new();
         uids.into_iter().for_each(|uid| uid.hash(&mut hash));
         Self {

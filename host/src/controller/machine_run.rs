@@ -323,7 +323,7 @@ impl MachineRun {
         if is_being_deleted {
             run.abort_upkeep();
         }
-        run.renew_stale();
+        run.restart_outdated();
         run.resume_parked();
         Ok(run)
     }

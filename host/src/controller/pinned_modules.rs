@@ -51,7 +51,7 @@ impl PinnedModules {
             weight: policies.of(&namespace).weight,
             ..CallLimits::default()
         };
-        let limits = limits.owned_by(uid).shared_in(&namespace);
+        let limits = limits.owned_by(uid).with_namespace(&namespace);
         Self {
             source: host.modules.clone(),
             guest: host.guest.clone(),

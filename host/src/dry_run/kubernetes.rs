@@ -280,7 +280,10 @@ impl DryRunKubernetes {
             400 if fault.message.contains("does not support dry run") => {
                 return Some(Approximation::NoDryRun);
             }
-            409 => return is_handed_over(fault, earlier?).then_some(Approximation::EarlierWrite),
+            409 => {
+                return has_only_former_managers(fault, earlier?)
+                    .then_some(Approximation::EarlierWrite);
+            }
             403 if fault.message.contains("error looking up service account") => {
                 self.changes("serviceaccounts", &request.namespace).await
             }
@@ -389,7 +392,7 @@ fn is_secret(request: &KubernetesRequest) -> bool {
 }
 
 /// Returns whether a conflict involves only field managers that the planned object no longer has.
-fn is_handed_over(conflict: &Fault, planned: &Value) -> bool {
+fn has_only_former_managers(conflict: &Fault, planned: &Value) -> bool {
     let mut entries = objects_at(planned, "/metadata/managedFields");
     conflict.message.contains("Apply failed with")
         && !entries.any(|entry| {

@@ -129,7 +129,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             for part in parts::of_results(&mut call.results) {
                 replacer.replace(part)?;
             }
-            let has_placeholders = repeated_editor(&recording.calls, &input).is_some()
+            let has_placeholders = repeated_plan_source(&recording.calls, &input).is_some()
                 || input != *call.input
                 || is_in_result(&replacer, &mut call.result);
             let result = match has_placeholders {
@@ -201,7 +201,7 @@ impl RecordingInProgress<Arc<Module>> {
 
 /// Returns the previous call if it is repeated with placeholders and this input contains its plan. That plan may hold values derived from a
 /// secret. A search cannot find such values, so the recording rebuilds the plan.
-fn repeated_editor<'a>(
+fn repeated_plan_source<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,
 ) -> Option<&'a RecordedCall> {
@@ -245,7 +245,7 @@ impl<M: Send + 'static> EndedRecording<M> {
     pub(crate) fn next_call(&mut self) -> Option<RepeatCall<M>> {
         let (index, module) = self.waiting.pop_front()?;
         let (call, earlier) = self.recording.calls.get_mut(..=index)?.split_last_mut()?;
-        if let Some(editor) = repeated_editor(earlier, &call.input) {
+        if let Some(editor) = repeated_plan_source(earlier, &call.input) {
             let edit = editor.result.clone().unwrap_or_default();
             call.input.plan = editor.input.plan.clone().map(|plan| plan.edited_by(edit));
         }

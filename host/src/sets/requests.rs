@@ -116,7 +116,9 @@ impl<'a> MemberRequests<'a> {
         let version = text(live, "/metadata/resourceVersion");
         let mut target = request(KubernetesVerb::Apply, key, kind);
         target.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
-        let authorized = self.run.authorize_handover(&target, &fields, &set_manager);
+        let authorized = self
+            .run
+            .authorize_field_transfer(&target, &fields, &set_manager);
         Ok(Some(authorized.map_err(|denied| denied.into_fault())?))
     }
 

@@ -54,7 +54,7 @@ pub(crate) struct ClaimClient {
 pub(crate) enum ClaimFault {
     /// Another group has claimed the Configurator.
     #[error("the hosts of the group {0:?} run it")]
-    Elsewhere(String),
+    HeldByOtherGroup(String),
     /// The API server refused the request, or did not respond.
     #[error("its claim cannot be updated: {0}")]
     Api(#[from] kube::Error),
@@ -130,7 +130,7 @@ impl ClaimClient {
         match &result {
             Ok(()) if joins => claim.join(tenure),
             Ok(()) => claim.enter_standby(),
-            Err(ClaimFault::Elsewhere(_)) => claim.lose(),
+            Err(ClaimFault::HeldByOtherGroup(_)) => claim.lose(),
             Err(ClaimFault::Api(_) | ClaimFault::Store(_)) => {}
         }
         result
@@ -144,7 +144,7 @@ impl ClaimClient {
         if let Some(group) = claimed.group.as_ref().filter(|group| *group != own_group) {
             let leases = self.leases_of(group, &claimed.hosts).await?;
             if !self.have_expired(group, &leases) {
-                return Err(ClaimFault::Elsewhere(group.clone()));
+                return Err(ClaimFault::HeldByOtherGroup(group.clone()));
             }
             if joins {
                 self.revoke(group, &leases).await?;
@@ -309,7 +309,7 @@ impl ClaimClient {
             };
             if !raise.await.map_err(ClaimFault::Store)? {
                 // A host of that group has raised the fence meanwhile.
-                return Err(ClaimFault::Elsewhere(group.to_owned()));
+                return Err(ClaimFault::HeldByOtherGroup(group.to_owned()));
             }
         }
         Ok(())

@@ -49,7 +49,7 @@ async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> 
     scene.start_work().await?;
     proxy(&scene).set_mode(ConnectionMode::Held);
     scene.change_and_delete().await?;
-    scene.outlasts_every_backoff(sink).await?;
+    scene.until_backoffs_elapsed(sink).await?;
     scene.converges(MAX_IN_FLIGHT).await
 }
 

@@ -20,7 +20,7 @@ async fn outage(name: &str, server: &str, [disrupt, restore]: [ServerAction; 2])
     let outage = match server {
         // The API server still responds, so its probe succeeds.
         "etcd" => scene.delays_outlast_every_backoff().await,
-        _ => scene.outlasts_every_backoff("kubernetes").await,
+        _ => scene.until_backoffs_elapsed("kubernetes").await,
     };
     plane.command(restore, server).await?;
     outage?;

@@ -21,7 +21,7 @@ async fn outage(
         plane.command(disrupt, server).await?;
     }
     scene.change_and_delete().await?;
-    let outage = scene.outlasts_every_backoff(sink).await;
+    let outage = scene.until_backoffs_elapsed(sink).await;
     for server in servers {
         plane.command(restore, server).await?;
     }
@@ -128,7 +128,7 @@ async fn the_host_converges_after_vault_is_sealed() -> Result<()> {
         .write("sys/seal", serde_json::json!({}))
         .await?;
     scene.change_and_delete().await?;
-    scene.outlasts_every_backoff("secretstore").await?;
+    scene.until_backoffs_elapsed("secretstore").await?;
     plane.unseal().await?;
     scene.converges(MAX_IN_FLIGHT).await
 }

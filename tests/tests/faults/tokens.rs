@@ -40,7 +40,7 @@ async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
     scene.start_work().await?;
     scene.until_token_expired(&short).await?;
     scene.change_and_delete().await?;
-    scene.outlasts_every_backoff("secretstore").await?;
+    scene.until_backoffs_elapsed("secretstore").await?;
     std::fs::write(&file, token(&vault, "ended", "1h").await?)?;
     scene.converges(0).await
 }

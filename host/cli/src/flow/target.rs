@@ -46,7 +46,7 @@ impl Target {
             }
             None => {
                 let found =
-                    list_with_counterparts::<_, ClusterConfigurator>(client, namespace).await;
+                    list_cluster_and_namespaced::<_, ClusterConfigurator>(client, namespace).await;
                 let found = found
                     .map_err(|error| explain(&error).context("cannot read the Configurators"))?;
                 (found, namespace.to_owned())
@@ -165,7 +165,7 @@ impl Target {
 
 /// Returns the Flows of a namespace, and the ClusterFlows. The result is empty if the cluster does not serve these kinds.
 async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
-    match list_with_counterparts::<Flow, ClusterFlow>(client, namespace).await {
+    match list_cluster_and_namespaced::<Flow, ClusterFlow>(client, namespace).await {
         Ok(flows) => Ok(flows.into_iter().collect()),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(FlowSet::default()),
         Err(error) => Err(explain(&error).context("cannot read the Flows")),
@@ -174,7 +174,7 @@ async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
 
 /// Lists the objects of the cluster-scoped kind `C`, and then the objects of kind `K` in `namespace`. An empty namespace selects all.
 /// Only warns if the user may not list `C`, because a tenant often has permissions in one namespace only.
-async fn list_with_counterparts<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
+async fn list_cluster_and_namespaced<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
         + Clone

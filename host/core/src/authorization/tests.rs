@@ -203,7 +203,7 @@ fn a_handover_needs_only_the_verb_apply_when_it_is_checked_again() {
         rule(&["*"], &[KubernetesVerb::Apply]),
         ceiling(KubernetesVerb::Apply),
     );
-    let handover = authorize_handover(&target, &json!([]), Caller::default(), &rules, &apply);
+    let handover = authorize_field_transfer(&target, &json!([]), Caller::default(), &rules, &apply);
     let handover = handover.unwrap();
     assert_eq!(handover.check(&apply), Ok(()));
     assert!(handover.check(&ceiling(KubernetesVerb::Patch)).is_err());

@@ -4,7 +4,8 @@ use serde_json::Value;
 
 use super::Run;
 use crate::authorization::{
-    AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_handover, check_all_rules,
+    AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_field_transfer,
+    check_all_rules,
 };
 use crate::fault::Fault;
 use crate::handler::Wake;
@@ -80,11 +81,11 @@ impl Run {
         authorize(operation, caller, capabilities, &self.ceiling)
     }
 
-    /// Authorizes a patch from `field_manager` that changes only the field ownership of a member. See [`authorize_handover`].
+    /// Authorizes a patch from `field_manager` that changes only the field ownership of a member. See [`authorize_field_transfer`].
     ///
     /// # Errors
     /// Fails like [`authorize`].
-    pub fn authorize_handover(
+    pub fn authorize_field_transfer(
         &self,
         target: &KubernetesRequest,
         managed_fields: &Value,
@@ -92,7 +93,7 @@ impl Run {
     ) -> Result<AuthorizedOperation, AuthorizationError> {
         let caller = self.caller_of_members(field_manager);
         let capabilities = &self.configurator.capabilities;
-        authorize_handover(target, managed_fields, caller, capabilities, &self.ceiling)
+        authorize_field_transfer(target, managed_fields, caller, capabilities, &self.ceiling)
     }
 
     fn caller_of_members<'a>(&'a self, field_manager: &'a str) -> Caller<'a> {

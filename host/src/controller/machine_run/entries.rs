@@ -200,7 +200,7 @@ impl MachineRun {
         self.aborts.remove(&token);
         if let Some((reason, after)) = pause.and_then(ParkReason::of) {
             self.park(run, reason, after);
-            self.renew_stale();
+            self.restart_outdated();
             return None;
         }
         let (end, results) = run.take_entry_result()?;
@@ -221,7 +221,7 @@ impl MachineRun {
 
     /// Restarts waiting entries that started before the machine's object or module changed, because the objects that they wait for may
     /// never become ready.
-    pub(super) fn renew_stale(&mut self) {
+    pub(super) fn restart_outdated(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
         let module = self.context.rollout.choose(&self.start.members);

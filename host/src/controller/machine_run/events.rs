@@ -46,7 +46,7 @@ impl MachineRun {
                     self.is_fresh = false;
                     self.abort_upkeep();
                     self.memory.stale_below = self.memory.state.token;
-                    self.renew_stale();
+                    self.restart_outdated();
                     Event::Observed {
                         is_changed: true,
                         is_canceled,

@@ -50,7 +50,7 @@ impl Reconciler {
         }
         let key = self.desired.borrow().key();
         match fault {
-            ClaimFault::Elsewhere(_) => {
+            ClaimFault::HeldByOtherGroup(_) => {
                 tracing::info!(configurator = %key, "{message}; this host waits until they release it");
             }
             ClaimFault::Api(_) | ClaimFault::Store(_) => {

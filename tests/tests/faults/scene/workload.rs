@@ -56,7 +56,7 @@ impl Scene {
     }
 
     /// Waits until the host has marked this sink unavailable for longer than all backoffs combined.
-    pub async fn outlasts_every_backoff(&self, sink: &str) -> Result<()> {
+    pub async fn until_backoffs_elapsed(&self, sink: &str) -> Result<()> {
         let parked = format!("configurator_sink_parked{{sink=\"{sink}\"}} 1");
         let is_parked = || {
             self.world
