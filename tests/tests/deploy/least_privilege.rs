@@ -98,7 +98,11 @@ async fn the_program_needs_only_the_printed_permissions() {
     );
     let account = Account::new(&cluster, "least", &permissions);
     let definition = Program::new("crds").succeeds().unwrap();
-    cluster.kubectl("apply --server-side -f -", &definition);
+    // With the default field manager, this would remove the label that the test of the kustomization adds to the same CRDs.
+    cluster.kubectl(
+        "apply --server-side --field-manager=least-privilege -f -",
+        &definition,
+    );
     cluster.kubectl(
         "wait --for=condition=Established crd/clusterconfigurators.configurator.dev",
         "",
