@@ -6,7 +6,7 @@ spec:
   watch:
     apiVersion: &version clusters.configurator.dev/v1alpha1
     kind: Cluster
-    # The resync picks up changes of backup templates.
+    # The resync picks up changes to backup templates.
     resyncPeriod: 5m
     # A change of a definition, or of its status, reconciles all Clusters.
     related:

@@ -3,7 +3,7 @@ kind: ClusterConfigurator
 metadata:
   name: component
 spec:
-  # The resync picks up changes of definitions.
+  # The resync picks up changes to definitions.
   watch: {apiVersion: clusters.configurator.dev/v1alpha1, kind: Component, resyncPeriod: 5m}
   module: {file: component.wasm}
   chain:

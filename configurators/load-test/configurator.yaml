@@ -1,4 +1,5 @@
-# Apply it in each namespace that runs tests. A test then has the permissions of this ServiceAccount, within the policy of the namespace.
+# Apply this file in each namespace that runs tests. A test then has the permissions of this ServiceAccount, within the policy of the
+# namespace.
 apiVersion: configurator.dev/v1alpha1
 kind: Configurator
 metadata: {name: load-test}

@@ -59,7 +59,7 @@ spec:
       - {name: Succeeded, terminal: true}
       - {name: InitializeFailed, terminal: true}
       - {name: PreFailed, terminal: true}
-      # The move is partly done. A person must fix the problem and resume it.
+      # The move is partly done. A person must fix the problem and resume the move.
       - {name: InFlightFailed, stable: true}
     errorCodes:
       AuthFailure:

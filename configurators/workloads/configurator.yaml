@@ -1,4 +1,4 @@
-# For the embedded API only: on a real cluster, these controllers would fight those of Kubernetes.
+# For the embedded API only: on a real cluster, these controllers would conflict with the built-in controllers.
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: deployment.workloads.configurator.dev}
@@ -7,7 +7,7 @@ spec:
     apiVersion: apps/v1
     kind: Deployment
     related:
-      # Longer than a batch of the scheduler. As on a cluster, the Pods of two steps of a rollout then become ready one after the other.
+      # Longer than the scheduler's batch window. As on a cluster, the Pods of two steps of a rollout then become ready one after the other.
       - {apiVersion: apps/v1, kind: ReplicaSet, relation: Adoptable, interval: 30ms}
       - {apiVersion: apps/v1, kind: Deployment, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}

@@ -1,4 +1,4 @@
-# A small shop: two Nodes, a Namespace, a Deployment with its ReplicaSet and two Pods, and a StatefulSet with one.
+# A small shop: two Nodes, a Namespace, a Deployment with its ReplicaSet and two Pods, and a StatefulSet with one Pod.
 apiVersion: v1
 kind: Node
 metadata:

@@ -19,8 +19,8 @@ type Handler struct {
 	// ParametersSchema is the JSON Schema of spec.parameters, as a value that [JSONOf] can serialize, or nil. `configurator inspect` shows
 	// it. The host does not validate the parameters against it, so the handler must.
 	ParametersSchema any
-	// Capabilities is the maximum that the handler needs, in the form of the Configurator's spec.capabilities. It is a value that [JSONOf]
-	// can serialize, or nil to declare nothing. The host refuses to run the module if a Configurator grants less.
+	// Capabilities declares the maximum capabilities that the handler needs, in the form of the Configurator's spec.capabilities. It is a
+	// value that [JSONOf] can serialize, or nil to declare nothing. The host refuses to run the module if a Configurator grants less.
 	Capabilities any
 }
 

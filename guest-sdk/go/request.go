@@ -15,7 +15,7 @@ type Request struct {
 	GroupBy string
 	// BootstrapDep means that the host is not ready until this request has succeeded for every object that existed at startup.
 	BootstrapDep bool
-	// Of is, in a batch, the object that the request is for. A failure then affects only that object.
+	// Of identifies the object of a batch that the request is for. A failure then affects only that object.
 	Of *ObjectRef
 	// OnError determines how the host handles a failure of the request. By default, the phase fails. With GroupBy, the output's
 	// BatchErrorStrategy applies by default.

@@ -79,7 +79,7 @@ const (
 	ResourceConflict
 	// ResourceMutation: the server refused or failed to make the change. Retryable.
 	ResourceMutation
-	// ResourcePermission: the server or the Configurator's capabilities forbid it. Not retryable.
+	// ResourcePermission: the server or the Configurator's capabilities forbid the request. Not retryable.
 	ResourcePermission
 	// UnsupportedResourceOperation: the sink has no such operation on this resource. Not retryable.
 	UnsupportedResourceOperation

@@ -9,7 +9,7 @@ ReplicationController:
   spec: {replicas: 3, template: *pod}
 Deployment: *workload
 StatefulSet: *workload
-# Cases share the real cluster. A Node of a case takes only the Pods of that case's DaemonSet.
+# Cases share the real cluster. Each case's Nodes accept only the Pods of that case's DaemonSet.
 Node:
   metadata: {labels: {case: $NS}}
   spec: {taints: [{key: case, effect: NoSchedule}]}

@@ -134,7 +134,7 @@ impl Bench {
             Benchmark::Tests => {
                 controlplane::build(Optimize::Everything)?;
                 guests::build(&["integration-test"])?;
-                // Including the benchmark's package gives both the same features, so they share their build.
+                // Including the benchmark's package gives the program and the benchmark the same features, so they share one build.
                 let packages = [
                     "--package",
                     "configurator-cli",

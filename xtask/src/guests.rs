@@ -125,7 +125,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
         let mut command = toolchain.command(&source);
         command
             .args(["--locked", "--profile", PROFILE])
-            // With the settings of the other guests, this one reuses their standard library.
+            // Use the settings of the other guests, so that this guest reuses their standard library.
             .env("CARGO_PROFILE_GUEST_INHERITS", "release")
             .env("CARGO_PROFILE_GUEST_OPT_LEVEL", "3")
             .env("CARGO_TARGET_DIR", &target);

@@ -62,7 +62,7 @@ steps:
         readyReplicas: 1
         availableReplicas: 1
         conditions: [{type: Available, status: "True"}]
-  # Two Pods of the basket are lost.
+  # The basket Deployment loses two Pods.
   - status:
       apiVersion: apps/v1
       kind: Deployment

@@ -1,4 +1,4 @@
-# Needs the cloud of tests/src/cloud.rs as the endpoint of the Configurator, and its access key as the secret cloud-key.
+# Needs the fake cloud in tests/src/cloud.rs as the Configurator's endpoint, and the cloud's access key as the secret cloud-key.
 apiVersion: infra.testplane.io/v1alpha1
 kind: LoadTest
 metadata: {name: moves-run-side-by-side}

@@ -13,5 +13,5 @@ spec:
     configurators: [pod-config]
     stages: [{qps: 10, seconds: 2}]
     maxLagMillis: 10000
-    # A Pod runs once when it appears, and once when it has a Node.
+    # A Pod triggers one run when it is created, and another when it is assigned to a Node.
     thresholds: [{metric: requestsPerObject, max: 12}, {metric: errorPercent, max: 0}]

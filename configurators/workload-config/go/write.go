@@ -4,7 +4,7 @@ import configurator "configurator.dev/sdk"
 
 // Writes the entry of each Deployment of the batch whose summary differs from the stored one.
 //
-// An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
+// An unreadable Namespace is an error, because its Deployments would lose a configuration layer. A retry may help.
 func write(input *configurator.Input) (*configurator.Output, error) {
 	annotations := map[string]configurator.Value{}
 	for _, result := range input.GroupOpt(namespaces) {

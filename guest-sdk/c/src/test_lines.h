@@ -12,7 +12,7 @@ void cfgr_line_text(cfgr_buffer *line, const char *before, const char *text, con
 /* Writes each name, with a prefix. */
 void cfgr_line_names(cfgr_buffer *line, const char *before, cfgr_names names);
 
-/* Writes the readiness, if it is set. */
+/* Writes the readiness condition, if it is set. */
 void cfgr_line_readiness(cfgr_buffer *line, cfgr_readiness ready_when);
 
 /* Writes the timeout, unless it is 0. */

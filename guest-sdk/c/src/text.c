@@ -96,7 +96,7 @@ const char *cfgr_after(const char *text, const char *prefix) {
 }
 
 void cfgr_buffer_add(cfgr_buffer *buffer, const char *bytes, size_t size) {
-    /* One byte more, for the zero. */
+    /* Adds one byte for the terminating zero. */
     if (buffer->capacity - buffer->size <= size) {
         size_t capacity = buffer->capacity == 0 ? 64 : buffer->capacity;
         while (capacity - buffer->size <= size) {

@@ -91,7 +91,7 @@ static void extension_requests_are_built(void) {
     check(cfgr_extension_request("dns", "delete", "example.org/www"), "r: extension dns delete example.org/www");
 }
 
-/* Each creates a secret with an absent value. */
+/* Each function creates a secret with an absent value. */
 static void create_without_value(void) {
     cfgr_secret_create_with("db", cfgr_get(CFGR_OBJECT(), "password"));
 }

@@ -24,7 +24,8 @@ func Get(url string, options ...Option) configurator.Operation { return New("GET
 // Post creates a POST request.
 func Post(url string, options ...Option) configurator.Operation { return New("POST", url, options...) }
 
-// New creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
+// New creates a request with any method, written in upper case. The URL must not contain credentials. Its hostname must be in canonical
+// form.
 //
 // The host adds an Idempotency-Key header unless the request has one. The key is the same on every attempt, even after the host restarts.
 func New(method, url string, options ...Option) configurator.Operation {

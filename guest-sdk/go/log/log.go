@@ -50,7 +50,7 @@ func Line(level Level, message string, fields ...string) {
 	send(level, message, pairs)
 }
 
-// Trace logs a line for following every step.
+// Trace logs a line for detailed tracing.
 func Trace(message string, fields ...string) { Line(LevelTrace, message, fields...) }
 
 // Debug logs a line for troubleshooting.

@@ -9,7 +9,7 @@ import configurator "configurator.dev/sdk"
 type Secret string
 
 // Get reads the secret: {"name", "version", "value"}. Keep the value out of log lines, Events and statuses. The host redacts it there, and
-// in fault messages, as a second line of defence.
+// in fault messages, as a second line of defense.
 func (s Secret) Get() configurator.Operation { return s.operation(configurator.SecretGet, nil) }
 
 // Create creates the secret with a value that the host generates. The request also succeeds if it exists.

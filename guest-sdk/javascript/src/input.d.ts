@@ -131,8 +131,8 @@ export class Input<T = any> {
   /**
    * In a pipeline: the plan that earlier handlers and this handler have built. Otherwise `undefined`.
    *
-   * Its requests and entries are in wire format. You can add them to an output unchanged, or as changed copies. The object of an entry is
-   * text, `entry.content.val`, which `Json` parses and `kubernetes.content` creates.
+   * Its requests and entries are in wire format. You can add them to an output unchanged, or as changed copies. `entry.content.val` holds
+   * an entry's object as text. Parse it with `Json`, and create new content with `kubernetes.content`.
    */
   readonly plan: Plan | undefined;
 

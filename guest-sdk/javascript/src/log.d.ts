@@ -11,7 +11,7 @@ export type Fields = Record<string, unknown>;
 export const log: {
   /** Logs a line with fields. */
   line(level: Level, message: string, fields?: Fields): void;
-  /** Logs a line for following every step. */
+  /** Logs a line for detailed tracing. */
   trace(message: string, fields?: Fields): void;
   /** Logs a line for troubleshooting. */
   debug(message: string, fields?: Fields): void;

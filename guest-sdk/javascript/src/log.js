@@ -20,7 +20,7 @@ function line(level, message, fields = {}) {
 export const log = {
   /** Logs a line with fields, which stay separate from the message in structured logs. */
   line,
-  /** Logs a line for following every step. */
+  /** Logs a line for detailed tracing. */
   trace: (message, fields) => line('trace', message, fields),
   /** Logs a line for troubleshooting. */
   debug: (message, fields) => line('debug', message, fields),

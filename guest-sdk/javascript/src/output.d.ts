@@ -33,7 +33,7 @@ export class Output {
   batchErrorStrategy(strategy: BatchErrorStrategy): this;
   /** Passes a document to the next phase, which reads it with `Input.arg`. */
   pass(key: string, value: unknown): this;
-  /** Merges this into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object. */
+  /** Merges this document into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object. */
   status(status: unknown, options?: { of?: ObjectRef }): this;
   /**
    * Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of` names

@@ -5,8 +5,9 @@ import { milliseconds } from './error.js';
  * The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
  *
  * If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
- * and `nextPhase`. In a machine, it refuses `desired` from a node with `once`. Outside a pipeline, it refuses `stop`, `removeFromPlan` and
- * `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host ignores `data`, `output`, `details` and `progress`.
+ * and `nextPhase`. In a machine, it refuses `desired` from a node with `once`, and from all but one of several parallel nodes. Outside a
+ * pipeline, it refuses `stop`, `removeFromPlan` and `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host
+ * ignores `data`, `output`, `details` and `progress`.
  */
 export class Output {
   #wire;
@@ -72,7 +73,7 @@ export class Output {
     return this;
   }
 
-  /** Merges this into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object. */
+  /** Merges this document into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object. */
   status(status, { of } = {}) {
     this.#wire.statuses.push({ of, status: text(status) });
     return this;

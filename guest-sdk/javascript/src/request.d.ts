@@ -30,7 +30,7 @@ export type OnError = 'fail' | 'catch-error' | 'drop-error';
  */
 export type Readiness = 'exists' | 'observed' | 'healthy' | { expression: string };
 
-/** A readiness in wire format. */
+/** A readiness condition in wire format. */
 export type WireReadiness = { readonly tag: 'exists' | 'observed' | 'healthy' } | { readonly tag: 'expression'; readonly val: string };
 
 /** The options that every request has. */

@@ -7,7 +7,7 @@ export class Secret {
   /**
    * Reads the secret: `{"name", "version", "value"}`.
    *
-   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defence.
+   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defense.
    */
   get(): Operation;
   /** Creates the secret with a value that the host generates. The request also succeeds if it exists. */

@@ -13,7 +13,7 @@ export class Secret {
   /**
    * Reads the secret: `{"name", "version", "value"}`.
    *
-   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defence.
+   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defense.
    */
   get() {
     return this.#operation('get');

@@ -8,10 +8,10 @@ export class State<Notes = any> {
   private constructor();
   readonly startTime: string | undefined;
   readonly endTime: string | undefined;
-  /** True if its work is complete. */
+  /** True if the handler's work is complete. */
   readonly done: boolean;
   readonly failed: boolean;
-  /** True if its failure was fatal. */
+  /** True if the failure was fatal. */
   readonly fatal: boolean;
   /** The handler's failure, if any. */
   readonly error: HandlerError | undefined;

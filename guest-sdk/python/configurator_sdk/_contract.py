@@ -33,7 +33,7 @@ class ErrorKind(Enum):
     - `RESOURCE_NOT_FOUND`: the server has no such resource. Retryable.
     - `RESOURCE_CONFLICT`: another writer changed the resource first. Retryable.
     - `RESOURCE_MUTATION`: the server refused or failed to make the change. Retryable.
-    - `RESOURCE_PERMISSION`: the server or the Configurator's capabilities forbid it. Not retryable.
+    - `RESOURCE_PERMISSION`: the server or the Configurator's capabilities forbid the request. Not retryable.
     - `UNSUPPORTED_RESOURCE_OPERATION`: the sink has no such operation on this resource. Not retryable.
     - `API_SERVER_UNAVAILABLE`, `CONFIGSTORE_UNAVAILABLE`, `SECRETSTORE_UNAVAILABLE`, `HTTP_UNAVAILABLE`, `EXTENSION_UNAVAILABLE`: the
       server cannot be reached. Retryable.

@@ -38,7 +38,7 @@ def prepare() -> None:
 
     Every instance of the module starts with the memory that this function leaves, and pays for each page that it changes.
     """
-    # Python specialises code after it has run several times.
+    # Python specializes code after it has run several times.
     for _ in range(16):
         _warm_up()
     # The current objects never become garbage. An instance rarely lives long enough to collect any.
@@ -74,8 +74,8 @@ _NOTE = bytearray(2 * len(_FRAME) + 16)
 
 
 def _record_permanent_objects() -> None:
-    """Leaves a note with the addresses of all existing objects. `configurator build` finds it and makes those objects immortal. Updating a
-    reference count changes the object's page, and none of these objects is ever freed.
+    """Stores a list of the addresses of all existing objects. `configurator build` finds the list and makes those objects immortal.
+    Updating a reference count changes the object's page, and none of these objects is ever freed.
     """
     # Temporary objects are allocated after the permanent ones.
     seen: set[int] = set()

@@ -15,7 +15,7 @@ class Signal:
 
     def __init__(self, signal: wire.Signal) -> None:
         self.name: str = signal.name
-        """Its name."""
+        """The name of the signal."""
         self.data_json = None if signal.data is None else Json(signal.data)
         """The signal's payload as JSON text, or `None`."""
 

@@ -44,7 +44,7 @@ def value(document: str) -> Any:
         found, end = _decode_raw(document)
     except ValueError:
         end = -1
-    # The other decoder handles surrounding whitespace and reports errors. Calling it every time costs as much as a small document.
+    # The other decoder handles surrounding whitespace and reports errors. Calling it every time costs as much as parsing a small document.
     return found if end == len(document) else _decode(document)
 
 

@@ -183,8 +183,9 @@ class Input:
     def plan(self) -> wire.Plan | None:
         """In a pipeline: the plan that earlier handlers and this handler have built. Otherwise `None`.
 
-        Its requests and entries are in wire format. You can add them to an output unchanged, or changed with `dataclasses.replace`. The
-        object of an entry is text, `entry.content.value`, which `document.value` parses and `kubernetes.content` creates.
+        Its requests and entries are in wire format. You can add them to an output unchanged, or changed with `dataclasses.replace`.
+        `entry.content.value` holds an entry's object as text. Parse it with `document.value`, and create new content with
+        `kubernetes.content`.
         """
         return self._wire.plan
 

@@ -25,7 +25,7 @@ def line(level: Level, message: str, /, **fields: object) -> None:
 
 
 def trace(message: str, /, **fields: object) -> None:
-    """Logs a line for following every step."""
+    """Logs a line for detailed tracing."""
     line(Level.TRACE, message, **fields)
 
 

@@ -70,7 +70,7 @@ class Output:
         return self
 
     def status(self, status: Any, *, of: ObjectRef | None = None) -> "Output":
-        """Merges this into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object."""
+        """Merges this document into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object."""
         self._wire.statuses.append(wire.StatusUpdate(of, document.text(status)))
         return self
 

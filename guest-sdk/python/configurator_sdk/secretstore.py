@@ -19,7 +19,7 @@ class Secret:
     def get(self) -> wire.Operation:
         """Reads the secret: `{"name", "version", "value"}`.
 
-        Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defence.
+        Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defense.
         """
         return self._operation(SecretVerb.GET, None)
 

@@ -22,7 +22,7 @@ class State:
         self.end_time: str | None = state.end_time
         """The time at which the handler ended."""
         self.done: bool = state.done
-        """True if its work is complete."""
+        """True if the handler's work is complete."""
         self.failed: bool = state.failed
         """True if the handler failed."""
         self.fatal: bool = state.fatal

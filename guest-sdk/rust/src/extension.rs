@@ -1,4 +1,4 @@
-//! Requests to sinks that the embedder of the host adds.
+//! Requests to sinks that you add when you embed the host.
 //!
 //! ```
 //! use configurator_sdk::Request;

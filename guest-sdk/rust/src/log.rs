@@ -8,7 +8,7 @@ use crate::bindings::configurator::handler::log as host;
 #[doc(inline)]
 pub use host::Level;
 
-/// Logs a message at the trace level, for following every step.
+/// Logs a message at the trace level, for detailed tracing.
 pub fn trace(message: &str) {
     line(Level::Trace, message, &[]);
 }

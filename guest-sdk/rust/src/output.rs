@@ -194,8 +194,8 @@ impl Output {
         self
     }
 
-    /// Enters this handler again immediately, with the results of the requests. Refused in a chain, where the next phase receives the
-    /// results.
+    /// Enters this handler again immediately, with the results of the requests. Refused in a chain phase without a pipeline, because the
+    /// next phase receives the results.
     #[must_use]
     pub fn again(mut self) -> Output {
         self.outcome = Outcome::Again(None);

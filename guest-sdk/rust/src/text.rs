@@ -7,10 +7,10 @@ use std::ops::Deref;
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 use serde::{Serialize, Serializer};
 
-/// A string that is borrowed from the input unless JSON wrote it with escapes.
+/// A string that is borrowed from the input unless its JSON form contains escapes.
 ///
 /// A `&str` field rejects escaped strings, and a `String` field copies every string. Use this type for fields that may hold any text, in
-/// structs that read much and keep little.
+/// structs that parse many strings and keep few of them.
 ///
 /// ```
 /// use configurator_sdk::{Input, Text};

@@ -46,7 +46,7 @@ enum Command {
     List(OutputArgs),
     /// Read every file, and fail if one that this host would use is damaged or untrusted.
     Verify,
-    /// Remove files that this host would not use: files of other builds, damaged ones, leftovers of a crash.
+    /// Remove files that this host would not use: files from other builds, damaged files, and files left by a crash.
     Prune {
         /// Also remove modules unused for this long, such as 720h or "30 minutes".
         #[arg(long, value_name = "SPAN")]

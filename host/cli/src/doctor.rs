@@ -165,7 +165,7 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
     let is_healthy = report("clock", with_timeout(check_clock(client)).await)
         & report("resources", with_timeout(check_resources(client)).await)
         & report("permissions", with_timeout(check_permissions(client)).await);
-    // A tenant works without the remaining permissions.
+    // The remaining permissions are optional, because a tenant does not need them.
     let cluster_wide = with_timeout(check_cluster_permissions(client)).await;
     report_optional("cluster permissions", cluster_wide);
     let pods = with_timeout(check_pod_permissions(client, host_namespace)).await;

@@ -25,8 +25,7 @@ pub struct DeletionSpec {
     pub sets: SetsDeletionSpec,
 }
 
-/// The action to take on the sets of a deleted Configurator. The Configurator remains until it has no sets. No handlers are called for
-/// this.
+/// The action to take on the sets of a deleted Configurator. The Configurator remains until it has no sets. The action calls no handlers.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum SetsDeletionSpec {
     /// The host reconciles the sets until their owners are deleted.

@@ -30,8 +30,8 @@ pub struct SetsSpec {
     #[serde(default = "default_max_watches")]
     #[schemars(range(min = 1))]
     pub max_watches: u32,
-    /// The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
-    /// extra read of the inventory. At least `1s`.
+    /// The idle timeout of a complete set. After this time without events, the host keeps only a summary of the set in memory. A later
+    /// change to a member costs one extra read of the inventory. At least `1s`.
     #[serde(default = "default_idle_after")]
     pub idle_after: Duration,
     /// The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number

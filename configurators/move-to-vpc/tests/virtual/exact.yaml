@@ -1,5 +1,5 @@
 # Checks the result and the numbers of requests. These numbers hold only in virtual time, with a cloud whose operations end at once.
-# The test resets the cloud of tests/src/cloud.rs, so it must run alone.
+# The test resets the fake cloud in tests/src/cloud.rs, so it must run alone.
 apiVersion: infra.testplane.io/v1alpha1
 kind: IntegrationTest
 metadata: {name: an-instance-moves-exactly}

@@ -44,7 +44,7 @@ static bool is_stored(const named_result *entry, const char *value) {
            cfgr_equal(cfgr_as_string(cfgr_get(object, "value")), value);
 }
 
-/* Fails if a Namespace could not be read, because a Deployment would lose a layer without it. A retry may help. */
+/* Fails if a Namespace could not be read, because its Deployments would lose a configuration layer. A retry may help. */
 const cfgr_error *write_entries(const cfgr_input *input, cfgr_output *output) {
     result_index namespaces = sorted(cfgr_input_find_group(input, NAMESPACES));
     result_index entries = sorted(cfgr_input_find_group(input, ENTRIES));

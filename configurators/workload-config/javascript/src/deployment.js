@@ -22,7 +22,7 @@ export class Identity {
     this.annotations = metadata.annotations;
   }
 
-  /** The object, as requests name it. */
+  /** The reference that identifies the object in requests. */
   get objectRef() {
     return { namespace: this.namespace, name: this.name };
   }

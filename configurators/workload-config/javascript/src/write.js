@@ -9,7 +9,7 @@ import { summary } from './summary.js';
 /**
  * Writes the entry of each Deployment of the batch whose summary differs from the stored one.
  *
- * An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
+ * An unreadable Namespace is an error, because its Deployments would lose a configuration layer. A retry may help.
  */
 export function write(input) {
   const annotations = new Map(input.groupOpt(NAMESPACES).map((one) => [one.name, one.found?.metadata.annotations]));

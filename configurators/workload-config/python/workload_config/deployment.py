@@ -26,7 +26,7 @@ class Identity:
         self.annotations: dict[str, str] | None = metadata.get("annotations")
 
     def object_ref(self) -> ObjectRef:
-        """The object, as requests name it."""
+        """The reference that identifies the object in requests."""
         return ObjectRef(self.namespace, self.name)
 
     def entry(self) -> Entry:

@@ -17,7 +17,7 @@ __all__ = ["write"]
 def write(input: Input) -> Output:
     """Writes the entry of each Deployment of the batch whose summary differs from the stored one.
 
-    An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
+    An unreadable Namespace is an error, because its Deployments would lose a configuration layer. A retry may help.
     """
     annotations = {one.name: _annotations(one) for one in input.group_opt(NAMESPACES)}
     entries = {one.name: one for one in input.group_opt(ENTRIES)}

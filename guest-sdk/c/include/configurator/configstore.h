@@ -29,8 +29,8 @@ typedef struct cfgr_entry {
     const char *workload_kind;
     const char *name;
     /*
-     * The resource's uid, or NULL. With it a write replaces the entry of an older uid and its dependent keys, and a `get` finds only this
-     * uid.
+     * The resource's uid, or NULL. If it is set, a write replaces the entry of an older uid and its dependent keys, and a `get` finds only
+     * this uid.
      */
     const char *uid;
 } cfgr_entry;

@@ -54,7 +54,7 @@ typedef struct cfgr_content {
     };
 } cfgr_content;
 
-/* Options of contents of the config store and the secret store. */
+/* Options for config store and secret store content. */
 typedef struct cfgr_content_options {
     /* The namespace that selects the partition, or NULL for the Configurator's own partition. */
     const char *partition;

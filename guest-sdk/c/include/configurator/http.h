@@ -48,7 +48,7 @@ typedef struct cfgr_http_request {
 } cfgr_http_request;
 
 /*
- * Creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
+ * Creates a request with any method, written in upper case. The URL must not contain credentials. Its hostname must be in canonical form.
  *
  * The host adds an `Idempotency-Key` header unless the request has one. The key is the same on every attempt, even after the host restarts.
  */

@@ -106,7 +106,7 @@ typedef struct cfgr_handler_state {
     bool done;
     bool failed;
     bool fatal;
-    /* NULL if it has not failed. */
+    /* NULL if the handler has not failed. */
     const cfgr_error *error;
     /* The handler's own notes as JSON text, or NULL. */
     const char *data;

@@ -178,9 +178,9 @@ typedef struct cfgr_list_options {
 typedef struct cfgr_patch_options {
     cfgr_patch_type type;
     const char *subresource;
-    /* A conflict unless the stored object has this uid. */
+    /* The request fails with a conflict unless the stored object has this uid. */
     const char *uid;
-    /* A conflict unless the stored object has this resource version. */
+    /* The request fails with a conflict unless the stored object has this resource version. */
     const char *resource_version;
 } cfgr_patch_options;
 

@@ -2,7 +2,7 @@
  * Log lines of a handler.
  *
  * The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB
- * per call, and 4 KiB per line. Natively, lines go to standard error.
+ * per call, and 4 KiB per line. In native builds, lines go to standard error.
  */
 #ifndef CONFIGURATOR_LOG_H
 #define CONFIGURATOR_LOG_H
@@ -10,7 +10,7 @@
 #include "compiler.h"
 
 typedef enum cfgr_log_level {
-    /* For following every step. */
+    /* For detailed tracing. */
     CFGR_TRACE,
     /* For troubleshooting. */
     CFGR_DEBUG,

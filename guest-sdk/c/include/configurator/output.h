@@ -140,8 +140,8 @@ typedef struct cfgr_output {
 void cfgr_output_pass(cfgr_output *output, const char *key, cfgr_json value);
 
 /*
- * Merges `document` into the object's status with server-side apply, at the end of the run. The update counts only once the requests of
- * this phase have succeeded. In a batch, set `.of = {namespace, name}`.
+ * Merges `document` into the object's status with server-side apply, at the end of the run. The update takes effect only after the requests
+ * of this phase have succeeded. In a batch, set `.of = {namespace, name}`.
  */
 #define cfgr_output_status(to, document, ...) \
     cfgr_output_add_status((to), (cfgr_status_update){.status = cfgr_json_text(document) __VA_OPT__(, ) __VA_ARGS__})
@@ -152,13 +152,14 @@ void cfgr_output_pass(cfgr_output *output, const char *key, cfgr_json value);
         (to), (cfgr_event){.type = (of_type), .reason = (why), .message = (text)__VA_OPT__(, ) __VA_ARGS__})
 
 /*
- * Enters this handler again immediately, with the results of the requests. Refused in a chain, where the next phase receives the results.
+ * Enters this handler again immediately, with the results of the requests. Refused in a chain phase without a pipeline, because the next
+ * phase receives the results.
  */
 void cfgr_output_again(cfgr_output *output);
 
 /*
- * Enters this handler again after this delay, or immediately if it is 0. Refused in a chain: use cfgr_retry with `retry_after_ms` to
- * restart the run instead.
+ * Enters this handler again after this delay, or immediately if it is 0. Refused in a chain phase without a pipeline: use cfgr_retry with
+ * `retry_after_ms` to restart the run instead.
  */
 void cfgr_output_again_after(cfgr_output *output, uint64_t milliseconds);
 

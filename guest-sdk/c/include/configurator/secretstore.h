@@ -24,7 +24,7 @@ typedef struct cfgr_secret {
 
 /*
  * Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses. The host redacts it there, and in
- * fault messages, as a second line of defence.
+ * fault messages, as a second line of defense.
  */
 cfgr_secret cfgr_secret_get(const char *name);
 

@@ -31,7 +31,7 @@ static const uint8_t two_layers_verbs[] = {
     [CFGR_CONFIG_DELETE] = CONFIGURATOR_HANDLER_REQUESTS_CONFIG_TWO_LAYERS_VERB_DELETE,
 };
 
-/* Converts a verb of the contract to the SDK's. */
+/* Converts a contract verb to an SDK verb. */
 static cfgr_config_verb verb_in(const uint8_t verbs[static CFGR_CONFIG_DELETE + 1], uint8_t verb) {
     cfgr_config_verb found = CFGR_CONFIG_GET;
     while (found < CFGR_CONFIG_DELETE && verbs[found] != verb) {

@@ -1,4 +1,4 @@
-// Bundles a package's handlers with the entry of a module, and makes the component.
+// Bundles a package's handlers with the module's entry point, and builds the component.
 
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -42,7 +42,7 @@ async fn pin(client: &Client, found: &Configurator, to: Option<&str>) -> anyhow:
         bail!("{name} has no previous module; pass --to with a digest from `configurator inspect`");
     };
     // The digest alone is not enough. A pinned module may still be a canary, or may have been rejected because no module is known for the
-    // objects outside the canary. A rollback applies it to all objects.
+    // objects outside the canary. A rollback applies the module to all objects.
     let is_already_requested = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&target);
     if is_already_requested && found.spec.module.digest.as_ref() == Some(&target) {
         bail!("{name} is already pinned to {target}");
