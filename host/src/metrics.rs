@@ -176,7 +176,7 @@ impl Metrics {
         );
         registry.register(
             "phases_entered",
-            "Phases of a machine that objects have entered",
+            "Times that an object entered a phase of a machine",
             metrics.phases.clone(),
         );
         registry.register(
@@ -186,7 +186,7 @@ impl Metrics {
         );
         registry.register(
             "steps",
-            "Leaves of phases, by outcome: `done`, `retried` (after a failure), `failed` (permanently), `unknown`",
+            "Executions of leaves, by outcome: `done`, `retried` (after a failure), `failed` (permanently), `unknown`",
             metrics.steps.clone(),
         );
         registry.register(

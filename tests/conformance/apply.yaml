@@ -65,7 +65,7 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, metadata: {name: a}}}
 - name: An apply with a mismatched name is refused
   steps: [{APPLY: "{cms}/b?fieldManager=m", body: "{cm}"}]
-- name: An apply without a name uses the name in the path
+- name: An apply without a name is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: {apiVersion: v1, kind: ConfigMap, data: {k: v}}}]
 - name: An apply with a mismatched namespace is refused
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {namespace: elsewhere}}}]
@@ -86,7 +86,7 @@ cases:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {data: {z: z}}}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {resourceVersion: "{x.metadata.resourceVersion}"}}}
-- name: An apply with a resource version to a missing object is refused
+- name: An apply with a resource version creates a missing object
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {resourceVersion: "5"}}}]
 - name: An apply with the current resource version is accepted
   steps:
@@ -96,7 +96,7 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: 1}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: many}}}
-- name: An unknown field in an apply causes a refusal or a warning
+- name: An unknown field in an apply is refused in every validation mode
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {nonsense: 1}}
   - {APPLY: "{cms}/a?fieldManager=m&fieldValidation=Strict", body: "{cm}", with: {nonsense: 1}}
@@ -205,7 +205,7 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {JSON: "{cms}/a?fieldManager=n", body: [{op: replace, path: /metadata/managedFields/0/manager, value: renamed}]}
-- name: Malformed managed fields are refused
+- name: Malformed managed fields are ignored
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {JSON: "{cms}/a?fieldManager=n", body: [{op: replace, path: /metadata/managedFields/0/operation, value: Invent}]}

@@ -325,7 +325,7 @@ cases:
 - name: Creating a namespaced object without a namespace in the path is refused
   steps:
   - {POST: /api/v1/configmaps, body: "{cm}"}
-- name: A cluster-wide object with a namespace is refused
+- name: The namespace of a cluster-wide object is ignored
   steps:
   - {POST: /api/v1/nodes, body: {apiVersion: v1, kind: Node, metadata: {name: "{id}", namespace: default}}}
 - name: A numeric label in a body is refused

@@ -264,7 +264,7 @@ cases:
 - name: An apply of an invalid value to a custom resource is refused
   steps:
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {size: 500}}}
-- name: An apply of an unknown field to a custom resource is refused or pruned
+- name: An apply of an unknown field to a custom resource is refused
   steps:
   - {APPLY: "{ws}/a?fieldManager=m&fieldValidation=Strict", body: "{w}", with: {spec: {unknown: 1}}}
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {unknown: 1}}}

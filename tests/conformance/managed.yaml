@@ -31,7 +31,7 @@ cases:
 - name: Managed fields that a client sends are kept
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}", with: {metadata: {managedFields: [{manager: other, operation: Update, apiVersion: v1, time: "2020-01-01T00:00:00Z", fieldsType: FieldsV1, fieldsV1: {"f:data": {"f:k": {}}}}]}}}
-- name: Managed fields are reset by an empty list
+- name: An empty list does not reset managed fields
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}", as: x}
   - {PUT: "{cms}/a?fieldManager=two", body: "{x}", with: {metadata: {managedFields: []}, data: {k: z}}}

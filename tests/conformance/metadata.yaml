@@ -45,7 +45,7 @@ cases:
 - name: An Event cannot be an owner
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: v1, kind: Event, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
-- name: A duplicate owner causes a refusal or a warning
+- name: A duplicate owner is dropped with a warning
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {ownerReferences: [{apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}, {apiVersion: example.com/v1, kind: Thing, name: x, uid: 00000000-0000-0000-0000-000000000001}]}}}
 - name: A name that contains a slash or consists of dots is refused

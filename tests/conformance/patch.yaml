@@ -101,7 +101,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: remove, path: /data/none}]}
-- name: A JSON patch that replaces a missing field is refused
+- name: A JSON patch that replaces a missing field adds it
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: replace, path: /data/none, value: x}]}

@@ -35,7 +35,7 @@ cases:
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, env: [{name: "a=b", value: v}, {name: C, value: v, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, {name: D, valueFrom: {}}]}]}}}]
 - name: A probe without a handler is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, livenessProbe: {}, readinessProbe: {httpGet: {port: 0}, periodSeconds: -1}}]}}}]
-- name: A negative grace period or deadline is refused
+- name: A deadline of zero is refused, but a negative grace period causes no error
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {terminationGracePeriodSeconds: -1, activeDeadlineSeconds: 0}}}]
 - name: A malformed node name, host name or service account is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {nodeName: A_B, hostname: A.B, subdomain: "-", serviceAccountName: A_B}}}]

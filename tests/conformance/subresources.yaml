@@ -107,7 +107,7 @@ cases:
   - {MERGE: "{deps}/a", body: {spec: {replicas: 2}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {spec: {replicas: 2}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {spec: {template: {spec: {priority: 0}}}}, show: [/metadata/generation]}
-- name: A change of labels, annotations or status does not increment the generation
+- name: The generation of a Deployment tracks its annotations, but not its labels or status
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a", body: {metadata: {labels: {a: b}}}, show: [/metadata/generation]}

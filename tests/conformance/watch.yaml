@@ -182,7 +182,7 @@ cases:
   - WATCH: "/api/v1/namespaces/{ns}/pods?watch=true&resourceVersion={x.metadata.resourceVersion}&fieldSelector=spec.nodeName%3Dn1"
     take: 1
     during: [{POST: "/api/v1/namespaces/{ns}/pods/a/binding", body: {apiVersion: v1, kind: Binding, metadata: {name: a}, target: {kind: Node, name: n1}}}]
-- name: Creating and changing an object by apply both cause events
+- name: An apply causes an event when it creates or changes an object
   steps:
   - {GET: "{cms}", as: l}
   - WATCH: "{cms}?watch=true&resourceVersion={l.metadata.resourceVersion}&fieldSelector=metadata.name%3Da"

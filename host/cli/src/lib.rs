@@ -136,7 +136,7 @@ enum Command {
     Sets(sets::SetsArgs),
     /// Show the changes that a running host would make. Exits with 0 for no changes, 2 for changes, 1 for an error.
     Plan(plan::PlanArgs),
-    /// Restore an earlier revision of a set, and hold the set there.
+    /// Restore an earlier revision of a set, and hold the set at that revision.
     Undo(plan::UndoArgs),
     /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]

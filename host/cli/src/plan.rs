@@ -28,7 +28,7 @@ pub struct PlanArgs {
     /// Assume that these manifests are applied: the Configurator, watched objects, or both. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Assume this module instead of spec.module.
+    /// Plan with this module instead of spec.module.
     #[arg(long, value_name = "FILE")]
     module: Option<PathBuf>,
     /// Assume that the named objects are deleted.

@@ -52,7 +52,7 @@ pub struct PushArgs {
 pub struct PullArgs {
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
     reference: Reference,
-    /// File to write. Default: in the current folder, named after the repository.
+    /// File to write. Default: a file in the current folder, named after the repository.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Require a signature by this public key. Repeatable: a signature by any one of the keys is sufficient.

@@ -157,7 +157,7 @@ pub struct Settings {
     pub compile_memory: ByteSize,
     /// The CPU time limit of a compiler process, in seconds.
     pub compile_seconds: u64,
-    /// The maximum size of a module. The host fetches at most `128Mi`.
+    /// The maximum size of a module. Even with a higher value, the host fetches at most `128Mi`.
     pub max_module_size: ByteSize,
     /// The maximum total code size of all functions in a module.
     pub max_code_size: ByteSize,

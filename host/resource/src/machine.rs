@@ -131,7 +131,7 @@ pub struct PhaseSpec {
     /// If true, the object leaves this phase only by a Restart Command.
     #[serde(default, skip_serializing_if = "is_default")]
     pub terminal: bool,
-    /// For a stable phase: the events that end the phase. The first event that occurs determines the next phase.
+    /// For a stable phase: the events that end the phase. The first matching event in the list determines the next phase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<CheckSpec>,
     /// For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
@@ -270,7 +270,7 @@ pub struct FlowSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes")]
     pub serial: Option<Vec<Value>>,
-    /// The steps. Each has a `stepName` and a handler `className`, which defaults to `stepName`.
+    /// The steps. Each step has a `stepName`, and names its handler in `className`, which defaults to `stepName`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "steps")]
     pub steps: Option<Vec<Value>>,
@@ -302,7 +302,7 @@ pub enum WhenUnfinishedSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ErrorCodeSpec {
-    /// Guidance for the operator, in Markdown. It is shown in the status, in Events and by the `configurator` CLI.
+    /// Guidance on how to resolve the error, in Markdown. It is shown in the status, in Events and by the `configurator` CLI.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub guidance: String,
     /// The action that resolves the error. Defaults to Manual.

@@ -126,7 +126,7 @@ pub struct MemberSpec {
     pub name: String,
     /// The name of the entry that last described the member.
     pub entry: String,
-    /// The wave in which the member is deleted, starting at 0. Members without a wave are deleted last.
+    /// The member's deletion wave. The host deletes one wave at a time, starting at 0. Members without a wave are deleted last.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wave: Option<u32>,
     /// The action to take on the member when its owner is deleted or its entry is removed.
@@ -270,7 +270,7 @@ pub struct SetCondition {
     pub type_: String,
     /// `True` or `False`.
     pub status: String,
-    /// The state of the set.
+    /// For `Ready`, the state of the set. For `Held`, the value `Undone`.
     pub reason: String,
     /// The message.
     #[serde(default)]

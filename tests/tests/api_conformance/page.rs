@@ -10,8 +10,8 @@ It passes if the status codes, warnings and bodies match. That includes the reas
 object, and the order of events. If a step selects parts of a response, only those parts are compared.
 
 Times, ages, uids, resource versions, `continue` tokens and the random suffixes of generated names are masked. Equal values get the same
-mask. Two orders are random on a real server, so the comparison ignores them: the causes of an error, and managed fields that were written
-within the same second.
+mask. The comparison ignores the order of two lists, which varies on a real server: the causes of an error, and managed fields that
+were written within the same second.
 `cargo test -p configurator-tests --test api_conformance` runs the cases. `UPDATE_EXPECT=1` rewrites this page.
 
 ";

@@ -34,7 +34,7 @@ pub fn vault(generator: &mut SchemaGenerator) -> Schema {
                 "type": "integer",
                 "minimum": 0,
             },
-            "auth": {"description": "The login. Its `method` is `token`, `approle` or `kubernetes`.", "oneOf": login_methods()},
+            "auth": {"description": "The login settings. `method` is `token`, `approle` or `kubernetes`.", "oneOf": login_methods()},
         },
     })
 }
