@@ -23,7 +23,7 @@ use crate::clock::SharedClock;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
-use crate::shards::Claim;
+use crate::shards::RequiredShards;
 use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::{Scope, Sinks};
 use crate::tasks::{TaskKind, Tasks};
@@ -49,7 +49,7 @@ pub struct DeclarativeJob {
     /// Redacts the secrets of the run that created the request.
     pub redactor: Arc<Redactor>,
     /// The shards that the host must hold to send the request, if sharding is enabled.
-    pub(crate) claim: Option<Claim>,
+    pub(crate) required_shards: Option<RequiredShards>,
 }
 
 /// Sends declarative requests.
@@ -242,10 +242,10 @@ impl DeclarativeRequests {
         };
         let mut scope = job.scope.clone();
         scope.reservation = reservation;
-        let Some(claim) = &job.claim else {
+        let Some(required_shards) = &job.required_shards else {
             return Some(sink.execute(&job.operation, &scope).await);
         };
-        let permit = claim.acquire()?;
+        let permit = required_shards.acquire()?;
         let sending = async {
             permit.admit(&mut scope).await;
             sink.execute(&job.operation, &scope).await
@@ -362,7 +362,7 @@ mod tests {
             owner: None,
             retry: RetryPolicy::default(),
             redactor: Arc::default(),
-            claim: None,
+            required_shards: None,
         }
     }
 

@@ -7,7 +7,7 @@ use configurator_core::fault::Fault;
 use configurator_core::plan::{self, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, OnError, Operation};
 use configurator_core::result::{RequestResult, SinkResponse};
-use configurator_core::run::{Member, Run, UnreadyPlan};
+use configurator_core::run::{RunMember, Run, UnreadyPlan};
 use configurator_guest::owner::owner_of;
 use futures::StreamExt;
 use serde::Deserialize;
@@ -238,7 +238,7 @@ impl Executor {
                     }),
                     retry: run.configurator().retry,
                     redactor: redactor.clone(),
-                    claim: permit.map(|permit| permit.claim().clone()),
+                    required_shards: permit.map(|permit| permit.required_shards().clone()),
                 };
                 let mut settled = settled(
                     self.declarative
@@ -310,7 +310,7 @@ impl Executor {
 }
 
 /// Returns the object that a request is sent for: the object that it names, or else the run's first object.
-fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a Member> {
+fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a RunMember> {
     let members = run.members();
     match &step.request.of {
         Some(key) => members.iter().find(|member| member.key == *key),
@@ -327,7 +327,7 @@ fn scope(step: &PlannedStep, run: &Run, keys: &IdempotencyKeys) -> Scope {
 }
 
 /// Returns the scope for a named request that a run sends for one of its objects.
-pub(crate) fn scope_for(run: &Run, object: Option<&Member>, request_name: &str) -> Scope {
+pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &str) -> Scope {
     Scope {
         configurator: run.configurator().key.clone(),
         partition: run.configurator().partition.clone(),

@@ -20,7 +20,7 @@ use configurator_core::layers::Write;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{HttpRequest, ObjectRef, Operation};
 use configurator_core::result::RequestResult;
-use configurator_core::run::{Member, Run};
+use configurator_core::run::{RunMember, Run};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
@@ -123,7 +123,7 @@ impl Effects {
     ///
     /// # Errors
     /// Fails if a store is unavailable. The caller must then send nothing.
-    pub(crate) async fn key(
+    pub(crate) async fn assign_keys(
         &self,
         plan: &Plan,
         run: &Run,
@@ -197,7 +197,7 @@ impl Effects {
 
     /// Removes the stored requests that got a response. A later request with the same name then counts as a new effect. If the store write
     /// fails, the next write removes them. After a crash before that write, the host resends such a request with the same key.
-    pub(crate) async fn settle(
+    pub(crate) async fn remove_answered(
         &self,
         keyed: &KeyedPlan,
         results: &[RequestResult],
@@ -278,7 +278,7 @@ impl Effects {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn close(
+    pub(crate) async fn remove_all(
         store: &dyn ConfigStore,
         configurator_uid: &str,
         fences: &[Fence],
@@ -291,11 +291,11 @@ impl Effects {
     async fn load_missing<'m>(
         &self,
         run: &Run,
-        members: impl Iterator<Item = &'m Member>,
+        members: impl Iterator<Item = &'m RunMember>,
         module: &[u8],
         known: &mut RunEffects,
     ) -> Result<Vec<Write>, Fault> {
-        let unknown: BTreeMap<&str, &Member> = members
+        let unknown: BTreeMap<&str, &RunMember> = members
             .filter(|member| !known.objects.contains_key(&member.uid))
             .map(|member| (member.uid.as_str(), member))
             .collect();
@@ -314,7 +314,7 @@ impl Effects {
 
     async fn read(
         &self,
-        member: &Member,
+        member: &RunMember,
         trigger: Trigger,
     ) -> Result<(String, ObjectEffects, Vec<Write>), Fault> {
         let uid = member.uid.clone();
@@ -390,7 +390,7 @@ impl RunEffects {
     }
 
     /// Returns the combined cause of a request for these objects. It changes when the cause of any object changes.
-    fn cause_of(&self, members: &[Member]) -> String {
+    fn cause_of(&self, members: &[RunMember]) -> String {
         let causes = members.iter().filter_map(|member| {
             let effects = self.objects.get(&member.uid)?;
             Some((member.uid.as_str(), effects.cause.as_str()))
@@ -428,7 +428,7 @@ fn entry_of(run: &Run, request: &str) -> String {
 }
 
 /// Returns the objects that a request is sent for.
-fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [Member] {
+fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
     let members = run.members();
     match &step.request.of {
         Some(object) => members

@@ -131,7 +131,7 @@ impl Ledger {
     ///
     /// # Errors
     /// Fails if the store cannot be written.
-    pub async fn close(self, fences: &[Fence]) -> Result<(), Fault> {
+    pub async fn remove_all(self, fences: &[Fence]) -> Result<(), Fault> {
         self.store
             .write(vec![Write::DeletePrefix(self.prefix)], fences)
             .await

@@ -229,7 +229,7 @@ impl Generator {
         ready
             .events
             .iter()
-            .for_each(|event| self.settle(event, wall_start));
+            .for_each(|event| self.record_ready(event, wall_start));
         if batch.measures {
             self.statistics.observe(batch.time, measurements);
             self.next_measurement = (batch.time / MAX_TICK + 1) * MAX_TICK;
@@ -243,7 +243,7 @@ impl Generator {
         Ok(())
     }
 
-    fn settle(&mut self, event: &ReadyEvent, wall_start: i64) {
+    fn record_ready(&mut self, event: &ReadyEvent, wall_start: i64) {
         let index = event
             .name
             .rsplit('-')
@@ -257,7 +257,7 @@ impl Generator {
             self.ready.push_back(index);
             let time = event.time;
             self.statistics
-                .settle(time - wall_start, time - acknowledged, time - intended);
+                .record_ready(time - wall_start, time - acknowledged, time - intended);
         }
     }
 
@@ -265,7 +265,7 @@ impl Generator {
     fn report(&mut self, batch: &Batch, spec: &LoadSpec, context: &mut Context<'_>) {
         let closed = self.statistics.closed;
         let end = batch.time + if batch.is_last { WINDOW - 1 } else { 0 };
-        self.statistics.close(end, spec.schedule.duration());
+        self.statistics.close_windows(end, spec.schedule.duration());
         if batch.is_last || self.statistics.closed > closed {
             let measurements = self.statistics.status();
             self.conclusion = batch.is_last.then(|| self.conclude(spec, &measurements));

@@ -60,7 +60,7 @@ impl Point {
 
 impl Statistics {
     /// Counts an object that became ready at `time`, measured from the start of the load.
-    pub fn settle(&mut self, time: Millis, latency: Millis, response: Millis) {
+    pub fn record_ready(&mut self, time: Millis, latency: Millis, response: Millis) {
         self.latency.add(latency);
         self.response.add(response);
         let point = self.window(time);
@@ -95,7 +95,7 @@ impl Statistics {
     }
 
     /// Closes the windows that end at or before `time`. The stages last for `duration`.
-    pub fn close(&mut self, time: Millis, duration: Millis) {
+    pub fn close_windows(&mut self, time: Millis, duration: Millis) {
         while (self.closed + 1) * WINDOW <= time {
             let point = Point {
                 windows: 1,
@@ -203,8 +203,8 @@ mod tests {
     fn a_soak_of_a_week_keeps_a_short_series_and_loses_no_sample() {
         let (mut statistics, week) = (Statistics::default(), 7 * 24 * 3_600_000);
         for time in (0..week).step_by(WINDOW as usize) {
-            statistics.settle(time, 10, 12);
-            statistics.close(time + WINDOW, week);
+            statistics.record_ready(time, 10, 12);
+            statistics.close_windows(time + WINDOW, week);
         }
         let settled: i64 = statistics.series.iter().map(|point| point.settled).sum();
         assert_eq!(settled, week / WINDOW);

@@ -14,7 +14,7 @@ use crate::language::Language;
 const MAX_OUTPUT: usize = 1 << 20;
 
 /// A callback that receives progress line by line.
-pub(crate) type OnLine<'s> = dyn FnMut(&str) + 's;
+pub(crate) type LineCallback<'s> = dyn FnMut(&str) + 's;
 
 /// Returns the first of these programs that exists, either at the given path or on the PATH.
 pub(crate) fn find(candidates: &[PathBuf]) -> Option<PathBuf> {
@@ -52,7 +52,7 @@ pub(crate) fn require(
 ///
 /// # Errors
 /// Fails if the command cannot be run, or exits with an error.
-pub(crate) fn run(command: &mut Command, on_line: &mut OnLine<'_>) -> Result<String, BuildError> {
+pub(crate) fn run(command: &mut Command, on_line: &mut LineCallback<'_>) -> Result<String, BuildError> {
     let command_line = command_line(command);
     command
         .stdin(Stdio::null())

@@ -41,7 +41,7 @@ impl PlanText<'_> {
     }
 
     fn change(&self, f: &mut fmt::Formatter<'_>, change: &Change) -> fmt::Result {
-        let (style, verb) = appearance(change.action);
+        let (style, verb) = style_and_verb(change.action);
         let approximate = change
             .approximate
             .map(|reason| format!("; approximate: {reason}"))
@@ -84,7 +84,7 @@ impl fmt::Display for PlanText<'_> {
         }
         let mut parts: Vec<String> = counts
             .into_iter()
-            .map(|(action, count)| format!("{count} to {}", appearance(action).1))
+            .map(|(action, count)| format!("{count} to {}", style_and_verb(action).1))
             .collect();
         match owners
             .iter()
@@ -114,7 +114,7 @@ fn lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]
     })
 }
 
-const fn appearance(action: ChangeAction) -> (Style, &'static str) {
+const fn style_and_verb(action: ChangeAction) -> (Style, &'static str) {
     match action {
         ChangeAction::Create => (GOOD, "create"),
         ChangeAction::Update => (WAITING, "update"),

@@ -85,7 +85,7 @@ fn hash_object(
         } else {
             children(owned, &format!("f:{name}"))
         };
-        if !remains(value, &owned_children) {
+        if !has_unowned_part(value, &owned_children) {
             continue;
         }
         hash_text(hash, name);
@@ -114,7 +114,7 @@ fn hash_value(hash: &mut Sha256, value: &Value, owned: &[&Map<String, Value>], l
             hash.update(b"[");
             for (index, item) in items.iter().enumerate() {
                 let owned_children = item_children(owned, index, item);
-                if remains(item, &owned_children) {
+                if has_unowned_part(item, &owned_children) {
                     hash_value(hash, item, &owned_children, Level::Nested);
                 }
             }
@@ -131,7 +131,7 @@ fn hash_text(hash: &mut Sha256, text: &str) {
 
 /// Returns whether any part of `value` remains after removing the fields that `owned` covers. A leaf of a field set is an empty object. A
 /// fully owned object counts as absent.
-fn remains(value: &Value, owned: &[&Map<String, Value>]) -> bool {
+fn has_unowned_part(value: &Value, owned: &[&Map<String, Value>]) -> bool {
     if owned.is_empty() {
         return true;
     }
@@ -141,12 +141,12 @@ fn remains(value: &Value, owned: &[&Map<String, Value>]) -> bool {
     match value {
         Value::Object(fields) => fields.iter().any(|(name, field)| {
             let owned_children = children(owned, &format!("f:{name}"));
-            remains(field, &owned_children)
+            has_unowned_part(field, &owned_children)
         }),
         Value::Array(items) => items
             .iter()
             .enumerate()
-            .any(|(index, item)| remains(item, &item_children(owned, index, item))),
+            .any(|(index, item)| has_unowned_part(item, &item_children(owned, index, item))),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => true,
     }
 }

@@ -17,7 +17,7 @@ use crate::request::{
     KubernetesVerb, ObjectRef, Operation, Request, Requests, SecretRequest, SecretVerb,
 };
 use crate::result::RequestResult;
-use crate::run::Member;
+use crate::run::RunMember;
 use crate::time::Timestamp;
 
 /// Returns the key of the test Configurator.
@@ -88,8 +88,8 @@ pub(crate) fn content(number: u64) -> ContentDigest {
     )
 }
 
-pub(crate) fn member(name: &str) -> Member {
-    Member {
+pub(crate) fn member(name: &str) -> RunMember {
+    RunMember {
         key: key(name),
         uid: format!("{name}-uid"),
         object: Document::empty_object(),

@@ -419,7 +419,7 @@ pub struct CallLimits {
     pub objects: u64,
     /// True if this call has a lower priority than the owner's calls without this flag.
     #[serde(skip)]
-    pub yields: bool,
+    pub is_low_priority: bool,
 }
 
 impl CallLimits {
@@ -479,7 +479,7 @@ impl Default for CallLimits {
             group: 0,
             weight: 1,
             objects: 0,
-            yields: false,
+            is_low_priority: false,
         }
     }
 }

@@ -312,7 +312,7 @@ fn check_applies(requests: &[Request], applied: &AppliedObjects) -> Result<(), F
 }
 
 /// Returns the server-side applies of a plan.
-pub fn applies_of(plan: &Plan) -> impl Iterator<Item = (&Request, &KubernetesRequest)> {
+pub fn apply_requests(plan: &Plan) -> impl Iterator<Item = (&Request, &KubernetesRequest)> {
     plan.steps.iter().filter_map(|step| apply_of(&step.request))
 }
 

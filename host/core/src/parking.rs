@@ -185,11 +185,11 @@ impl Parking {
     pub fn observe_failure(&mut self, server: &Server, refusal: Refusal, now: Timestamp) -> bool {
         if server.has_probe() && refusal.status.is_none() {
             // Without a response, only the probe can show whether the server is unavailable.
-            self.suspect(server.sink, now);
+            self.schedule_probe(server.sink, now);
             return false;
         }
         if server.has_probe() && refusal.retry_after.is_none() {
-            self.suspect(server.sink, now);
+            self.schedule_probe(server.sink, now);
         }
         let wait = self.interval(now);
         let max_retry_after = self.max_retry_after;
@@ -233,7 +233,7 @@ impl Parking {
 
     /// Marks the main server of a sink as possibly unavailable. Schedules a probe immediately, or one probe period after the last probe if
     /// that is later.
-    pub fn suspect(&mut self, sink: SinkName, now: Timestamp) {
+    pub fn schedule_probe(&mut self, sink: SinkName, now: Timestamp) {
         if let Some(health) = self.health(&Server::main(sink), now) {
             let next = health.last_probe.map(|last| last.after(PROBE_INTERVAL));
             health.probe_at(next.map_or(now, |next| next.max(now)));

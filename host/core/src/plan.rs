@@ -343,13 +343,13 @@ pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult 
 /// The conclusion that the run draws from a plan's results.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conclusion {
-    /// The results for the next handler, in request order. Omits the results of the objects in [`charged`](Self::charged).
+    /// The results for the next handler, in request order. Omits the results of the objects in [`object_failures`](Self::object_failures).
     pub entries: Vec<(String, ResultEntry)>,
     /// The most severe failure that is not attributed to a single object.
     pub failure: Option<Failure>,
     /// In a batch, the objects that failures are attributed to, each with its most severe failure.
-    pub charged: BTreeMap<ObjectRef, Failure>,
-    /// True if an object that is not in [`charged`](Self::charged) has unsent requests. Such an object must be retried.
+    pub object_failures: BTreeMap<ObjectRef, Failure>,
+    /// True if an object that is not in [`object_failures`](Self::object_failures) has unsent requests. Such an object must be retried.
     pub is_incomplete: bool,
 }
 
@@ -417,7 +417,7 @@ pub fn conclude(
     is_batch: bool,
 ) -> Conclusion {
     let mut failure: Option<Failure> = None;
-    let mut charged: BTreeMap<ObjectRef, Failure> = BTreeMap::new();
+    let mut object_failures: BTreeMap<ObjectRef, Failure> = BTreeMap::new();
     for (step, result) in plan.steps.iter().zip(&results) {
         let Some(fault) = &result.error else { continue };
         let is_unobserved = step.on_error == OnError::CatchError && is_last;
@@ -432,7 +432,7 @@ pub fn conclude(
         match &step.request.of {
             Some(of) if is_batch => {
                 keep_most_severe(
-                    charged.entry(of.clone()).or_insert_with(|| found.clone()),
+                    object_failures.entry(of.clone()).or_insert_with(|| found.clone()),
                     found,
                 );
             }
@@ -443,25 +443,25 @@ pub fn conclude(
         }
     }
     // Requests that were not sent because of a caught failure count as caught too.
-    let is_uncaught = failure.is_some() || !charged.is_empty();
+    let is_uncaught = failure.is_some() || !object_failures.is_empty();
     let is_incomplete = is_uncaught
         && plan.steps.iter().zip(&results).any(|(step, result)| {
             let is_charged = step
                 .request
                 .of
                 .as_ref()
-                .is_some_and(|of| charged.contains_key(of));
+                .is_some_and(|of| object_failures.contains_key(of));
             !is_charged
                 && result
                     .error
                     .as_ref()
                     .is_some_and(|fault| fault.kind == FaultKind::NotSent)
         });
-    let entries = entries(plan, results, &charged);
+    let entries = entries(plan, results, &object_failures);
     Conclusion {
         entries,
         failure,
-        charged,
+        object_failures,
         is_incomplete,
     }
 }
@@ -487,7 +487,7 @@ fn keep_most_severe(known: &mut Failure, found: Failure) {
 fn entries(
     plan: &Plan,
     results: Vec<RequestResult>,
-    charged: &BTreeMap<ObjectRef, Failure>,
+    object_failures: &BTreeMap<ObjectRef, Failure>,
 ) -> Vec<(String, ResultEntry)> {
     let mut entries: Vec<(String, ResultEntry)> = Vec::new();
     let mut groups: BTreeMap<String, usize> = BTreeMap::new();
@@ -496,7 +496,7 @@ fn entries(
             .request
             .of
             .as_ref()
-            .is_some_and(|of| charged.contains_key(of))
+            .is_some_and(|of| object_failures.contains_key(of))
         {
             continue;
         }

@@ -14,7 +14,7 @@ use crate::parking::{Server, UnavailableReason};
 use crate::plan::Failure;
 use crate::request::{ObjectRef, SinkName};
 use crate::retry::Attempts;
-use crate::run::{Chain, Member};
+use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
 
 pub use canary::CanaryObjects;
@@ -66,7 +66,7 @@ pub enum Action<R> {
         /// The identifier of the run.
         ticket: Ticket,
         /// The objects.
-        members: Vec<Member>,
+        members: Vec<RunMember>,
         /// The chain.
         chain: Chain,
         /// The unsuccessful attempts for these objects since they last changed.
@@ -79,7 +79,7 @@ pub enum Action<R> {
         /// The identifier of the run.
         ticket: Ticket,
         /// The objects.
-        members: Vec<Member>,
+        members: Vec<RunMember>,
         /// The state needed to resume the run.
         run: R,
         /// True if one of the run's objects may delay others. Calls for other objects then take priority.
@@ -136,7 +136,7 @@ pub enum Action<R> {
 
 #[derive(Debug)]
 struct PausedRun<R> {
-    members: Vec<Member>,
+    members: Vec<RunMember>,
     chain: Chain,
     run: R,
     /// The server that the run waits for.

@@ -48,7 +48,7 @@ mod writes;
 
 /// One object of a run.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Member {
+pub struct RunMember {
     /// The namespace and name of the object.
     pub key: ObjectRef,
     /// The uid of the object.
@@ -80,7 +80,7 @@ pub struct RunStart {
     /// The upper bound that policies place on the capabilities, at the start of the run.
     pub ceiling: Arc<Ceiling>,
     /// The objects. Exactly one, unless the Configurator uses batches.
-    pub members: Vec<Member>,
+    pub members: Vec<RunMember>,
     /// The chain.
     pub chain: Chain,
     /// The unsuccessful attempts for these objects since they last changed.
@@ -136,7 +136,7 @@ struct Effects {
 pub struct Run {
     configurator: Arc<Configurator>,
     ceiling: Arc<Ceiling>,
-    members: Vec<Member>,
+    members: Vec<RunMember>,
     chain: Chain,
     attempts: Attempts,
     id: String,
@@ -238,7 +238,7 @@ impl Run {
 
     /// Returns the objects that are still in the run.
     #[must_use]
-    pub fn members(&self) -> &[Member] {
+    pub fn members(&self) -> &[RunMember] {
         &self.members
     }
 
@@ -425,7 +425,7 @@ impl Run {
             return self.refuse_output(fault);
         }
         if let Outcome::Failed(error) = output.outcome {
-            self.settle_effects();
+            self.commit_pending_effects();
             return self.on_call_fault(&CallFault::Handler(error));
         }
         if let Some(set) = output.desired {
@@ -480,7 +480,7 @@ impl Run {
         self.configurator.batch.is_some()
     }
 
-    fn settle_effects(&mut self) {
+    fn commit_pending_effects(&mut self) {
         let Effects { statuses, events } = std::mem::take(&mut self.pending);
         self.effects.statuses.extend(statuses);
         self.effects.events.extend(events);

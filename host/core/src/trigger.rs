@@ -1,7 +1,7 @@
 //! The trigger of a run.
 
 use crate::digest::digest_of;
-use crate::run::{Chain, Member, Run};
+use crate::run::{Chain, RunMember, Run};
 use crate::time::Timestamp;
 
 /// The trigger of a run for one of its objects. A run that is repeated after a failure, a restart of the host or a hand-over has
@@ -21,7 +21,7 @@ pub struct Trigger {
 impl Trigger {
     /// Returns the trigger of `run` for one of its objects. `module` is the digest of the run's module.
     #[must_use]
-    pub fn of(run: &Run, member: &Member, module: &[u8]) -> Self {
+    pub fn of(run: &Run, member: &RunMember, module: &[u8]) -> Self {
         if run.is_leaf() {
             let entry = run.entry_id();
             let number = entry.number.to_string();

@@ -116,7 +116,7 @@ impl<Q: Batchable, A> Batcher<Q, A> {
         state.pending.waiting.push(Some(waiting));
         drop(state);
         if let Some(batch) = full {
-            SendGuard::hand_over(self.state.clone(), batch);
+            SendGuard::pass_to_waiter(self.state.clone(), batch);
         }
         Role::Wait(receiver)
     }
@@ -147,7 +147,7 @@ impl<Q: Batchable, A> Batch<Q, A> {
 
 impl<Q: Batchable, A> SendGuard<Q, A> {
     /// Hands the batch to the first caller that still waits. The batch counts as in flight.
-    fn hand_over(state: Arc<Mutex<State<Q, A>>>, batch: Batch<Q, A>) {
+    fn pass_to_waiter(state: Arc<Mutex<State<Q, A>>>, batch: Batch<Q, A>) {
         let mut guard = Self { state, batch };
         while let Some(first) = guard.batch.waiting.first_mut().and_then(Option::take) {
             let Err(Notification::Send(returned)) = first.send(Notification::Send(guard)) else {
@@ -170,7 +170,7 @@ impl<Q: Batchable, A> Drop for SendGuard<Q, A> {
         state.in_flight = 1;
         let batch = state.take_pending();
         drop(state);
-        Self::hand_over(self.state.clone(), batch);
+        Self::pass_to_waiter(self.state.clone(), batch);
     }
 }
 

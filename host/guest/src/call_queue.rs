@@ -3,7 +3,7 @@
 //! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a
 //! *long* turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe
 //! because a handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call
-//! for the same objects was long, the next one waits for a long turn before it starts. A call that yields to others already counts as long
+//! for the same objects was long, the next one waits for a long turn before it starts. A low-priority call already counts as long
 //! after a tenth of a tick.
 
 use std::sync::Arc;
@@ -17,9 +17,9 @@ use crate::owner::owner_of;
 
 /// The input size, in bytes, at or above which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
-/// The tick divisor for calls that yield to others. Such a call counts as long once its CPU time exceeds a tick divided by this number. A
+/// The tick divisor for low-priority calls. Such a call counts as long once its CPU time exceeds a tick divided by this number. A
 /// short call occupies a thread of the runtime until it ends, so many calls that use most of a tick would delay others.
-const YIELDING_TICK_DIVISOR: u32 = 10;
+const LOW_PRIORITY_TICK_DIVISOR: u32 = 10;
 
 /// Hands out the short and long turns of calls.
 pub struct CallQueue {
@@ -79,20 +79,20 @@ impl CallQueue {
 
 impl QueuedCall<'_> {
     /// Waits for a turn: a long one if the call is expected to be long, otherwise a short one. Returns at once if the call has a turn.
-    /// Among the short calls of one owner, those that [yield](CallLimits::yields) come last.
+    /// Among the short calls of one owner, those with [low priority](CallLimits::is_low_priority) come last.
     pub async fn take_turn(&mut self) {
         if self.short.is_some() || self.long.is_some() {
             return;
         }
         let owner = owner_of(&self.limits);
-        let yields = self.limits.yields;
+        let is_low_priority = self.limits.is_low_priority;
         match self.expected {
             Some(expected) => {
                 self.long = Some(self.queue.long.turns().take(owner, expected).await);
             }
             None => {
                 // Short turns have the same length, so the expected time only sets the order.
-                let order = Duration::from_nanos(u64::from(yields));
+                let order = Duration::from_nanos(u64::from(is_low_priority));
                 let mut turn = self.queue.short.take(owner, order).await;
                 // A short call occupies its thread of the runtime. Yield first, so that ready tasks of other owners can join
                 // the queue. Otherwise the runtime's task order would override the queue's order.
@@ -129,8 +129,8 @@ impl QueuedCall<'_> {
     /// Releases the turn, and records whether the call was long.
     pub fn end(self, cpu_time: Duration) {
         let tick = self.queue.tick;
-        let threshold = if self.limits.yields {
-            tick / YIELDING_TICK_DIVISOR
+        let threshold = if self.limits.is_low_priority {
+            tick / LOW_PRIORITY_TICK_DIVISOR
         } else {
             tick
         };
@@ -190,13 +190,13 @@ mod tests {
             assert!(next.take_turn().now_or_never().is_some());
             assert_eq!(next.is_long(), next_is_long);
         }
-        let yielding = CallLimits {
-            yields: true,
+        let low_priority = CallLimits {
+            is_low_priority: true,
             ..limits(3)
         };
         for (cpu_time, next_is_long) in [(TICK / 5, true), (TICK / 10, false)] {
-            queue.enqueue(&yielding, 0).end(cpu_time);
-            let mut next = queue.enqueue(&yielding, 0);
+            queue.enqueue(&low_priority, 0).end(cpu_time);
+            let mut next = queue.enqueue(&low_priority, 0);
             assert!(next.take_turn().now_or_never().is_some());
             assert_eq!(next.is_long(), next_is_long);
         }

@@ -231,7 +231,7 @@ impl GuestRuntime {
     /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. A call beyond that limit is aborted
     /// after a tick, releases its memory and its turn, waits for a long turn, and runs again. Long turns alternate between owners. A call
     /// waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more. For this
-    /// purpose, a call that yields counts as long after a tenth of a tick.
+    /// purpose, a low-priority call counts as long after a tenth of a tick.
     ///
     /// A call that exhausts the free memory while it runs is also aborted. It waits for all the memory that its limit allows, and runs
     /// again. Each log line of a repeated call is delivered only once.

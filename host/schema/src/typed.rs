@@ -428,10 +428,10 @@ impl Node {
     fn has_keys(&self, value: &Value) -> bool {
         value
             .as_array()
-            .is_none_or(|items| items.iter().all(|item| self.can_key(item)))
+            .is_none_or(|items| items.iter().all(|item| self.can_identify(item)))
     }
 
-    fn can_key(&self, item: &Value) -> bool {
+    fn can_identify(&self, item: &Value) -> bool {
         match &self.list {
             ListType::Atomic => false,
             ListType::Set => !(item.is_object() || item.is_array() || item.is_null()),

@@ -131,7 +131,7 @@ impl Node {
             Value::Array(items) => {
                 if let Some(node) = &self.items {
                     for (index, item) in items.iter().enumerate() {
-                        let before = self.counterpart(item, old);
+                        let before = self.matching_old_item(item, old);
                         let _ = write!(path, "[{index}]");
                         node.validate(item, before, path, errors);
                         path.truncate(length);
@@ -144,7 +144,7 @@ impl Node {
     }
 
     /// Returns the item of the old list that has the same keys.
-    pub(crate) fn counterpart<'a>(
+    pub(crate) fn matching_old_item<'a>(
         &self,
         item: &Value,
         old: Option<&'a Value>,

@@ -413,7 +413,7 @@ impl Explorer<'_> {
         if let Some(path) = repeated_difference {
             let description =
                 format!("handler {handler} returns a different output for the same input: {path}");
-            self.add_finding(FindingKind::Differs, description, faults);
+            self.add_finding(FindingKind::Nondeterministic, description, faults);
         }
         if let Some(varying) = varying {
             let known = self

@@ -163,7 +163,7 @@ impl Driver {
                         size,
                         "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
                     );
-                    Step::Finish(self.run.finish_instead_of(pause))
+                    Step::Finish(self.run.finish_without_pausing(pause))
                 }
                 Step::Finish(finish) => {
                     let finish = self.publish_results(finish).await;
@@ -223,7 +223,7 @@ impl Driver {
         let fences = Permit::fences_of(permit);
         context
             .effects
-            .settle(&keyed, &executed.results, &mut self.effects, fences)
+            .remove_answered(&keyed, &executed.results, &mut self.effects, fences)
             .await;
         if executed
             .results
@@ -355,7 +355,7 @@ impl Driver {
         let module = context.rollout.module_for(run.module());
         context
             .effects
-            .key(plan, run, &module, run_effects, fences)
+            .assign_keys(plan, run, &module, run_effects, fences)
             .await
     }
 

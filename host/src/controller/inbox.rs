@@ -11,7 +11,7 @@ use super::commands::CommandRef;
 
 /// An event for an object's machine.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Wake {
+pub(crate) enum InboxEvent {
     /// The object has changed.
     Observed {
         /// True if the object is marked as canceled.
@@ -28,41 +28,41 @@ pub(crate) enum Wake {
 /// The undelivered events, in order.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
-    wakes: Mutex<VecDeque<Wake>>,
+    events: Mutex<VecDeque<InboxEvent>>,
     notify: Notify,
 }
 
 impl Inbox {
     /// Adds an event unless an equal one is queued. For an awaited object, only the latest version is kept.
-    pub(crate) fn put(&self, wake: Wake) {
-        let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Wake::Changed(seen) = &wake {
-            wakes.retain(
-                |other| !matches!(other, Wake::Changed(other) if other.object == seen.object),
+    pub(crate) fn put(&self, event: InboxEvent) {
+        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        if let InboxEvent::Changed(seen) = &event {
+            events.retain(
+                |other| !matches!(other, InboxEvent::Changed(other) if other.object == seen.object),
             );
         }
-        if !wakes.contains(&wake) {
-            wakes.push_back(wake);
+        if !events.contains(&event) {
+            events.push_back(event);
         }
         self.notify.notify_one();
     }
 
     /// Removes and returns the first event.
-    pub(crate) fn take(&self) -> Option<Wake> {
-        let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
-        wakes.pop_front()
+    pub(crate) fn take(&self) -> Option<InboxEvent> {
+        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        events.pop_front()
     }
 
     /// Removes and returns the first matching event, and drops all events before it.
-    pub(crate) fn take_from(&self, matches: impl Fn(&Wake) -> bool) -> Option<Wake> {
-        let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
-        let index = wakes.iter().position(matches)?;
-        wakes.drain(..=index).next_back()
+    pub(crate) fn take_from(&self, matches: impl Fn(&InboxEvent) -> bool) -> Option<InboxEvent> {
+        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = events.iter().position(matches)?;
+        events.drain(..=index).next_back()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        let wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
-        wakes.is_empty()
+        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        events.is_empty()
     }
 
     /// Waits until an event may be available.

@@ -26,7 +26,7 @@ use configurator_core::machine::state::{ObservedVersion, State};
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
-use configurator_core::run::{Finish, Member, Pause, Run, RunEnd, RunOutcome, RunStart};
+use configurator_core::run::{Finish, RunMember, Pause, Run, RunEnd, RunOutcome, RunStart};
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;
@@ -44,7 +44,7 @@ pub(crate) use self::set_claims::SetClaim;
 use self::upkeep::UPKEEP;
 use super::awaited::AwaitedObject;
 use super::driver::{PausedWork, RunContext, RunReport, SendingGate};
-use super::inbox::{Inbox, Wake};
+use super::inbox::{Inbox, InboxEvent};
 use super::pinned_modules::PinnedModules;
 use super::slots::Slot;
 use super::state_store::{LoadedState, StateHandle, StateStore};
@@ -136,7 +136,7 @@ struct MachineRun {
     machine_context: Arc<MachineContext>,
     machine: Arc<Machine>,
     start: RunStart,
-    member: Member,
+    member: RunMember,
     inbox: Arc<Inbox>,
     permit: Option<Arc<Permit>>,
     slot: Arc<Slot>,
@@ -263,9 +263,9 @@ impl MachineRun {
                 _ => recover(handle, state),
             },
             LoadedState::Untrusted(handle, reason) => {
-                let is_restart = |wake: &Wake| matches!(wake, Wake::Command(_, command) if command.verb == Verb::Restart);
+                let is_restart = |wake: &InboxEvent| matches!(wake, InboxEvent::Command(_, command) if command.verb == Verb::Restart);
                 let restart = inbox.take_from(is_restart);
-                let Some(Wake::Command(resource, command)) = restart else {
+                let Some(InboxEvent::Command(resource, command)) = restart else {
                     return Err((untrusted_failure(&start, &reason).into(), None));
                 };
                 let mut memory = MachineMemory::new(*handle, State::default());

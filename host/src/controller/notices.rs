@@ -3,14 +3,14 @@
 use configurator_core::configurator::Configurator;
 use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::tree::RecoverFrom;
-use configurator_core::run::Member;
+use configurator_core::run::RunMember;
 
 use crate::events::{HostEvent, Subject};
 
 /// Returns the Event for a notice, or `None` for routine notices that occur at every step.
 pub(crate) fn event_of(
     configurator: &Configurator,
-    member: &Member,
+    member: &RunMember,
     notice: &MachineNotice,
 ) -> Option<HostEvent> {
     let (is_warning, reason, message) = describe(notice)?;

@@ -75,9 +75,9 @@ impl Availability {
     }
 
     /// Schedules a probe of the server behind this sink, because one of the host's own requests could not reach it.
-    pub fn suspect(&self, sink: SinkName) {
+    pub fn schedule_probe(&self, sink: SinkName) {
         let now = self.clock.now();
-        self.parking().suspect(sink, now);
+        self.parking().schedule_probe(sink, now);
         self.changed.notify_one();
     }
 

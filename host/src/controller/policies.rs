@@ -119,7 +119,7 @@ impl NamespacePolicy {
         usage: &QuotaUsage,
         resource: &Configurator,
     ) -> bool {
-        let older = || usage.older(&resource.key(), &resource.metadata);
+        let older = || usage.older_configurator_count(&resource.key(), &resource.metadata);
         let quota = self.quotas.configurators;
         quota.is_some_and(|quota| older() >= quota)
     }
@@ -131,7 +131,7 @@ impl NamespacePolicy {
         resource: &Configurator,
     ) -> Option<u64> {
         let quota = self.quotas.objects?;
-        let older = usage.objects_of_older(&resource.key(), &resource.metadata);
+        let older = usage.older_object_count(&resource.key(), &resource.metadata);
         Some(quota.saturating_sub(older))
     }
 

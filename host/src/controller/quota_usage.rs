@@ -81,14 +81,14 @@ impl QuotaUsage {
     }
 
     /// Returns the number of older Configurators in the same namespace.
-    pub(crate) fn older(&self, key: &ObjectRef, metadata: &ObjectMeta) -> usize {
+    pub(crate) fn older_configurator_count(&self, key: &ObjectRef, metadata: &ObjectMeta) -> usize {
         let objects = self.objects();
         let in_namespace = objects.get(&key.namespace);
         in_namespace.map_or(0, |all| all.range(..age(metadata)).count())
     }
 
     /// Returns the number of objects of all older Configurators in the same namespace.
-    pub(crate) fn objects_of_older(&self, key: &ObjectRef, metadata: &ObjectMeta) -> u64 {
+    pub(crate) fn older_object_count(&self, key: &ObjectRef, metadata: &ObjectMeta) -> u64 {
         let objects = self.objects();
         let in_namespace = objects.get(&key.namespace);
         let older = in_namespace.map(|all| all.range(..age(metadata)));
@@ -144,7 +144,7 @@ mod tests {
         }
         let older = || {
             all.each_ref()
-                .map(|(key, metadata)| usage.older(key, metadata))
+                .map(|(key, metadata)| usage.older_configurator_count(key, metadata))
         };
         assert_eq!(older(), [2, 1, 0, 0]);
         for (key, metadata) in &all {
@@ -152,7 +152,7 @@ mod tests {
         }
         let objects = || {
             all.each_ref()
-                .map(|(key, metadata)| usage.objects_of_older(key, metadata))
+                .map(|(key, metadata)| usage.older_object_count(key, metadata))
         };
         assert_eq!(objects(), [20, 10, 0, 0]);
         let (key, metadata) = &all[2];

@@ -386,7 +386,7 @@ impl Reconciler {
             |other: &resource::HostStatus| other.observed_generation >= self.observed.generation;
         if self.host.shards.is_some()
             && self.status_reporter.is_status_writer()
-            && self.status_reporter.others().iter().all(is_up_to_date)
+            && self.status_reporter.other_hosts().iter().all(is_up_to_date)
         {
             self.release_stale_finalizers().await;
         }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use configurator_core::canary::{Fraction, RunCounts};
 use configurator_core::module::RunModule;
-use configurator_core::run::{DepartedMember, Finish, Member};
+use configurator_core::run::{DepartedMember, Finish, RunMember};
 use configurator_guest::module::Module;
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
@@ -45,7 +45,7 @@ impl Rollout {
 
     /// Returns the module for a run of these objects that starts now. The canary handles a batch only if it handles each object in it.
     #[must_use]
-    pub fn choose(&self, members: &[Member]) -> RunModule {
+    pub fn choose(&self, members: &[RunMember]) -> RunModule {
         let modules = self.modules.read();
         let modules = modules.unwrap_or_else(PoisonError::into_inner);
         match &modules.canary {

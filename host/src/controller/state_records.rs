@@ -169,7 +169,7 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn close(&self, retired_at: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn remove_retired(&self, retired_at: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
         let key = self.retired_key();
         let is_retired = [Condition::equals(
             key.as_str(),
@@ -304,14 +304,14 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be read.
-    pub(crate) async fn pointer(&self, uid: &str) -> Result<Option<Value>, Fault> {
-        let stored = self.config.get(&self.pointer_key(uid)).await?;
+    pub(crate) async fn current_state(&self, uid: &str) -> Result<Option<Value>, Fault> {
+        let stored = self.config.get(&self.current_state_key(uid)).await?;
         Ok(stored.map(|stored| serde_json::from_str(&stored).unwrap_or_default()))
     }
 
     /// Returns the write that stores the phase and the memento.
-    pub(crate) fn pointer_write(&self, uid: &str, pointer: &Value) -> Write {
-        Write::Put(self.pointer_key(uid), pointer.to_string())
+    pub(crate) fn current_state_write(&self, uid: &str, current_state: &Value) -> Write {
+        Write::Put(self.current_state_key(uid), current_state.to_string())
     }
 
     /// Returns the text of the tree with this digest.
@@ -360,7 +360,7 @@ impl StateRecords {
         format!("{TREES}{}/{digest}", self.owner)
     }
 
-    fn pointer_key(&self, uid: &str) -> String {
+    fn current_state_key(&self, uid: &str) -> String {
         format!("{}phase", self.offloaded_prefix(uid))
     }
 }

@@ -14,7 +14,7 @@
 //!
 //! Not every step is recorded. A step that must not be repeated is recorded before it executes.
 //!
-//! A state larger than [`MAX_IN_OBJECT`] bytes is kept in the config store, under `states/<name of the Configurator>/<uid>/<revision>`. The
+//! A state larger than [`MAX_INLINE_SIZE`] bytes goes to the config store, under `states/<name of the Configurator>/<uid>/<revision>`. The
 //! object or ConfigMap then holds only the phase and a memento without the engine part.
 //!
 //! A flow continues with the tree that it started with, even if the declaration changes. Before the host stores the first state, it stores
@@ -49,7 +49,7 @@ use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The maximum size of a state in an object or ConfigMap, in bytes.
-const MAX_IN_OBJECT: usize = 256 * 1024;
+const MAX_INLINE_SIZE: usize = 256 * 1024;
 
 /// Stores the states of one Configurator's objects.
 pub(crate) struct StateStore {
@@ -311,7 +311,7 @@ impl StateStore {
                 .await;
         }
         let size = nodes_size(&memento.nodes) + memento.engine.size();
-        let is_offloaded = size > MAX_IN_OBJECT;
+        let is_offloaded = size > MAX_INLINE_SIZE;
         let (nodes, text) = if is_offloaded {
             self.records
                 .offload(&handle.uid, revision, &memento, fences)
@@ -349,10 +349,10 @@ impl StateStore {
             return Ok(SaveOutcome::Conflict);
         };
         let entry = current.successor(revision, &seal);
-        let pointer = json!({"phase": memento.phase, "memento": text});
+        let current_state = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
             self.records.offload_write(&handle.uid, revision, memento),
-            self.records.pointer_write(&handle.uid, &pointer),
+            self.records.current_state_write(&handle.uid, &current_state),
         ];
         if handle.revision > 0 {
             writes.push(self.records.delete_write(&handle.uid, handle.revision));

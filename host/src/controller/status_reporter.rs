@@ -83,16 +83,16 @@ impl StatusReporter {
     }
 
     /// Returns the status entries of the other live hosts.
-    pub(super) fn others(&self) -> Vec<HostStatus> {
+    pub(super) fn other_hosts(&self) -> Vec<HostStatus> {
         let Some(shards) = &self.shards else {
             return Vec::new();
         };
-        let (_, others) = self.departed_and_live(shards);
+        let (_, others) = self.departed_and_live_hosts(shards);
         others
     }
 
     /// Returns the status entries of the other hosts in two lists: departed hosts and live hosts.
-    fn departed_and_live(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
+    fn departed_and_live_hosts(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
         let members = shards.members();
         let host_statuses = self.host_statuses.borrow();
         host_statuses
@@ -116,7 +116,7 @@ impl StatusReporter {
             self.written = None;
             return;
         }
-        let others = self.others();
+        let others = self.other_hosts();
         let now = self.clock.now();
         let status = match &self.written {
             Some(written) => status::status_of(state, &others, written.transitions(), now),
@@ -142,7 +142,7 @@ impl StatusReporter {
     async fn publish_host_entry(&mut self, shards: &Shards, state: &ObservedState) {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
         let host_entry =
-            status::host_status(state, shards.identity(), held, self.others().len() + 1);
+            status::host_status(state, shards.identity(), held, self.other_hosts().len() + 1);
         if self.host_entry.as_deref() != Some(&host_entry) {
             match status::write_host(
                 &self.client,
@@ -159,7 +159,7 @@ impl StatusReporter {
         if !self.is_status_writer() {
             return;
         }
-        let (gone, _) = self.departed_and_live(shards);
+        let (gone, _) = self.departed_and_live_hosts(shards);
         for host in gone {
             if let Err(error) = status::write_host(&self.client, &self.key, &host.name, None).await
             {

@@ -41,8 +41,8 @@ pub(super) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
     };
     let fences = Permit::fences_of(permit.as_ref());
     let ledger = Ledger::new(host.config_store.clone(), uid);
-    ledger.close(fences).await?;
-    Effects::close(host.config_store.as_ref(), uid, fences).await
+    ledger.remove_all(fences).await?;
+    Effects::remove_all(host.config_store.as_ref(), uid, fences).await
 }
 
 /// Marks the state records of a deleted Configurator as retired. They are removed when the retention period ends.
@@ -62,7 +62,7 @@ async fn retire(host: &HostContext, owner: &str) -> Result<(), Fault> {
     let now = host.clock.now();
     records.retire(now, fences).await?;
     match host.state_retention.is_zero() {
-        true => records.close(now, fences).await,
+        true => records.remove_retired(now, fences).await,
         false => Ok(()),
     }
 }
@@ -112,7 +112,7 @@ pub(super) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
                 (false, None) => retire(&host, owner).await?,
                 (false, Some(since)) => {
                     if host.clock.now() >= since.after(host.state_retention) {
-                        records.close(*since, fences).await?;
+                        records.remove_retired(*since, fences).await?;
                     }
                 }
             }

@@ -16,7 +16,7 @@ use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::queue::{Queue, Ticket};
 use configurator_core::request::{ObjectRef, SinkName};
-use configurator_core::run::Member;
+use configurator_core::run::RunMember;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, FuturesUnordered, SelectAll};
@@ -32,7 +32,7 @@ use super::awaited::AwaitedWatches;
 use super::cleanup::Cleanups;
 use super::commands::{CommandEvent, CommandTasks};
 use super::driver::{PausedWork, RunContext, RunReport};
-use super::inbox::{Inbox, Wake};
+use super::inbox::{Inbox, InboxEvent};
 use super::machine_run::MachineMemory;
 use super::mailbox::Mailbox;
 use super::namespaces::SelectedNamespaces;
@@ -211,7 +211,7 @@ struct Worker {
     runs: FuturesUnordered<BoxFuture<'static, EndedRun>>,
     /// Alternates fairly between ended runs and watch events.
     round_robin: RoundRobin,
-    members: HashMap<Ticket, Vec<Member>>,
+    members: HashMap<Ticket, Vec<RunMember>>,
     slot_events: Arc<SlotMailbox>,
     /// Runs that wait for a slot after they have lent theirs.
     reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
@@ -335,7 +335,7 @@ impl Worker {
     }
 
     /// Delivers an event to an object's machine, and schedules a turn unless one is running.
-    async fn wake_machine(&mut self, key: &ObjectRef, wake: Wake) {
+    async fn wake_machine(&mut self, key: &ObjectRef, wake: InboxEvent) {
         self.inboxes.entry(key.clone()).or_default().put(wake);
         let now = self.now();
         let actions = self.queue.schedule_now(key, now);

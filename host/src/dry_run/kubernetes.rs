@@ -72,7 +72,7 @@ impl DryRunKubernetes {
     }
 
     /// Treats an object as written before the preview.
-    pub(crate) async fn assume(&self, resource: &ApiResource, object: Value, is_new: bool) {
+    pub(crate) async fn assume_written(&self, resource: &ApiResource, object: Value, is_new: bool) {
         let key = [
             &resource.group,
             &resource.plural,

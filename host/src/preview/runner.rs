@@ -7,7 +7,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEvent};
 use configurator_core::plan::Failure;
 use configurator_core::retry::Attempts;
-use configurator_core::run::{Call, Chain, Finish, Member, Pause, Run, RunStart, Step};
+use configurator_core::run::{Call, Chain, Finish, RunMember, Pause, Run, RunStart, Step};
 use configurator_guest::log::no_log;
 use kube::Client;
 use serde_json::{Value, json};
@@ -203,7 +203,7 @@ impl<'a> Runner<'a> {
         }
         if owner.origin != Origin::Stored {
             self.kubernetes
-                .assume(resource, owner.object.clone(), owner.origin == Origin::New)
+                .assume_written(resource, owner.object.clone(), owner.origin == Origin::New)
                 .await;
         }
         if start.chain == Chain::Phases && configurator.machine.is_some() {
@@ -235,7 +235,7 @@ impl<'a> Runner<'a> {
                 true => (Chain::Deletion, WatchEvent::Deleted),
                 false => (Chain::Phases, owner.event),
             };
-        let member = Member {
+        let member = RunMember {
             key: observed.key,
             uid: observed.uid,
             object: observed.object,
@@ -358,7 +358,7 @@ impl<'a> Runner<'a> {
         let (guest, limits) = (
             &self.host.guest,
             CallLimits {
-                yields: true,
+                is_low_priority: true,
                 ..run.configurator().limits
             },
         );

@@ -3,7 +3,7 @@
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::deletion::TerminationPolicy;
-use configurator_core::run::Member;
+use configurator_core::run::RunMember;
 use serde_json::Value;
 
 use super::reconcile::SetRun;
@@ -25,7 +25,7 @@ pub(super) fn reason_of(owner: &Value) -> Option<String> {
 impl SetRun<'_> {
     /// Deletes only the inventory of an owner. Makes one attempt to remove the set's marks from the members. If the inventory is damaged,
     /// the members are unknown and keep their marks.
-    pub(super) async fn abandon(self, member: &Member, reason: &str) -> Result<(), Fault> {
+    pub(super) async fn abandon(self, member: &RunMember, reason: &str) -> Result<(), Fault> {
         let owner = self.owner_of(member);
         let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
@@ -45,7 +45,7 @@ impl SetRun<'_> {
             Ok(mut set) => {
                 set.members.retain_all();
                 let goal = Goal::Empty(TerminationPolicy::Delete, None);
-                self.turn(&mut set, &inbox, goal, None).await?;
+                self.execute_actions(&mut set, &inbox, goal, None).await?;
                 match set.members.inventory().count() {
                     0 => "the host removed its marks from the members".to_owned(),
                     number => format!("{number} of its members still have its marks"),

@@ -66,7 +66,7 @@ pub(super) enum PreparedStep {
     Update {
         entry: Box<Entry>,
         uid: String,
-        is_marked: bool,
+        is_marked_for_pruning: bool,
         /// True if this update adopts the object as a member.
         is_adopted: bool,
         /// True if the entry is unchanged since the last apply, so that any differing fields are drift.
@@ -75,7 +75,7 @@ pub(super) enum PreparedStep {
     Mark(u64),
     Delete {
         uid: String,
-        is_marked: bool,
+        is_marked_for_pruning: bool,
     },
     Release,
 }
@@ -124,7 +124,7 @@ impl PreparedAction {
             Presence::Present(present) => Some(present),
             Presence::Unknown | Presence::NoKind | Presence::Absent => None,
         });
-        let is_marked = present.is_some_and(|present| present.is_marked);
+        let is_marked_for_pruning = present.is_some_and(|present| present.is_marked_for_pruning);
         let step = match action {
             Action::Apply { entry: index, uid } => {
                 let desired = desired?;
@@ -142,7 +142,7 @@ impl PreparedAction {
                     Some(uid) => PreparedStep::Update {
                         entry: prepared,
                         uid: uid.clone(),
-                        is_marked,
+                        is_marked_for_pruning,
                         is_adopted: present
                             .is_some_and(|present| present.owner == MemberOwner::Unowned),
                         is_drift: live.is_applied(key, entry),
@@ -152,7 +152,7 @@ impl PreparedAction {
             Action::Mark(..) => PreparedStep::Mark(live.stored.version),
             Action::Delete(_, uid) => PreparedStep::Delete {
                 uid: uid.clone(),
-                is_marked,
+                is_marked_for_pruning,
             },
             Action::Release(..) => PreparedStep::Release,
             _ => PreparedStep::Observe,
@@ -260,11 +260,11 @@ impl MemberActions<'_> {
             PreparedStep::Update {
                 entry,
                 uid,
-                is_marked,
+                is_marked_for_pruning,
                 is_adopted,
                 is_drift,
             } => {
-                if *is_marked {
+                if *is_marked_for_pruning {
                     self.send(key, &requests.unmark(member, uid)?).await?;
                 }
                 let declared = entry.declared();
@@ -275,7 +275,7 @@ impl MemberActions<'_> {
                 };
                 if *is_adopted
                     && let Some(live) = &live
-                    && let Some(operation) = requests.hand_over(member, live)?
+                    && let Some(operation) = requests.transfer_fields(member, live)?
                 {
                     match self.send(key, &operation).await {
                         Err(fault) if fault.kind == FaultKind::ResourceConflict => {
@@ -313,8 +313,8 @@ impl MemberActions<'_> {
                     .await?;
                 self.observe(member).await
             }
-            PreparedStep::Delete { uid, is_marked } => {
-                let version = prepared.version.filter(|_| *is_marked);
+            PreparedStep::Delete { uid, is_marked_for_pruning } => {
+                let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
                 let operation = requests.delete(member, uid, version.as_deref())?;
                 match self.send(key, &operation).await {

@@ -2,7 +2,7 @@
 
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
-use configurator_core::run::{Member, SetOutcome};
+use configurator_core::run::{RunMember, SetOutcome};
 
 use super::abandonment;
 use super::outcome::AttemptEnd;
@@ -26,7 +26,7 @@ impl SetRun<'_> {
         self.outcome(self.try_delete_members(owner).await)
     }
 
-    async fn try_delete_members(self, member: &Member) -> Result<SetOutcome, Fault> {
+    async fn try_delete_members(self, member: &RunMember) -> Result<SetOutcome, Fault> {
         let api = objects::api_for(self.client.clone(), self.resource, &member.key.namespace);
         let live = api.get_opt(&member.key.name).await;
         let description = format!("the owner {}", member.key);
@@ -67,7 +67,7 @@ impl SetRun<'_> {
             false => self.pre_terminate(&mut set, &object).await?,
         };
         let goal = Goal::Empty(policy, preparation.reason());
-        let mut outcome = self.turn(&mut set, &inbox, goal, hold).await?;
+        let mut outcome = self.execute_actions(&mut set, &inbox, goal, hold).await?;
         match preparation {
             Preparation::Done => {}
             Preparation::Waiting(_) => {

@@ -201,7 +201,7 @@ impl IdleSet {
                     nonce: record.nonce.clone(),
                 },
                 is_terminating: false,
-                is_marked: false,
+                is_marked_for_pruning: false,
                 differs: false,
                 health: Health::Ready,
                 unready_since: now,

@@ -32,7 +32,7 @@ impl SetRun<'_> {
             return Ok(());
         };
         let object = owner.object.to_value();
-        while self.sets.is_at_rest(&owner.uid) {
+        while self.sets.is_loaded_and_free(&owner.uid) {
             let TakenSet { live, inbox, .. } = self.sets.take(&owner.key, &owner.uid);
             let Some(mut set) = live else { break };
             let desired = set.desired.as_ref();
@@ -42,7 +42,7 @@ impl SetRun<'_> {
                 let policy = policy_of(&set.stored.termination_policy, &object);
                 let goal = Goal::Desired(policy, Pruning::Suspended, &checked, &change);
                 let hold = HoldReason::of(&object).unwrap_or(HoldReason::Unmanaged);
-                self.turn(&mut set, &inbox, goal, Some(hold)).await?;
+                self.execute_actions(&mut set, &inbox, goal, Some(hold)).await?;
             }
             if !self.sets.put(set, &inbox, self.clock.now()) {
                 break;

@@ -284,7 +284,7 @@ impl LiveSet {
             uid: uid.to_owned(),
             owner: self.id.owner_of(object),
             is_terminating: field::at(object, "/metadata/deletionTimestamp").is_some(),
-            is_marked: marks::is_pruning(object),
+            is_marked_for_pruning: marks::is_pruning(object),
             differs,
             health,
             unready_since,
@@ -397,7 +397,7 @@ impl LiveSet {
         };
         let is_settled = |found: &Presence| {
             matches!(found, Presence::Present(present)
-                if !present.differs && !present.is_terminating && !present.is_marked && present.health == Health::Ready)
+                if !present.differs && !present.is_terminating && !present.is_marked_for_pruning && present.health == Health::Ready)
         };
         let mut members = self.members.iter();
         self.attempts.is_empty()
@@ -464,7 +464,7 @@ fn is_same(before: &Presence, after: &Presence) -> bool {
             before.uid == after.uid
                 && before.owner == after.owner
                 && before.is_terminating == after.is_terminating
-                && before.is_marked == after.is_marked
+                && before.is_marked_for_pruning == after.is_marked_for_pruning
                 && before.differs == after.differs
                 && before.health == after.health
         }

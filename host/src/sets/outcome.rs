@@ -14,7 +14,7 @@ use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
 
 /// The maximum number of failed entries that a message names.
-const MAX_NAMED: usize = 3;
+const MAX_NAMED_ENTRIES: usize = 3;
 
 /// The state of a set that can make no more progress for now.
 pub(super) enum AttemptEnd {
@@ -124,10 +124,10 @@ fn failed_removal(key: &MemberKey, state: &RemovalState) -> Option<String> {
 }
 
 fn combined_fault(failed: Vec<String>) -> Fault {
-    let more = failed.len().saturating_sub(MAX_NAMED);
+    let more = failed.len().saturating_sub(MAX_NAMED_ENTRIES);
     let mut message = failed
         .into_iter()
-        .take(MAX_NAMED)
+        .take(MAX_NAMED_ENTRIES)
         .collect::<Vec<_>>()
         .join("; ");
     if more > 0 {

@@ -19,7 +19,7 @@ use crate::dry_run::change::ChangeAction;
 use crate::objects::text;
 
 impl SetRun<'_> {
-    pub(super) async fn preview_turn(
+    pub(super) async fn preview_actions(
         self,
         set: &mut LiveSet,
         goal: Goal<'_>,
@@ -89,7 +89,7 @@ impl SetRun<'_> {
         if let Some(object) = written
             && text(object, "/kind") == "CustomResourceDefinition"
         {
-            self.sets.kinds.assume(object);
+            self.sets.kinds.assume_served(object);
             set.retry_unserved_kinds();
         }
         self.on_action_outcome(set, &key, outcome);

@@ -18,7 +18,7 @@ use configurator_core::graph::plan::Pruning;
 use configurator_core::plan::Failure;
 use configurator_core::request::{SinkName, api_version, group_of};
 use configurator_core::result::{RequestResult, ResultEntry};
-use configurator_core::run::{Member, Run, SetOutcome, SetRequest};
+use configurator_core::run::{RunMember, Run, SetOutcome, SetRequest};
 use kube::Client;
 use kube::api::ApiResource;
 use serde::Deserialize;
@@ -144,7 +144,7 @@ impl<'a> SetRun<'a> {
 
     async fn try_reconcile(
         self,
-        member: &Member,
+        member: &RunMember,
         request: &SetRequest,
         checked: Option<CompiledSet>,
     ) -> Result<SetOutcome, Fault> {
@@ -245,7 +245,7 @@ impl<'a> SetRun<'a> {
             redactor: &redactor,
             ..self
         };
-        let outcome = redacting.turn(&mut set, &inbox, goal, hold).await?;
+        let outcome = redacting.execute_actions(&mut set, &inbox, goal, hold).await?;
         let has_unserved_kind = set.has_unserved_kind();
         if let AttemptEnd::Failed(_) = outcome {
             set.forget_failures();
@@ -303,7 +303,7 @@ impl<'a> SetRun<'a> {
         set
     }
 
-    pub(super) fn owner_of(self, member: &Member) -> SetOwner {
+    pub(super) fn owner_of(self, member: &RunMember) -> SetOwner {
         let watch = &self.run.configurator().watch;
         SetOwner {
             api_version: api_version(&watch.group, &watch.version),
@@ -314,7 +314,7 @@ impl<'a> SetRun<'a> {
         }
     }
 
-    pub(super) fn subject(self, member: &Member) -> Subject {
+    pub(super) fn subject(self, member: &RunMember) -> Subject {
         Subject::watched(self.run.configurator(), &member.key, &member.uid)
     }
 
@@ -489,7 +489,7 @@ pub(super) fn failed(fault: Fault, reaction: Reaction) -> SetOutcome {
     })
 }
 
-pub(super) fn generation_of(member: &Member) -> Option<i64> {
+pub(super) fn generation_of(member: &RunMember) -> Option<i64> {
     #[derive(Deserialize)]
     struct Owner {
         metadata: Metadata,

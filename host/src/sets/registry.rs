@@ -233,7 +233,7 @@ impl Sets {
     }
 
     /// Returns whether the owner's set is fully in memory and not taken by a run.
-    pub(crate) fn is_at_rest(&self, uid: &str) -> bool {
+    pub(crate) fn is_loaded_and_free(&self, uid: &str) -> bool {
         let state = self.state();
         let slot = state.sets.get(uid);
         slot.is_some_and(|slot| matches!(slot.set, SetLocation::AtRest(_)))

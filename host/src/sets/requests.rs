@@ -96,7 +96,7 @@ impl<'a> MemberRequests<'a> {
 
     /// Builds the request that transfers the fields of adopted managers to the set's manager, if the object still has the version that was
     /// read. Returns `None` if those managers own no fields.
-    pub(super) fn hand_over(
+    pub(super) fn transfer_fields(
         self,
         (key, kind): (&MemberKey, &ServedKind),
         live: &Value,

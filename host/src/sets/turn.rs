@@ -74,7 +74,7 @@ impl HoldReason {
 
 impl SetRun<'_> {
     /// Executes actions until no more progress is possible for now. For a set that is on hold, only reads the members.
-    pub(super) async fn turn(
+    pub(super) async fn execute_actions(
         self,
         set: &mut LiveSet,
         inbox: &Inbox,
@@ -82,7 +82,7 @@ impl SetRun<'_> {
         hold: Option<HoldReason>,
     ) -> Result<AttemptEnd, Fault> {
         if let Some(journal) = self.journal {
-            return Box::pin(self.preview_turn(set, goal, hold, journal)).await;
+            return Box::pin(self.preview_actions(set, goal, hold, journal)).await;
         }
         let actions = self.actions();
         let parallel = self.run.configurator().concurrency;

@@ -130,7 +130,7 @@ impl ClaimClient {
         match &result {
             Ok(()) if joins => claim.join(tenure),
             Ok(()) => claim.enter_standby(),
-            Err(ClaimFault::HeldByOtherGroup(_)) => claim.lose(),
+            Err(ClaimFault::HeldByOtherGroup(_)) => claim.mark_lost(),
             Err(ClaimFault::Api(_) | ClaimFault::Store(_)) => {}
         }
         result

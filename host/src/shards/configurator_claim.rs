@@ -6,14 +6,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::watch;
 
-use super::{Claim, Permit, ShardNotHeld, Shards};
+use super::{RequiredShards, Permit, ShardNotHeld, Shards};
 
 /// The claim has not been read yet.
 const UNKNOWN: u64 = 0;
 /// This host has no shards, and no other group has claimed the Configurator.
 const STANDBY: u64 = 1;
 /// Another group has claimed the Configurator.
-const ELSEWHERE: u64 = 2;
+const HELD_BY_OTHER_GROUP: u64 = 2;
 /// The first [tenure](Shards::tenure). A state of this value or higher is the tenure in which this host added itself to the claim.
 pub(super) const FIRST_TENURE: u64 = 3;
 
@@ -41,14 +41,14 @@ impl ConfiguratorClaim {
     /// Returns whether no other group has claimed the Configurator. `false` until the claim has been read.
     pub(crate) fn is_open(&self) -> bool {
         let state = self.state.load(Ordering::SeqCst);
-        state != UNKNOWN && state != ELSEWHERE
+        state != UNKNOWN && state != HELD_BY_OTHER_GROUP
     }
 
     /// Returns whether the claim must be read or acquired, because it has not been read yet or this host has gained shards.
     pub(crate) fn is_due(&self) -> bool {
         match self.state.load(Ordering::SeqCst) {
             UNKNOWN => true,
-            ELSEWHERE => false,
+            HELD_BY_OTHER_GROUP => false,
             _ => !self.is_held() && self.shards.has_any(),
         }
     }
@@ -64,8 +64,8 @@ impl ConfiguratorClaim {
     }
 
     /// Records that another group has claimed the Configurator.
-    pub(super) fn lose(&self) {
-        self.set(ELSEWHERE);
+    pub(super) fn mark_lost(&self) {
+        self.set(HELD_BY_OTHER_GROUP);
     }
 
     fn set(&self, state: u64) {
@@ -102,9 +102,9 @@ impl ConfiguratorClaim {
         self.shards.changes()
     }
 
-    /// Returns the claim to the shards that hold these objects, limited to this Configurator.
-    pub(crate) fn claim<'a>(&self, uids: impl IntoIterator<Item = &'a str>) -> Claim {
-        self.shards.claim(uids).of_configurator(self.clone())
+    /// Returns the shards that hold these objects, limited to this Configurator.
+    pub(crate) fn required_for<'a>(&self, uids: impl IntoIterator<Item = &'a str>) -> RequiredShards {
+        self.shards.required_for(uids).of_configurator(self.clone())
     }
 
     /// Returns a permit to write this object's data for the Configurator. Returns `None` without sharding, where a permit is unnecessary.
@@ -112,6 +112,6 @@ impl ConfiguratorClaim {
     /// # Errors
     /// Fails if the object belongs to another host, or the Configurator to another group.
     pub(crate) fn permit(claim: Option<&Self>, uid: &str) -> Result<Option<Permit>, ShardNotHeld> {
-        Claim::permit(claim.map(|claim| claim.claim([uid])))
+        RequiredShards::permit(claim.map(|claim| claim.required_for([uid])))
     }
 }

@@ -451,7 +451,7 @@ impl Election {
                 self.metrics.shard_lost();
                 self.cancel_fencing(shard);
                 self.ending.insert(shard);
-                self.shards.lose(shard);
+                self.shards.mark_lost(shard);
                 self.update_metrics();
             }
         }

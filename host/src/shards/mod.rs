@@ -27,7 +27,7 @@ pub(crate) use self::claim_client::{ClaimClient, ClaimFault};
 pub(crate) use self::configurator_claim::ConfiguratorClaim;
 use self::configurator_claim::FIRST_TENURE;
 pub(crate) use self::election::Election;
-pub(crate) use self::permit::{Claim, Permit};
+pub(crate) use self::permit::{RequiredShards, Permit};
 use crate::clock::SharedClock;
 use crate::sinks::configstore::Fence;
 
@@ -246,10 +246,10 @@ impl Shards {
         self.changed.subscribe()
     }
 
-    /// Returns the claim to the shards of these objects.
-    pub(crate) fn claim<'a>(self: &Arc<Self>, uids: impl IntoIterator<Item = &'a str>) -> Claim {
+    /// Returns the shards of these objects.
+    pub(crate) fn required_for<'a>(self: &Arc<Self>, uids: impl IntoIterator<Item = &'a str>) -> RequiredShards {
         let numbers: BTreeSet<u16> = uids.into_iter().map(|uid| self.shard_of(uid)).collect();
-        Claim::new(self.clone(), numbers)
+        RequiredShards::new(self.clone(), numbers)
     }
 
     /// Returns a Configurator claim whose state is not known yet.
@@ -286,7 +286,7 @@ impl Shards {
         shards: Option<&Arc<Self>>,
         uid: &str,
     ) -> Result<Option<Permit>, ShardNotHeld> {
-        Claim::permit(shards.map(|shards| shards.claim([uid])))
+        RequiredShards::permit(shards.map(|shards| shards.required_for([uid])))
     }
 
     fn ring_options(&self) -> RingOptions {
@@ -359,7 +359,7 @@ impl Shards {
     }
 
     /// Marks the shard as lost, and aborts its work in progress.
-    fn lose(&self, number: u16) {
+    fn mark_lost(&self, number: u16) {
         self.change(number, |shard| {
             shard.ownership = ShardOwnership::Elsewhere;
             shard.lost.cancel();

@@ -12,23 +12,23 @@ use super::{ConfiguratorClaim, ShardNotHeld, ShardOwnership, Shards};
 use crate::sinks::Scope;
 use crate::sinks::configstore::Fence;
 
-/// The shards of some objects. A claim grants nothing by itself. [`acquire`](Self::acquire) returns the permit.
+/// The shards required to work on some objects. This value grants nothing. [`acquire`](Self::acquire) returns the permit.
 #[derive(Clone)]
-pub(crate) struct Claim {
+pub(crate) struct RequiredShards {
     shards: Arc<Shards>,
     numbers: BTreeSet<u16>,
-    /// The claim of the Configurator that the objects belong to. `None` if this claim is not limited to a Configurator.
+    /// The claim of the Configurator that the objects belong to. `None` if the work is not limited to a Configurator.
     configurator: Option<ConfiguratorClaim>,
 }
 
 /// A guard for work in progress. While a permit exists, the host does not release the permit's shards, but it can still lose them.
 pub(crate) struct Permit {
-    claim: Claim,
+    required: RequiredShards,
     lost: Vec<CancellationToken>,
     fences: Vec<Fence>,
 }
 
-impl Claim {
+impl RequiredShards {
     pub(super) fn new(shards: Arc<Shards>, numbers: BTreeSet<u16>) -> Self {
         Self {
             shards,
@@ -37,7 +37,7 @@ impl Claim {
         }
     }
 
-    /// Makes the claim valid only while this host's group holds the claim on the objects' Configurator.
+    /// Allows a permit only while this host's group holds the claim on the objects' Configurator.
     pub(super) fn of_configurator(self, configurator: ConfiguratorClaim) -> Self {
         Self {
             configurator: Some(configurator),
@@ -45,12 +45,12 @@ impl Claim {
         }
     }
 
-    /// Returns a permit for the claim, or `None` if `claim` is `None`, as it is without sharding.
+    /// Returns a permit for the shards, or `None` if `required` is `None`, as it is without sharding.
     ///
     /// # Errors
     /// Fails if [`acquire`](Self::acquire) returns no permit.
-    pub(super) fn permit(claim: Option<Self>) -> Result<Option<Permit>, ShardNotHeld> {
-        let permit = claim.map(|claim| claim.acquire().ok_or(ShardNotHeld));
+    pub(super) fn permit(required: Option<Self>) -> Result<Option<Permit>, ShardNotHeld> {
+        let permit = required.map(|required| required.acquire().ok_or(ShardNotHeld));
         permit.transpose()
     }
 
@@ -70,7 +70,7 @@ impl Claim {
             return None;
         }
         let mut permit = Permit {
-            claim: self.clone(),
+            required: self.clone(),
             lost: Vec::with_capacity(self.numbers.len()),
             fences: Vec::with_capacity(self.numbers.len()),
         };
@@ -86,9 +86,9 @@ impl Claim {
 }
 
 impl Permit {
-    /// Returns the claim that this permit covers.
-    pub(crate) fn claim(&self) -> &Claim {
-        &self.claim
+    /// Returns the shards that this permit covers.
+    pub(crate) fn required_shards(&self) -> &RequiredShards {
+        &self.required
     }
 
     /// Waits until a mutating request may be sent, and sets its timeout and fences.
@@ -100,7 +100,7 @@ impl Permit {
     /// Waits until each lease has at least as much time left as a request may take. Returns that timeout, which is at most half a lease.
     /// Without a renewal this never returns, but [`lost`](Self::lost) does.
     pub(crate) async fn ready(&self, timeout: Option<Duration>) -> Duration {
-        let shards = &self.claim.shards;
+        let shards = &self.required.shards;
         let max_timeout = shards.sharding.max_request_timeout();
         let timeout = timeout.map_or(max_timeout, |timeout| timeout.min(max_timeout));
         let mut renewed = shards.renewed.subscribe();
@@ -112,9 +112,9 @@ impl Permit {
     }
 
     fn has_time_for(&self, timeout: Duration) -> bool {
-        let Claim {
+        let RequiredShards {
             shards, numbers, ..
-        } = &self.claim;
+        } = &self.required;
         let states = shards.shards();
         numbers.iter().all(|number| {
             let shard = states.get(usize::from(*number));
@@ -144,9 +144,9 @@ impl Permit {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let Claim {
+        let RequiredShards {
             shards, numbers, ..
-        } = &self.claim;
+        } = &self.required;
         let mut is_quiet = false;
         let mut states = shards.shards();
         for number in numbers {

@@ -86,7 +86,7 @@ fn set(size: usize) -> (Vec<Entry>, Members) {
                 nonce: nonce.clone(),
             },
             is_terminating: false,
-            is_marked: false,
+            is_marked_for_pruning: false,
             differs: false,
             health: Health::Ready,
             unready_since: Timestamp::default(),

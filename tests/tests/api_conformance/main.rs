@@ -171,7 +171,7 @@ async fn compare_case(
 
 async fn transcript(client: &Client, topic: &Topic, case: &Case, id: &str) -> String {
     let mut player = Player::new(client.clone(), topic, id.to_owned());
-    let text = format!("{:?} {:?}", case.steps, topic.lets);
+    let text = format!("{:?} {:?}", case.steps, topic.variables);
     if text.contains("{ns}") {
         player.create_namespace().await;
     }

@@ -33,7 +33,7 @@ impl<'a> Player<'a> {
     pub fn new(client: Client, topic: &'a Topic, id: String) -> Self {
         Self {
             client,
-            variables: &topic.lets,
+            variables: &topic.variables,
             id,
             responses: BTreeMap::new(),
             entries: Vec::new(),

@@ -20,7 +20,7 @@ pub struct Topic {
     pub controllers: bool,
     /// The values of placeholders, in addition to those that every case has.
     #[serde(default, rename = "let")]
-    pub lets: BTreeMap<String, Value>,
+    pub variables: BTreeMap<String, Value>,
     /// Steps that run once before the cases and are not part of them.
     #[serde(default)]
     pub setup: Vec<Step>,

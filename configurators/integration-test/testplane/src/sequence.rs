@@ -14,7 +14,7 @@ use crate::step_run::StepRun;
 /// The maximum size of one list of steps in the status, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_STATUS_SIZE: usize = 14 << 10;
 /// The maximum number of passed steps whose state is kept. The status has no room for more.
-const MAX_PASSED: usize = 64;
+const MAX_PASSED_STEPS: usize = 64;
 
 /// The order in which steps run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -111,7 +111,7 @@ impl Sequence {
         }
         let last_started = self.runs.iter().rposition(StepRun::has_started);
         self.runs.truncate(last_started.map_or(0, |last| last + 1));
-        self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED)).count();
+        self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED_STEPS)).count();
         if is_finished {
             Poll::Ready(failure)
         } else {

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use configurator_core::machine::phase::{Machine, Phase, PhaseKind};
-use configurator_core::machine::state::{Execution, NodeState, State, Turn};
+use configurator_core::machine::state::{Execution, NodeState, State, LeafStatus};
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::time::Timestamp;
 
@@ -137,7 +137,7 @@ fn mark_of(state: Option<&NodeState>) -> (anstyle::Style, &'static str) {
         Some(state) if state.fatal => (BAD, "✗"),
         Some(state) if state.done => (GOOD, "✓"),
         Some(state) if state.failed => (WAITING, "↻"),
-        Some(state) if matches!(state.leaf.turn, Turn::Waiting { .. }) => (WAITING, "‖"),
+        Some(state) if matches!(state.leaf.status, LeafStatus::Waiting { .. }) => (WAITING, "‖"),
         Some(state) if state.start_time.is_some() => (NAME, "▶"),
         Some(_) => (FAINT, "·"),
     }
@@ -158,11 +158,11 @@ fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> 
         if state.leaf.failures > 0 {
             parts.push(format!("consecutive failures: {}", state.leaf.failures));
         }
-        match &state.leaf.turn {
-            Turn::Due { at, .. } => {
+        match &state.leaf.status {
+            LeafStatus::Due { at, .. } => {
                 parts.push(format!("again in {}", format_duration(at.since(now))))
             }
-            Turn::Waiting {
+            LeafStatus::Waiting {
                 until,
                 signals,
                 objects,
@@ -175,7 +175,7 @@ fn summary_parts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> 
                 let awaited: Vec<String> = signals.chain(objects).chain(until).collect();
                 parts.push(format!("waits for {}", awaited.join(" or ")));
             }
-            Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => {}
+            LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => {}
         }
         if let Some(remedy) = &state.leaf.remedy {
             parts.push(format!("{} is being remedied", remedy.code));

@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use configurator_core::companion::companion_namespace;
 use configurator_core::machine::phase::PhaseKind;
-use configurator_core::machine::state::{NodeState, State, Turn};
+use configurator_core::machine::state::{NodeState, State, LeafStatus};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
@@ -401,12 +401,12 @@ fn position_of(state: &State) -> String {
         if !node.children.is_empty() || node.start_time.is_none() {
             return None;
         }
-        let activity = match &node.leaf.turn {
+        let activity = match &node.leaf.status {
             _ if node.leaf.is_unknown => "unknown",
             _ if node.fatal => "failed",
-            Turn::Waiting { .. } => "waits",
-            Turn::Due { .. } => "is retrying",
-            Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => "is running",
+            LeafStatus::Waiting { .. } => "waits",
+            LeafStatus::Due { .. } => "is retrying",
+            LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => "is running",
         };
         let progress = node.leaf.progress.as_ref();
         let progress = progress.map(|progress| format!(", {} %", progress.percent));

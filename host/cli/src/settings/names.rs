@@ -36,7 +36,7 @@ const FLAGS: [(&str, &str); 2] = [
 /// The similarity above which a name is a near miss of a setting. 1 means identical.
 const NEAR_MISS_THRESHOLD: f64 = 0.6;
 /// The similarity bonus for a name that contains all words of a setting or starts with the setting's table.
-const SHARED_WORDS: f64 = 0.5;
+const SHARED_WORDS_BONUS: f64 = 0.5;
 /// An invalid setting name, which makes the deserializer list the valid names.
 const PROBE: &str = "?";
 
@@ -83,7 +83,7 @@ fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<S
     true
 }
 
-/// Returns the setting in `known` that is most similar to `name`, and its similarity. The similarity includes the [`SHARED_WORDS`]
+/// Returns the setting in `known` that is most similar to `name`, and its similarity. The similarity includes the [`SHARED_WORDS_BONUS`]
 /// bonus, so it can exceed 1.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<(&'a str, f64)> {
     let flat = |name: &str| name.replace("__", "_").replace('.', "_");
@@ -93,7 +93,7 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
         let table = setting.split_once('.').map(|(table, _)| table);
         let shares_words = format!("_{name}_").contains(&format!("_{words}_"))
             || table.is_some_and(|table| name.starts_with(&format!("{table}_")));
-        let shared = if shares_words { SHARED_WORDS } else { 0.0 };
+        let shared = if shares_words { SHARED_WORDS_BONUS } else { 0.0 };
         (
             setting,
             strsim::normalized_damerau_levenshtein(&name, &words) + shared,

@@ -43,7 +43,7 @@ pub struct PresentMember {
     /// True if the member's deletion has started.
     pub is_terminating: bool,
     /// True if the member is marked as about to be pruned.
-    pub is_marked: bool,
+    pub is_marked_for_pruning: bool,
     /// True if the member differs from its entry, so that a write would change it.
     pub differs: bool,
     /// The health, which decides whether dependents may proceed.

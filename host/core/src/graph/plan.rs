@@ -467,7 +467,7 @@ fn step(
             (OnExisting::Adopt, Some(_)) => false,
         },
     };
-    let is_current = is_labeled && !present.differs && !present.is_marked;
+    let is_current = is_labeled && !present.differs && !present.is_marked_for_pruning;
     if is_current || entry.on_existing == OnExisting::CreateOnly {
         return health(entry, present, input.now, wake);
     }

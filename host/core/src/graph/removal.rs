@@ -31,16 +31,16 @@ pub(super) struct Removal<'a> {
     policy: TerminationPolicy,
     now: Timestamp,
     /// True if members are marked before they are deleted.
-    marks_first: bool,
+    marks_before_deleting: bool,
     members: Vec<(&'a MemberKey, &'a Member, &'a Observation)>,
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, marks_first: bool) -> Self {
+    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, marks_before_deleting: bool) -> Self {
         Self {
             policy,
             now,
-            marks_first,
+            marks_before_deleting,
             members: Vec::new(),
         }
     }
@@ -155,7 +155,7 @@ impl<'a> Removal<'a> {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
             ));
-        } else if self.marks_first && !present.is_marked {
+        } else if self.marks_before_deleting && !present.is_marked_for_pruning {
             budget.spend(actions, || Action::Mark(key.clone(), uid()));
         } else {
             budget.spend(actions, || Action::Delete(key.clone(), uid()));

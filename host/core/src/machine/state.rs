@@ -35,8 +35,8 @@ pub struct State {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<String>,
     /// The phase to enter after the [`unfinished`](Self::unfinished) phase completes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub then: Option<String>,
+    #[serde(rename = "then", skip_serializing_if = "Option::is_none")]
+    pub after_unfinished: Option<String>,
     /// True if the phase has ended and no phase follows.
     #[serde(skip_serializing_if = "is_default")]
     pub is_halted: bool,
@@ -47,8 +47,8 @@ pub struct State {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// True if the machine has seen the object's cancellation mark.
-    #[serde(skip_serializing_if = "is_default")]
-    pub is_marked: bool,
+    #[serde(rename = "isMarked", skip_serializing_if = "is_default")]
+    pub has_seen_cancellation: bool,
     /// The arguments that the last leaf of the previous phase passed on.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args: Vec<(String, Document)>,
@@ -78,8 +78,8 @@ pub struct State {
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct LeafState {
     /// The execution status of the leaf.
-    #[serde(skip_serializing_if = "is_default")]
-    pub turn: Turn,
+    #[serde(rename = "turn", skip_serializing_if = "is_default")]
+    pub status: LeafStatus,
     /// The number of the entry in progress, or else of the next entry. Starts at 1, and is 0 before the first entry.
     #[serde(skip_serializing_if = "is_default")]
     pub entry: u32,
@@ -173,7 +173,7 @@ pub struct RemedyState {
     rename_all_fields = "camelCase",
     deny_unknown_fields
 )]
-pub enum Turn {
+pub enum LeafStatus {
     /// The leaf has not started, has finished, or was canceled.
     #[default]
     Idle,

@@ -122,7 +122,7 @@ fn describe(conclusion: &Conclusion) -> String {
     if let Some(failure) = &conclusion.failure {
         text += &format!("fails: {}\n", failure_text(failure));
     }
-    for (object, failure) in &conclusion.charged {
+    for (object, failure) in &conclusion.object_failures {
         text += &format!("leaves: {object}, {}\n", failure_text(failure));
     }
     if conclusion.is_incomplete {

@@ -54,7 +54,7 @@ pub(super) struct LiveObject {
     pub(super) resync: Option<TimerKey>,
     /// The timer for the requeue that the last run requested.
     pub(super) requeue: Option<TimerKey>,
-    /// See [`Member::scheduled_at`](crate::run::Member::scheduled_at).
+    /// See [`RunMember::scheduled_at`](crate::run::RunMember::scheduled_at).
     pub(super) scheduled_at: Option<Timestamp>,
     pub(super) deletion_done: bool,
 }

@@ -15,7 +15,7 @@ use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::retry::{self, Attempts, Decision, RetryVerdict};
 use crate::run::{
-    Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, Member, Pause, RunEnd, RunOutcome,
+    Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, RunMember, Pause, RunEnd, RunOutcome,
 };
 use crate::time::Timestamp;
 
@@ -44,7 +44,7 @@ impl<R> Queue<R> {
             holds_readiness,
             ..
         } = outcome;
-        self.depart(chain, departed, now);
+        self.handle_departed(chain, departed, now);
         let may_settle = !holds_readiness;
         match end {
             RunEnd::Finished(finish) => self.finish(chain, members, finish, may_settle, now),
@@ -71,7 +71,7 @@ impl<R> Queue<R> {
     fn finish(
         &mut self,
         chain: Chain,
-        members: Vec<Member>,
+        members: Vec<RunMember>,
         finish: Finish,
         may_settle: bool,
         now: Timestamp,
@@ -121,16 +121,16 @@ impl<R> Queue<R> {
                 self.record_retry_after(&member.key, failure, *after, now);
             }
         }
-        let has_changed = |member: &Member| self.has_changed(paused.chain, member);
+        let has_changed = |member: &RunMember| self.has_changed(paused.chain, member);
         let awaits_objects = matches!(pause, Pause::Members { .. } | Pause::Unready { .. });
-        let is_renewed = |member: &Member| {
+        let needs_rerun = |member: &RunMember| {
             let live = self
                 .objects
                 .get(&member.key)
                 .and_then(|state| state.live.as_ref());
             awaits_objects && live.is_some_and(|live| live.needs_rerun)
         };
-        let restarts = |member: &Member| has_changed(member) || is_renewed(member);
+        let restarts = |member: &RunMember| has_changed(member) || needs_rerun(member);
         if paused.members.iter().any(restarts) {
             for member in &paused.members {
                 self.mark_idle(&member.key);
@@ -209,7 +209,7 @@ impl<R> Queue<R> {
     /// Records that a server temporarily refused an object.
     pub(super) fn record_refusal(
         &mut self,
-        member: &Member,
+        member: &RunMember,
         attempts: Attempts,
         failure: &Failure,
         now: Timestamp,
@@ -233,7 +233,7 @@ impl<R> Queue<R> {
         }
     }
 
-    fn retry_state_mut(&mut self, member: &Member) -> Option<&mut RetryState> {
+    fn retry_state_mut(&mut self, member: &RunMember) -> Option<&mut RetryState> {
         let state = self.objects.get_mut(&member.key)?;
         if let Some(deleted) = state.deleted.front_mut() {
             return Some(&mut deleted.retry_state);
@@ -243,7 +243,7 @@ impl<R> Queue<R> {
 
     /// Returns whether the object has changed since the run saw it, in a way that triggers another run. If a change triggers no run, the
     /// next attempt picks it up.
-    pub(super) fn has_changed(&self, chain: Chain, member: &Member) -> bool {
+    pub(super) fn has_changed(&self, chain: Chain, member: &RunMember) -> bool {
         let Some(state) = self.objects.get(&member.key) else {
             return true;
         };
@@ -287,7 +287,7 @@ impl<R> Queue<R> {
         }
     }
 
-    pub(super) fn depart(&mut self, chain: Chain, departed: Vec<DepartedMember>, now: Timestamp) {
+    pub(super) fn handle_departed(&mut self, chain: Chain, departed: Vec<DepartedMember>, now: Timestamp) {
         for DepartedMember { member, failure } in departed {
             let jitter = self.seed ^ u64::from_be_bytes(first_half(member.content.bytes()));
             let before = self.attempts(chain, &member);
@@ -314,7 +314,7 @@ impl<R> Queue<R> {
     pub(super) fn succeed(
         &mut self,
         chain: Chain,
-        member: &Member,
+        member: &RunMember,
         after: Option<Duration>,
         now: Timestamp,
     ) {
@@ -397,7 +397,7 @@ impl<R> Queue<R> {
     pub(super) fn retry(
         &mut self,
         chain: Chain,
-        member: &Member,
+        member: &RunMember,
         attempts: Attempts,
         failure: &Failure,
         after: Duration,
@@ -428,7 +428,7 @@ impl<R> Queue<R> {
     pub(super) fn fail_permanently(
         &mut self,
         chain: Chain,
-        member: &Member,
+        member: &RunMember,
         failure: Failure,
         failures: u32,
         now: Timestamp,
@@ -472,7 +472,7 @@ impl<R> Queue<R> {
         self.wake(&member.key, now);
     }
 
-    pub(super) fn split(&mut self, chain: Chain, members: &[Member], now: Timestamp) {
+    pub(super) fn split(&mut self, chain: Chain, members: &[RunMember], now: Timestamp) {
         let (left, right) = members.split_at(members.len() / 2);
         for half in [right, left] {
             let mut keys = Vec::new();

@@ -8,7 +8,7 @@ use super::{Action, AwaitedObjects, PausedRun, Queue};
 use crate::handler::WatchEvent;
 use crate::related::AffectedObjects;
 use crate::request::ObjectRef;
-use crate::run::{Chain, Member};
+use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
@@ -51,7 +51,7 @@ impl<R> Queue<R> {
     }
 
     /// Replaces the pending requeue of an object. `None` cancels it.
-    pub(super) fn schedule_requeue(&mut self, member: &Member, at: Option<Timestamp>) {
+    pub(super) fn schedule_requeue(&mut self, member: &RunMember, at: Option<Timestamp>) {
         let live = self.live_mut(&member.key);
         let Some(live) = live.filter(|live| live.uid == member.uid) else {
             return;

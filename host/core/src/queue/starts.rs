@@ -11,7 +11,7 @@ use crate::handler::WatchEvent;
 use crate::parking::{Server, UnavailableReason};
 use crate::request::ObjectRef;
 use crate::retry::Attempts;
-use crate::run::{Chain, Member};
+use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
@@ -42,7 +42,7 @@ impl<R> Queue<R> {
         let concurrency = self.configurator.concurrency;
         let is_recent = |started_at: Timestamp| now.since(started_at) < RESERVATION_PERIOD;
         let is_reserved =
-            self.waiting.has_regular() || self.last_regular_start.is_some_and(is_recent);
+            self.waiting.has_regular_work() || self.last_regular_start.is_some_and(is_recent);
         let suspect_limit = match is_reserved {
             true => concurrency / 2,
             // One slot stays free for the next regular run.
@@ -89,7 +89,7 @@ impl<R> Queue<R> {
         };
         // An object that was removed from its unit and added again appears twice.
         let keys: BTreeSet<&ObjectRef> = unit.keys.iter().collect();
-        let members: Vec<Member> = keys
+        let members: Vec<RunMember> = keys
             .into_iter()
             .filter(is_queued)
             .filter_map(|key| self.member(unit.chain, key))
@@ -135,10 +135,10 @@ impl<R> Queue<R> {
         });
     }
 
-    fn member(&self, chain: Chain, key: &ObjectRef) -> Option<Member> {
+    fn member(&self, chain: Chain, key: &ObjectRef) -> Option<RunMember> {
         let state = self.objects.get(key)?;
         if let Some(deleted) = state.deleted.front() {
-            return (Some(chain) == self.deletion_chain()).then(|| Member {
+            return (Some(chain) == self.deletion_chain()).then(|| RunMember {
                 key: key.clone(),
                 uid: deleted.uid.clone(),
                 object: deleted.object.clone(),
@@ -148,7 +148,7 @@ impl<R> Queue<R> {
             });
         }
         let live = state.live.as_ref()?;
-        Some(Member {
+        Some(RunMember {
             key: key.clone(),
             uid: live.uid.clone(),
             object: live.object.clone(),
@@ -158,7 +158,7 @@ impl<R> Queue<R> {
         })
     }
 
-    pub(super) fn attempts(&self, chain: Chain, member: &Member) -> Attempts {
+    pub(super) fn attempts(&self, chain: Chain, member: &RunMember) -> Attempts {
         let Some(state) = self.objects.get(&member.key) else {
             return Attempts::default();
         };

@@ -6,8 +6,8 @@ mod laws;
 mod members;
 mod rate_limiter;
 mod refusals;
-mod renewal;
 mod requeue;
+mod rollouts;
 mod runs;
 mod slots;
 
@@ -28,7 +28,7 @@ use crate::run::{DepartedMember, Finish, MAX_POLL_INTERVAL, Pause, RunEnd, RunOu
 struct Harness {
     queue: Queue<()>,
     now: Timestamp,
-    in_flight: BTreeMap<Ticket, Vec<Member>>,
+    in_flight: BTreeMap<Ticket, Vec<RunMember>>,
     text: String,
 }
 
@@ -108,7 +108,7 @@ impl Harness {
 
     fn ticket_of(&self, name: &str) -> Ticket {
         let contains_object =
-            |members: &Vec<Member>| members.iter().any(|member| member.key == key(name));
+            |members: &Vec<RunMember>| members.iter().any(|member| member.key == key(name));
         *self
             .in_flight
             .iter()

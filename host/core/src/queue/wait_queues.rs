@@ -77,7 +77,7 @@ impl WaitQueues {
     }
 
     /// Returns whether any work of non-suspects is waiting.
-    pub(super) fn has_regular(&self) -> bool {
+    pub(super) fn has_regular_work(&self) -> bool {
         let WaitQueue {
             ready,
             deletions,

@@ -61,7 +61,7 @@ impl Run {
 
     /// Ends a run that the host cannot keep in memory during a pause. A chain restarts after the same delay. An entry of a machine fails,
     /// and its phase decides about a retry.
-    pub fn finish_instead_of(&mut self, pause: Pause) -> Finish {
+    pub fn finish_without_pausing(&mut self, pause: Pause) -> Finish {
         let (after, failure, attempts) = match pause {
             Pause::Resend {
                 after,

@@ -2,11 +2,11 @@
 
 use sha2::{Digest, Sha256};
 
-use super::{Chain, Member};
+use super::{Chain, RunMember};
 use crate::digest::digest_of;
 use crate::retry::Attempts;
 
-pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[Member]) -> String {
+pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[RunMember]) -> String {
     let chain: &[u8] = match chain {
         Chain::Phases => b"phases",
         Chain::Deletion => b"deletion",
@@ -29,7 +29,7 @@ pub(super) fn visit_id(
     configurator_uid: &str,
     phase: &str,
     visit: u64,
-    members: &[Member],
+    members: &[RunMember],
 ) -> String {
     let visit = visit.to_be_bytes();
     let parts = [

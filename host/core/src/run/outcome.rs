@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Member;
+use super::RunMember;
 use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::result::ResultEntry;
@@ -122,7 +122,7 @@ impl RunEnd {
 #[derive(Debug, Clone, PartialEq)]
 pub struct DepartedMember {
     /// The object.
-    pub member: Member,
+    pub member: RunMember,
     /// The failure.
     pub failure: Failure,
 }
@@ -135,7 +135,7 @@ pub struct RunOutcome<R> {
     /// The state needed to resume the run after a pause.
     pub run: R,
     /// The objects that stayed in the run.
-    pub members: Vec<Member>,
+    pub members: Vec<RunMember>,
     /// The objects that left the run, each with its failure.
     pub departed: Vec<DepartedMember>,
     /// The resource versions that the host's own writes gave to the objects of the run.
@@ -151,7 +151,7 @@ pub struct RunOutcome<R> {
 impl<R> RunOutcome<R> {
     /// Creates the outcome of a run of these objects that has written nothing.
     #[must_use]
-    pub const fn new(end: RunEnd, run: R, members: Vec<Member>) -> Self {
+    pub const fn new(end: RunEnd, run: R, members: Vec<RunMember>) -> Self {
         Self {
             end,
             run,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::set::SetProgress;
-use super::{DepartedMember, Finish, Member, Run, Step, host_failure};
+use super::{DepartedMember, Finish, RunMember, Run, Step, host_failure};
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::output;
 use crate::plan::{self, Conclusion};
@@ -34,14 +34,14 @@ impl Run {
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.park_whole_batch(&mut concluded);
-        let leaving: BTreeSet<&ObjectRef> = concluded.charged.keys().collect();
-        let (departed, members): (Vec<Member>, _) = std::mem::take(&mut self.members)
+        let leaving: BTreeSet<&ObjectRef> = concluded.object_failures.keys().collect();
+        let (departed, members): (Vec<RunMember>, _) = std::mem::take(&mut self.members)
             .into_iter()
             .partition(|member| leaving.contains(&member.key));
         self.members = members;
         self.departed
             .extend(departed.into_iter().filter_map(|member| {
-                let failure = concluded.charged.get(&member.key)?.clone();
+                let failure = concluded.object_failures.get(&member.key)?.clone();
                 Some(DepartedMember { member, failure })
             }));
         let stays = |of: &Option<ObjectRef>| of.as_ref().is_none_or(|of| !leaving.contains(of));
@@ -52,7 +52,7 @@ impl Run {
         }
         if concluded.is_incomplete && concluded.failure.is_none() {
             // The failures belong to other objects, but some requests of the remaining objects were not sent.
-            let failure = concluded.charged.into_values().next();
+            let failure = concluded.object_failures.into_values().next();
             let not_sent = || host_failure(plan::not_sent(""), Reaction::Restart);
             return Step::Finish(Finish::Split {
                 failure: failure.unwrap_or_else(not_sent),
@@ -62,7 +62,7 @@ impl Run {
             return self.handle_failure(failure);
         }
         self.attempts.refusals = 0;
-        for (_, request) in output::applies_of(&plan) {
+        for (_, request) in output::apply_requests(&plan) {
             let phase = self.phase().to_owned();
             self.applied
                 .insert((request.object_key(), request.subresource.clone()), phase);
@@ -82,7 +82,7 @@ impl Run {
         results: Vec<(String, ResultEntry)>,
         now: Timestamp,
     ) -> Step {
-        self.settle_effects();
+        self.commit_pending_effects();
         self.position += 1;
         self.entered_at = now;
         self.results = results;
@@ -92,13 +92,13 @@ impl Run {
 
     /// Makes the batch wait as a whole if a server temporarily refused every one of its objects.
     fn park_whole_batch(&self, concluded: &mut Conclusion) {
-        let charged = &mut concluded.charged;
-        let parks = |member: &Member| {
-            let failure = charged.get(&member.key);
+        let object_failures = &mut concluded.object_failures;
+        let parks = |member: &RunMember| {
+            let failure = object_failures.get(&member.key);
             failure.is_some_and(|failure| failure.reaction == Reaction::Park)
         };
         if concluded.failure.is_none() && self.members.iter().all(parks) {
-            concluded.failure = std::mem::take(charged).into_values().next();
+            concluded.failure = std::mem::take(object_failures).into_values().next();
         }
     }
 }

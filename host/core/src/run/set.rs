@@ -42,7 +42,7 @@ impl Run {
     /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::DeleteMembers`]. The handler's statuses and Events are published
     /// regardless of the outcome.
     pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
-        self.settle_effects();
+        self.commit_pending_effects();
         match outcome {
             SetOutcome::Waiting { wake_at } => Step::Pause(Pause::Members {
                 after: wake_at.map(|at| at.since(now)),

@@ -44,7 +44,7 @@ impl Run {
             reads_immediately,
         } = unready;
         self.learn_secrets(results_of(&plan));
-        self.settle_effects();
+        self.commit_pending_effects();
         let plan = Arc::new(plan);
         self.plan = Some(plan.clone());
         let waiting = self.waiting.get_or_insert_default();

@@ -266,14 +266,14 @@ fn sum<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
 }
 
 fn min<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
-    extreme(&args, "min", Ordering::is_lt)
+    min_or_max(&args, "min", Ordering::is_lt)
 }
 
 fn max<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> CallResult<'b, 'v> {
-    extreme(&args, "max", Ordering::is_gt)
+    min_or_max(&args, "max", Ordering::is_gt)
 }
 
-fn extreme<'b, 'v>(
+fn min_or_max<'b, 'v>(
     args: &[CowVal<'b, 'v>],
     name: &str,
     is_better: fn(Ordering) -> bool,

@@ -285,7 +285,7 @@ impl Node {
                 for (index, item) in items.iter().enumerate() {
                     node.evaluate(
                         item,
-                        self.counterpart(item, old),
+                        self.matching_old_item(item, old),
                         &format!("{path}[{index}]"),
                         budget,
                         errors,

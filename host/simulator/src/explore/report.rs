@@ -17,7 +17,7 @@ pub enum FindingKind {
     /// All work is done, but restarting the host still changes something.
     NotIdempotent,
     /// A handler returns different output for the same input.
-    Differs,
+    Nondeterministic,
 }
 
 impl FindingKind {
@@ -29,7 +29,7 @@ impl FindingKind {
             Self::Loops => "loops",
             Self::NeverConverges => "never converges",
             Self::NotIdempotent => "writes again",
-            Self::Differs => "differs",
+            Self::Nondeterministic => "differs",
         }
     }
 }

@@ -25,7 +25,7 @@ use crate::response_budget::{MAX_RESPONSE_SIZE, ResponseReservation};
 /// The reason that a server reports for an object that already exists.
 const ALREADY_EXISTS: &str = "AlreadyExists";
 /// The text that replaces the server's message about an object that the handler may not read.
-const WITHHELD: &str =
+const WITHHELD_MESSAGE: &str =
     "the server's message is withheld, because no rule grants `get` on the object";
 
 /// Sends one call.
@@ -317,8 +317,8 @@ impl Sender<'_> {
             && !status_body.was_refused_before_reading()
         {
             fault.message = match status_body.reason.as_str() {
-                "" => format!("{description}: {}; {WITHHELD}", parts.status),
-                reason => format!("{description}: {} ({reason}); {WITHHELD}", parts.status),
+                "" => format!("{description}: {}; {WITHHELD_MESSAGE}", parts.status),
+                reason => format!("{description}: {} ({reason}); {WITHHELD_MESSAGE}", parts.status),
             };
         }
         Err(Refusal {

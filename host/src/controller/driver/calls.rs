@@ -20,7 +20,7 @@ impl Driver {
         }
         let uids = self.run.members().iter().map(|member| member.uid.as_str());
         let limits = CallLimits {
-            yields: self.slot.is_suspect(),
+            is_low_priority: self.slot.is_suspect(),
             ..self.run.configurator().limits.with_objects(uids)
         };
         let span = tracing::info_span!(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
-use configurator_core::run::{Member, Run};
+use configurator_core::run::{RunMember, Run};
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
 use kube::api::{ApiResource, PatchParams};
@@ -105,7 +105,7 @@ impl RunContext {
     pub(crate) async fn write_status(
         &self,
         configurator: &Configurator,
-        Member { key, uid, .. }: &Member,
+        RunMember { key, uid, .. }: &RunMember,
         status: Value,
     ) -> Result<Option<Value>, Fault> {
         let limit = configurator.limits.status_size;

@@ -6,7 +6,7 @@ use configurator_core::fault::{Fault, Reaction};
 use configurator_core::handler::EventType;
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
-use configurator_core::run::{Finish, Member};
+use configurator_core::run::{Finish, RunMember};
 use serde_json::{Value, json};
 
 use super::Driver;
@@ -72,7 +72,7 @@ impl Driver {
         failure
     }
 
-    async fn publish_status(&self, member: &Member, status: Option<Value>) -> Result<(), Fault> {
+    async fn publish_status(&self, member: &RunMember, status: Option<Value>) -> Result<(), Fault> {
         let write = |status| async move {
             self.wait_for_permit().await;
             let configurator = self.run.configurator();

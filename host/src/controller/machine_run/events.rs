@@ -9,7 +9,7 @@ use futures::StreamExt as _;
 use super::upkeep::UPKEEP;
 use super::{LeafEnd, MachineRun, TurnEnd};
 use crate::clock::sleep_until;
-use crate::controller::inbox::Wake;
+use crate::controller::inbox::InboxEvent;
 
 impl MachineRun {
     /// Returns the next event that the machine has not received yet.
@@ -42,7 +42,7 @@ impl MachineRun {
         }
         while let Some(wake) = self.inbox.take() {
             return Ok(Some(match wake {
-                Wake::Observed { is_canceled } => {
+                InboxEvent::Observed { is_canceled } => {
                     self.is_fresh = false;
                     self.abort_upkeep();
                     self.memory.stale_below = self.memory.state.token;
@@ -52,18 +52,18 @@ impl MachineRun {
                         is_canceled,
                     }
                 }
-                Wake::Deleted => {
+                InboxEvent::Deleted => {
                     self.is_being_deleted = true;
                     self.abort_upkeep();
                     Event::Deleted
                 }
-                Wake::Changed(seen) => {
+                InboxEvent::Changed(seen) => {
                     if !self.leaves.is_empty() {
                         seen.clone().replace_in(&mut self.changed);
                     }
                     Event::Changed(seen)
                 }
-                Wake::Command(resource, command) => {
+                InboxEvent::Command(resource, command) => {
                     let uid = command.uid.clone();
                     self.memory.commands.insert(uid.clone(), resource);
                     if self.memory.state.commands.contains(&uid) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use configurator_core::document::Document;
 use configurator_core::machine::action::Action;
-use configurator_core::machine::state::{State, Turn};
+use configurator_core::machine::state::{State, LeafStatus};
 use configurator_core::plan::Failure;
 use configurator_core::run::{Pause, Run};
 use configurator_core::time::Timestamp;
@@ -94,7 +94,7 @@ impl MachineMemory {
     pub(super) fn has_unstored_state(&self) -> bool {
         let mut is_due = false;
         if let Some(root) = self.state.root() {
-            root.for_each(&mut |node| is_due |= matches!(node.leaf.turn, Turn::Due { .. }));
+            root.for_each(&mut |node| is_due |= matches!(node.leaf.status, LeafStatus::Due { .. }));
         }
         let has_results = !self.results.is_empty() || !self.previous_phase_results.is_empty();
         !self.parked.is_empty()

@@ -35,7 +35,7 @@ impl MachineRun {
         let Some(phase) = machine.phase(&self.memory.state.phase) else {
             return Ok(false);
         };
-        let has_no_work = phase.upkeep.is_none() && !sets.is_at_rest(&self.member.uid);
+        let has_no_work = phase.upkeep.is_none() && !sets.is_loaded_and_free(&self.member.uid);
         if has_no_work || self.memory.parked.iter().any(uses_set) {
             return Ok(false);
         }

@@ -112,7 +112,7 @@ impl Reconciler {
     /// Returns the number of the Configurator's objects on all hosts.
     pub(super) fn objects(&self) -> u64 {
         let local = self.observed.report.counts.objects as u64;
-        let others = self.status_reporter.others();
+        let others = self.status_reporter.other_hosts();
         let others = others.iter().map(|other| other.counts.objects);
         others.fold(local, u64::saturating_add)
     }

@@ -119,7 +119,7 @@ impl Reconciler {
         let percent = policy.fraction.percent();
         self.announce(&Notice::CanaryStarted { digest, percent });
         let local = canary.host_status(RunCounts::default(), None);
-        let progress = canary::progress(&local, &self.status_reporter.others());
+        let progress = canary::progress(&local, &self.status_reporter.other_hosts());
         self.observed.rolled_back = None;
         self.observed.canary = Some(canary.status(progress, now));
         self.observed.local_canary = Some(local);
@@ -156,7 +156,7 @@ impl Reconciler {
             worker.rollout.canary_runs(&digest),
             self.observed.report.canary.as_ref(),
         );
-        let others = self.status_reporter.others();
+        let others = self.status_reporter.other_hosts();
         let progress = canary::progress(&local, &others);
         let status = canary.status(progress, now);
         let decide = || match canary.policy.decide(progress, canary.started_at, now) {
@@ -201,7 +201,7 @@ impl Reconciler {
         let Some((digest, before)) = &self.promoted else {
             return;
         };
-        let ended = canary::ended_by(digest, &self.status_reporter.others());
+        let ended = canary::ended_by(digest, &self.status_reporter.other_hosts());
         if let Some(CanaryEnd::RollBack(rolled_back)) = ended {
             let before = before.clone();
             self.promoted = None;

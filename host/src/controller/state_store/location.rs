@@ -46,7 +46,7 @@ impl StateStore {
                     .unwrap_or_default())
             }
             StateLocation::ConfigStore => {
-                let Some(stored) = self.records.pointer(uid).await? else {
+                let Some(stored) = self.records.current_state(uid).await? else {
                     return Ok(StoredParts::default());
                 };
                 Ok(StoredParts {

@@ -9,7 +9,7 @@ use kube::runtime::watcher::Event;
 
 use super::{CommandStream, Worker, WorkerParts};
 use crate::controller::commands::{self, CommandEvent, CommandRef, CommandTask, PendingCommand};
-use crate::controller::inbox::Wake;
+use crate::controller::inbox::InboxEvent;
 use crate::controller::pending::{EnqueueOutcome, ExpiredCommand};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
@@ -96,7 +96,7 @@ impl Worker {
                 ..
             } = command;
             return self
-                .wake_machine(&target, Wake::Command(reference, action))
+                .wake_machine(&target, InboxEvent::Command(reference, action))
                 .await;
         }
         match self.pending.enqueue(command.clone(), now) {
@@ -186,7 +186,7 @@ impl Worker {
         for command in self.pending.take(key) {
             match self.is_known(&command) {
                 true => {
-                    self.wake_machine(key, Wake::Command(command.reference, command.action))
+                    self.wake_machine(key, InboxEvent::Command(command.reference, command.action))
                         .await;
                 }
                 false => self.refuse_without_object(command),

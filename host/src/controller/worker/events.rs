@@ -16,7 +16,7 @@ use crate::call_mode::CallMode;
 use crate::clock::sleep_until;
 use crate::controller::awaited::AwaitedWatches;
 use crate::controller::commands::CommandEvent;
-use crate::controller::inbox::Wake;
+use crate::controller::inbox::InboxEvent;
 use crate::controller::related::RelatedChanges;
 use crate::controller::round_robin::RoundRobin;
 use crate::controller::slots::SlotEvent;
@@ -159,7 +159,7 @@ impl Worker {
             WorkerEvent::Related(changes) => self.on_related(changes).await,
             WorkerEvent::Command(event) => self.on_command_event(*event).await,
             WorkerEvent::Awaited(machine, seen) => {
-                self.wake_machine(&machine, Wake::Changed(seen)).await
+                self.wake_machine(&machine, InboxEvent::Changed(seen)).await
             }
             WorkerEvent::MemberKinds => {
                 if let (Some(sets), Some(watches)) =

@@ -17,7 +17,7 @@ use super::{ObjectStream, RelatedStream, Worker};
 use crate::controller::cleanup::{self, Cleanup, Records};
 use crate::controller::driver::PausedWork;
 use crate::controller::finalizer::finalizer_name;
-use crate::controller::inbox::Wake;
+use crate::controller::inbox::InboxEvent;
 use crate::controller::object_watches::{ObjectEvent, OwnWatch, Subject};
 use crate::controller::related::RelatedChanges;
 use crate::shards::ConfiguratorClaim;
@@ -213,7 +213,7 @@ impl Worker {
             }
             Event::Delete(object) => {
                 if let Some(inbox) = self.inboxes.get(&object.key()) {
-                    inbox.put(Wake::Deleted);
+                    inbox.put(InboxEvent::Deleted);
                 }
                 self.queue.gone(&object.key(), object.uid(), now)
             }
@@ -316,9 +316,9 @@ impl Worker {
                 if let Some(inbox) = self.inboxes.get(&observed.key) {
                     let known = self.queue.known(&observed.key);
                     if observed.deleting_since.is_some() {
-                        inbox.put(Wake::Deleted);
+                        inbox.put(InboxEvent::Deleted);
                     } else if known.is_some_and(|(_, content)| content != observed.content) {
-                        inbox.put(Wake::Observed { is_canceled });
+                        inbox.put(InboxEvent::Observed { is_canceled });
                     }
                 }
                 let observed = ObjectObservation {

@@ -10,7 +10,7 @@ use configurator_core::queue::{Action, Ticket};
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, Finish, Member, Pause, Run, RunEnd, RunOutcome, RunStart, Step, host_failure,
+    Chain, Finish, RunMember, Pause, Run, RunEnd, RunOutcome, RunStart, Step, host_failure,
 };
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -87,7 +87,7 @@ impl Worker {
             self.refused
                 .insert(server.sink, failure.fault.message.clone());
             if failure.fault.retry_after.is_none() {
-                self.parts.availability.suspect(server.sink);
+                self.parts.availability.schedule_probe(server.sink);
             }
         }
     }
@@ -211,7 +211,7 @@ impl Worker {
         self.drive(ticket, run, step, is_suspect);
     }
 
-    fn run_start(&self, members: Vec<Member>, chain: Chain, attempts: Attempts) -> RunStart {
+    fn run_start(&self, members: Vec<RunMember>, chain: Chain, attempts: Attempts) -> RunStart {
         RunStart {
             configurator: self.parts.configurator.clone(),
             ceiling: self.ceiling(),
@@ -225,7 +225,7 @@ impl Worker {
     pub(super) fn resume(
         &mut self,
         ticket: Ticket,
-        members: Vec<Member>,
+        members: Vec<RunMember>,
         paused: PausedWork,
         is_suspect: bool,
     ) {
@@ -236,7 +236,7 @@ impl Worker {
             }
             PausedWork::Turn(attempts) => {
                 // The previous turn already delivered this change.
-                let as_resync = |member: Member| Member {
+                let as_resync = |member: RunMember| RunMember {
                     event: match member.event {
                         WatchEvent::Modified => WatchEvent::Resync,
                         event => event,
@@ -296,12 +296,12 @@ impl Worker {
     pub(super) fn spawn(
         &mut self,
         ticket: Ticket,
-        members: Vec<Member>,
+        members: Vec<RunMember>,
         driving: impl FnOnce(Option<Arc<Permit>>) -> BoxFuture<'static, RunReport>,
     ) {
         let claim = self.parts.claim.as_ref();
         let uids = || members.iter().map(|member| member.uid.as_str());
-        let permit = claim.map(|claim| claim.claim(uids()).acquire().map(Arc::new));
+        let permit = claim.map(|claim| claim.required_for(uids()).acquire().map(Arc::new));
         self.members.insert(ticket, members);
         let permit = match permit {
             None => None,
@@ -424,7 +424,7 @@ fn is_failure_of(failed: &FailureStatus, key: &ObjectRef) -> bool {
 
 /// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when
 /// another host takes over a shard of its objects. The remaining objects run again.
-fn aborted_outcome(members: Vec<Member>) -> RunOutcome<PausedWork> {
+fn aborted_outcome(members: Vec<RunMember>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
         "the run was aborted: another host took over one of its objects, or the host has a bug",

@@ -57,7 +57,7 @@ pub(super) fn graph(entries: &[&str]) -> Graph {
 pub(super) struct Object {
     pub(super) uid: String,
     pub(super) owner: MemberOwner,
-    pub(super) is_marked: bool,
+    pub(super) is_marked_for_pruning: bool,
     pub(super) is_terminating: bool,
     /// The version of the entry that was written last.
     pub(super) content: u64,
@@ -126,7 +126,7 @@ impl Server {
         let object = Object {
             uid,
             owner,
-            is_marked: false,
+            is_marked_for_pruning: false,
             is_terminating: false,
             content: 0,
             health: Health::Ready,
@@ -161,7 +161,7 @@ impl Server {
                 uid: object.uid.clone(),
                 owner: object.owner.clone(),
                 is_terminating: object.is_terminating,
-                is_marked: object.is_marked,
+                is_marked_for_pruning: object.is_marked_for_pruning,
                 differs: differs(object),
                 health: object.health.clone(),
                 unready_since: object.unready_since,
@@ -241,7 +241,7 @@ impl Server {
             }
             Action::Mark(key, uid) => {
                 if let Some(object) = self.with_uid(key, uid) {
-                    object.is_marked = true;
+                    object.is_marked_for_pruning = true;
                 }
                 self.respond(key, None);
             }
@@ -281,7 +281,7 @@ impl Server {
         let object = Object {
             uid,
             owner: MemberOwner::ThisSet { nonce },
-            is_marked: false,
+            is_marked_for_pruning: false,
             is_terminating: false,
             content: self.content_of(key),
             health: health.unwrap_or(Health::Ready),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Engine;
 use crate::machine::action::MachineNotice;
-use crate::machine::state::{Execution, MAX_HISTORY, NodeState, Turn, push_bounded};
+use crate::machine::state::{Execution, MAX_HISTORY, NodeState, LeafStatus, push_bounded};
 use crate::machine::tree::{Node, NodeKind, RecoverFrom};
 
 impl<'m> Engine<'m> {
@@ -99,9 +99,9 @@ impl<'m> Engine<'m> {
         state.end_time = None;
         // Restart the timeout.
         state.start_time = Some(self.now);
-        state.is_broken = false;
+        state.has_own_failure = false;
         state.is_recorded = false;
-        state.leaf.turn = Turn::Idle;
+        state.leaf.status = LeafStatus::Idle;
         state.leaf.remedy = None;
         state.leaf.remedies = BTreeMap::new();
         state.leaf.is_unknown = false;

@@ -5,7 +5,7 @@ use crate::document::Document;
 use crate::handler::Cause;
 use crate::machine::action::{Action, Entry, MachineNotice, Role};
 use crate::machine::phase::Remedy;
-use crate::machine::state::{NodeError, NodeState, Turn};
+use crate::machine::state::{NodeError, NodeState, LeafStatus};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
@@ -115,13 +115,13 @@ impl LeafInputs {
 impl<'m> Engine<'m> {
     /// Cancels unfinished leaves, permanently or until `until`. An entry that has already sent at-most-once requests continues.
     pub(super) fn cancel_node(&mut self, state: &mut NodeState, until: Option<Timestamp>) {
-        let reschedule = |cause| until.map_or(Turn::Idle, |at| Turn::Due { at, cause });
-        state.leaf.turn = match std::mem::take(&mut state.leaf.turn) {
-            Turn::Idle => Turn::Idle,
-            Turn::Ready(cause) | Turn::Due { cause, .. } => reschedule(cause),
-            Turn::Waiting { .. } => reschedule(Cause::Retry),
-            running @ Turn::Running { is_sent: true, .. } => running,
-            Turn::Running { token, .. } => {
+        let reschedule = |cause| until.map_or(LeafStatus::Idle, |at| LeafStatus::Due { at, cause });
+        state.leaf.status = match std::mem::take(&mut state.leaf.status) {
+            LeafStatus::Idle => LeafStatus::Idle,
+            LeafStatus::Ready(cause) | LeafStatus::Due { cause, .. } => reschedule(cause),
+            LeafStatus::Waiting { .. } => reschedule(Cause::Retry),
+            running @ LeafStatus::Running { is_sent: true, .. } => running,
+            LeafStatus::Running { token, .. } => {
                 self.abandon_token(token);
                 reschedule(Cause::Retry)
             }
@@ -132,7 +132,7 @@ impl<'m> Engine<'m> {
     }
 
     pub(super) fn abandon(&mut self, leaf: &NodeState) {
-        if let Turn::Running { token, .. } = leaf.leaf.turn {
+        if let LeafStatus::Running { token, .. } = leaf.leaf.status {
             self.abandon_token(token);
         }
     }
@@ -167,18 +167,18 @@ impl<'m> Engine<'m> {
         }
         if let NodeKind::Leaf { handler, once } = &node.kind {
             let was_entered = state.start_time.is_some();
-            let cause = match &state.leaf.turn {
-                Turn::Idle if was_entered => Cause::Retry,
-                Turn::Idle => Cause::Entered,
-                Turn::Ready(cause) => cause.clone(),
-                Turn::Running { .. } | Turn::Due { .. } | Turn::Waiting { .. } => return false,
+            let cause = match &state.leaf.status {
+                LeafStatus::Idle if was_entered => Cause::Retry,
+                LeafStatus::Idle => Cause::Entered,
+                LeafStatus::Ready(cause) => cause.clone(),
+                LeafStatus::Running { .. } | LeafStatus::Due { .. } | LeafStatus::Waiting { .. } => return false,
             };
             self.enter_leaf(node, handler, *once, state, position, cause, inputs);
             return false;
         }
         if node.children().is_empty() {
             state.start_time.get_or_insert(self.now);
-            state.is_broken = true;
+            state.has_own_failure = true;
             state.fail_permanently(NodeError::new("invalid composite handler"), self.now);
             self.is_dirty = true;
             return true;
@@ -201,11 +201,11 @@ impl<'m> Engine<'m> {
         for child in node.children() {
             let child_state = state.children.entry(child.name.clone()).or_default();
             let position = inherited.child(child);
-            let is_broken = match node.is_parallel() {
+            let is_invalid = match node.is_parallel() {
                 true => self.advance(child, child_state, &position, &mut inner.clone()),
                 false => self.advance(child, child_state, &position, &mut inner),
             };
-            if is_broken {
+            if is_invalid {
                 return true;
             }
             if !node.is_parallel() && !child_state.has_succeeded() {
@@ -258,7 +258,7 @@ impl<'m> Engine<'m> {
         };
         let token = self.next_token();
         state.leaf.entry = state.leaf.entry.max(1);
-        state.leaf.turn = Turn::Running {
+        state.leaf.status = LeafStatus::Running {
             token,
             is_sent: false,
         };

@@ -4,7 +4,7 @@ use super::Engine;
 use super::leaves::{LeafInputs, NodePosition};
 use crate::machine::action::{Action, MachineNotice};
 use crate::machine::phase::PhaseKind;
-use crate::machine::state::{NodeError, NodeState, Turn};
+use crate::machine::state::{NodeError, NodeState, LeafStatus};
 use crate::machine::tree::{Node, WhenUnfinished};
 
 /// The reason for leaving a phase.
@@ -55,13 +55,13 @@ impl<'m> Engine<'m> {
                     return;
                 }
             } else if !root.has_succeeded() {
-                let is_broken = tree.is_some_and(|tree| {
+                let is_invalid = tree.is_some_and(|tree| {
                     let position = NodePosition::root(tree, root.visit);
                     let mut inputs = LeafInputs::of(&self.state.args);
                     self.advance(tree, &mut root, &position, &mut inputs)
                 });
                 self.state.nodes.insert(phase.name.clone(), root);
-                if is_broken {
+                if is_invalid {
                     continue;
                 }
                 return;
@@ -87,10 +87,10 @@ impl<'m> Engine<'m> {
         self.is_dirty = true;
         let from = self.state.phase.clone();
         let is_done = matches!(exit, ExitReason::Done);
-        let to = match self.state.then.take() {
+        let to = match self.state.after_unfinished.take() {
             Some(then) if is_done => Some(then),
             then => {
-                self.state.then = then;
+                self.state.after_unfinished = then;
                 to
             }
         };
@@ -137,7 +137,7 @@ impl<'m> Engine<'m> {
         if let Some((flow, unfinished)) = flow.zip(unfinished) {
             match flow.when_unfinished {
                 WhenUnfinished::Finish => {
-                    self.state.then = Some(to.to_owned());
+                    self.state.after_unfinished = Some(to.to_owned());
                     self.reopen(&unfinished, None);
                     return self.go_to(&unfinished);
                 }
@@ -208,7 +208,7 @@ impl<'m> Engine<'m> {
                 if let Some(unfinished) = self.state.unfinished.take() {
                     self.clear_working_data(&unfinished);
                 }
-                self.state.then = None;
+                self.state.after_unfinished = None;
                 self.state.signals.clear();
                 false
             }
@@ -227,7 +227,7 @@ impl<'m> Engine<'m> {
                 node.leaf.data = None;
                 node.leaf.output = None;
                 node.leaf.args = Vec::new();
-                node.leaf.turn = Turn::Idle;
+                node.leaf.status = LeafStatus::Idle;
                 node.leaf.remedy = None;
             });
         }

@@ -9,7 +9,7 @@ use crate::handler::{Cause, Outcome, Signal, Wake};
 use crate::machine::action::MachineNotice;
 use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
 use crate::machine::phase::Remedy;
-use crate::machine::state::{NodeError, NodeState, RemedyState, State, Turn};
+use crate::machine::state::{NodeError, NodeState, RemedyState, State, LeafStatus};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::time::Timestamp;
 
@@ -31,7 +31,7 @@ impl<'m> Engine<'m> {
         ) -> Option<RunningLeaf> {
             let inherited = position.with_node(node, state);
             if let NodeKind::Leaf { once, .. } = node.kind {
-                let matches = matches!(state.leaf.turn, Turn::Running { token: running_token, .. } if running_token == token);
+                let matches = matches!(state.leaf.status, LeafStatus::Running { token: running_token, .. } if running_token == token);
                 return matches.then_some(RunningLeaf {
                     path: inherited.path,
                     retry: inherited.retry,
@@ -126,13 +126,13 @@ impl<'m> Engine<'m> {
             Outcome::Done if is_remedy => {
                 leaf.leaf.remedy = None;
                 leaf.leaf.failures = 0;
-                leaf.leaf.turn = Turn::Ready(Cause::Retry);
+                leaf.leaf.status = LeafStatus::Ready(Cause::Retry);
             }
             Outcome::Done => {
                 leaf.clear_failure();
                 leaf.done = true;
                 leaf.end_time = Some(now);
-                leaf.leaf.turn = Turn::Idle;
+                leaf.leaf.status = LeafStatus::Idle;
                 leaf.leaf.seen.clear();
                 let start = leaf.start_time;
                 self.step_ended(&running.path, start, None);
@@ -140,9 +140,9 @@ impl<'m> Engine<'m> {
             Outcome::Again(after) => {
                 let at = now.after(after.unwrap_or_default());
                 let cause = Cause::Again;
-                leaf.leaf.turn = match at <= now {
-                    true => Turn::Ready(cause),
-                    false => Turn::Due { at, cause },
+                leaf.leaf.status = match at <= now {
+                    true => LeafStatus::Ready(cause),
+                    false => LeafStatus::Due { at, cause },
                 };
             }
             Outcome::Wait(wake) => {
@@ -150,10 +150,10 @@ impl<'m> Engine<'m> {
                 seen.retain(|seen| wake.objects.contains(&seen.object));
                 let is_awaited = |signal: &Signal| wake.signals.contains(&signal.name);
                 let early = self.state.signals.iter().position(is_awaited);
-                leaf.leaf.turn = match early {
+                leaf.leaf.status = match early {
                     Some(at) => {
                         leaf.leaf.signal = Some(self.state.signals.remove(at));
-                        Turn::Ready(Cause::Again)
+                        LeafStatus::Ready(Cause::Again)
                     }
                     None => waiting(wake, now),
                 };
@@ -170,10 +170,10 @@ impl<'m> Engine<'m> {
         let Some(leaf) = State::node_mut(&mut self.state.nodes, path) else {
             return;
         };
-        let is_sent = matches!(leaf.leaf.turn, Turn::Running { is_sent: true, .. });
+        let is_sent = matches!(leaf.leaf.status, LeafStatus::Running { is_sent: true, .. });
         // At-most-once requests are never sent again, regardless of the error.
         let is_sent_once = running.is_once && is_sent;
-        leaf.leaf.turn = Turn::Idle;
+        leaf.leaf.status = LeafStatus::Idle;
         leaf.failed = true;
         let LeafFailure {
             mut error,
@@ -210,10 +210,10 @@ impl<'m> Engine<'m> {
                         ..RemedyState::default()
                     });
                     let cause = Cause::Retry;
-                    leaf.leaf.turn = match remedied {
-                        None => Turn::Ready(cause),
+                    leaf.leaf.status = match remedied {
+                        None => LeafStatus::Ready(cause),
                         // After a failed remedy, the usual retry delay applies.
-                        Some(_) => Turn::Due {
+                        Some(_) => LeafStatus::Due {
                             at: retry_at,
                             cause,
                         },
@@ -245,7 +245,7 @@ impl<'m> Engine<'m> {
         }
         self.with_tree(|engine, _, root| engine.cancel_node(root, Some(retry_at)));
         if let Some(leaf) = State::node_mut(&mut self.state.nodes, path) {
-            leaf.leaf.turn = Turn::Due {
+            leaf.leaf.status = LeafStatus::Due {
                 at: retry_at,
                 cause: Cause::Retry,
             };
@@ -291,8 +291,8 @@ impl<'m> Engine<'m> {
     }
 }
 
-fn waiting(wake: Wake, now: Timestamp) -> Turn {
-    Turn::Waiting {
+fn waiting(wake: Wake, now: Timestamp) -> LeafStatus {
+    LeafStatus::Waiting {
         until: wake.after.map(|after| now.after(after)),
         signals: wake.signals,
         objects: wake.objects,

@@ -6,15 +6,15 @@ use crate::handler::{Cause, Signal};
 use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{
-    MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, Turn, push_bounded,
+    MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, LeafStatus, push_bounded,
 };
 use crate::machine::tree::Node;
 
 impl<'m> Engine<'m> {
     pub(super) fn on_observed(&mut self, is_changed: bool, is_canceled: bool) {
-        let is_newly_marked = is_canceled && !self.state.is_marked;
-        if is_canceled != self.state.is_marked {
-            self.state.is_marked = is_canceled;
+        let is_newly_marked = is_canceled && !self.state.has_seen_cancellation;
+        if is_canceled != self.state.has_seen_cancellation {
+            self.state.has_seen_cancellation = is_canceled;
             self.is_dirty = true;
         }
         if self.state.phase.is_empty() {
@@ -54,8 +54,8 @@ impl<'m> Engine<'m> {
 
     /// Recovers the entries that were in progress, including those of nodes that the tree no longer has.
     fn recover(&mut self, state: &mut NodeState, path: &str) {
-        if let Turn::Running { is_sent, .. } = state.leaf.turn {
-            state.leaf.turn = Turn::Ready(Cause::Recovered);
+        if let LeafStatus::Running { is_sent, .. } = state.leaf.status {
+            state.leaf.status = LeafStatus::Ready(Cause::Recovered);
             if is_sent {
                 state.fail_with_unknown_outcome(self.now);
                 self.is_dirty = true;
@@ -74,7 +74,7 @@ impl<'m> Engine<'m> {
         };
         let path = running.path;
         if let Some(leaf) = State::node_mut(&mut self.state.nodes, &path)
-            && let Turn::Running { is_sent, .. } = &mut leaf.leaf.turn
+            && let LeafStatus::Running { is_sent, .. } = &mut leaf.leaf.status
         {
             *is_sent = true;
             self.is_dirty = true;
@@ -86,9 +86,9 @@ impl<'m> Engine<'m> {
             return;
         };
         if let Some(leaf) = State::node_mut(&mut self.state.nodes, &running.path)
-            && let Turn::Running { is_sent: false, .. } = leaf.leaf.turn
+            && let LeafStatus::Running { is_sent: false, .. } = leaf.leaf.status
         {
-            leaf.leaf.turn = Turn::Ready(Cause::Recovered);
+            leaf.leaf.status = LeafStatus::Ready(Cause::Recovered);
         }
         self.settle();
     }
@@ -111,7 +111,7 @@ impl<'m> Engine<'m> {
         {
             let error = NodeError::new(format!("{:?} took longer than {timeout:?}", node.name));
             self.is_dirty = true;
-            if matches!(state.leaf.turn, Turn::Running { is_sent: true, .. }) {
+            if matches!(state.leaf.status, LeafStatus::Running { is_sent: true, .. }) {
                 // The outcome is unknown, so a person must check it.
                 self.abandon(state);
                 state.fail_with_unknown_outcome(self.now);
@@ -119,20 +119,20 @@ impl<'m> Engine<'m> {
                 return self.notices.push(MachineNotice::OutcomeUnknown { path });
             }
             self.cancel_node(state, None);
-            state.is_broken = !node.is_leaf();
+            state.has_own_failure = !node.is_leaf();
             state.fail_permanently(error, self.now);
             if node.is_leaf() {
                 self.step_ended(path, state.start_time, state.error());
             }
             return;
         }
-        match &state.leaf.turn {
-            Turn::Due { at, cause } if *at <= self.now => {
-                state.leaf.turn = Turn::Ready(cause.clone());
+        match &state.leaf.status {
+            LeafStatus::Due { at, cause } if *at <= self.now => {
+                state.leaf.status = LeafStatus::Ready(cause.clone());
             }
-            Turn::Waiting {
+            LeafStatus::Waiting {
                 until: Some(until), ..
-            } if *until <= self.now => state.leaf.turn = Turn::Ready(Cause::Timer),
+            } if *until <= self.now => state.leaf.status = LeafStatus::Ready(Cause::Timer),
             _ => {}
         }
         for child in node.children() {
@@ -146,12 +146,12 @@ impl<'m> Engine<'m> {
         let key = &seen.object;
         self.with_tree(|_, _, root| {
             root.for_each_mut(&mut |node| {
-                if let Turn::Waiting { objects, .. } = &node.leaf.turn
+                if let LeafStatus::Waiting { objects, .. } = &node.leaf.status
                     && objects.contains(key)
                     && node.leaf.seen(key) != Some(&seen.version)
                 {
                     seen.clone().replace_in(&mut node.leaf.seen);
-                    node.leaf.turn = Turn::Ready(Cause::Changed(key.clone()));
+                    node.leaf.status = LeafStatus::Ready(Cause::Changed(key.clone()));
                 }
             });
         });
@@ -160,7 +160,7 @@ impl<'m> Engine<'m> {
         if let Some(root) = self.state.root() {
             let is_dirty = &mut self.is_dirty;
             root.for_each(&mut |node| {
-                *is_dirty |= matches!(node.leaf.turn, Turn::Ready(Cause::Changed(_)));
+                *is_dirty |= matches!(node.leaf.status, LeafStatus::Ready(Cause::Changed(_)));
             });
         }
     }
@@ -170,7 +170,7 @@ impl<'m> Engine<'m> {
         let mut is_awaited = false;
         if let Some(root) = self.state.root() {
             root.for_each(&mut |node| {
-                is_awaited |= matches!(&node.leaf.turn, Turn::Waiting { signals, .. } if signals.iter().any(|signal| signal == name));
+                is_awaited |= matches!(&node.leaf.status, LeafStatus::Waiting { signals, .. } if signals.iter().any(|other| other == name));
             });
         }
         is_awaited
@@ -180,10 +180,10 @@ impl<'m> Engine<'m> {
         let mut is_delivered = false;
         self.with_tree(|_, _, root| {
             root.for_each_mut(&mut |node| {
-                if let Turn::Waiting { signals, .. } = &node.leaf.turn
+                if let LeafStatus::Waiting { signals, .. } = &node.leaf.status
                     && signals.contains(&signal.name)
                 {
-                    node.leaf.turn = Turn::Ready(Cause::Again);
+                    node.leaf.status = LeafStatus::Ready(Cause::Again);
                     node.leaf.signal = Some(signal.clone());
                     is_delivered = true;
                 }
@@ -199,14 +199,14 @@ impl<'m> Engine<'m> {
 
 /// Wakes a leaf after its object changed. The change ends any backoff, and any wait that names no time, signal or object.
 fn wake_on_change(node: &mut NodeState) {
-    match &node.leaf.turn {
-        Turn::Due { cause, .. } => node.leaf.turn = Turn::Ready(cause.clone()),
-        Turn::Waiting {
+    match &node.leaf.status {
+        LeafStatus::Due { cause, .. } => node.leaf.status = LeafStatus::Ready(cause.clone()),
+        LeafStatus::Waiting {
             until: None,
             signals,
             objects,
         } if signals.is_empty() && objects.is_empty() => {
-            node.leaf.turn = Turn::Ready(Cause::Again);
+            node.leaf.status = LeafStatus::Ready(Cause::Again);
         }
         _ => {}
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{LeafState, StepRecord, Turn, is_default};
+use super::{LeafState, StepRecord, LeafStatus, is_default};
 use crate::handler::{HandlerError, HandlerState};
 use crate::machine::tree::{Node, NodeKind};
 use crate::request::ObjectKey;
@@ -39,8 +39,8 @@ pub struct NodeState {
     #[serde(rename = "state", skip_serializing_if = "BTreeMap::is_empty")]
     pub children: BTreeMap<String, NodeState>,
     /// True if a composite node itself has failed, because it is empty or has timed out.
-    #[serde(skip_serializing_if = "is_default")]
-    pub is_broken: bool,
+    #[serde(rename = "isBroken", skip_serializing_if = "is_default")]
+    pub has_own_failure: bool,
     /// For a root node, the number of the visit that it started with.
     #[serde(skip_serializing_if = "is_default")]
     pub visit: u64,
@@ -170,13 +170,13 @@ impl NodeState {
     /// Returns whether the node or a leaf below it has an entry in progress.
     #[must_use]
     pub fn is_running(&self) -> bool {
-        matches!(self.leaf.turn, Turn::Running { .. })
+        matches!(self.leaf.status, LeafStatus::Running { .. })
             || self.children.values().any(Self::is_running)
     }
 
     /// Returns whether the node or a leaf below it has requests in flight that cannot be canceled.
     pub(in crate::machine) fn is_sent(&self) -> bool {
-        matches!(self.leaf.turn, Turn::Running { is_sent: true, .. })
+        matches!(self.leaf.status, LeafStatus::Running { is_sent: true, .. })
             || self.children.values().any(Self::is_sent)
     }
 
@@ -214,7 +214,7 @@ impl NodeState {
         self.fatal = true;
         self.errors = vec![error];
         self.end_time = Some(now);
-        self.leaf.turn = Turn::Idle;
+        self.leaf.status = LeafStatus::Idle;
     }
 
     /// Clears the node's failure state.
@@ -272,7 +272,7 @@ impl NodeState {
                 errors.extend(state.errors.iter().cloned());
             }
         }
-        if self.is_broken || self.skipped.is_some() {
+        if self.has_own_failure || self.skipped.is_some() {
             return;
         }
         self.done = is_done;
@@ -290,10 +290,10 @@ impl NodeState {
         if self.is_finished() {
             return None;
         }
-        let turn = match &self.leaf.turn {
-            Turn::Due { at, .. } => Some(*at),
-            Turn::Waiting { until, .. } => *until,
-            Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => None,
+        let wake_at = match &self.leaf.status {
+            LeafStatus::Due { at, .. } => Some(*at),
+            LeafStatus::Waiting { until, .. } => *until,
+            LeafStatus::Idle | LeafStatus::Ready(_) | LeafStatus::Running { .. } => None,
         };
         let timeout = node
             .timeout
@@ -302,7 +302,7 @@ impl NodeState {
             let state = self.children.get(&child.name)?;
             state.deadline(child)
         });
-        descendants.chain(turn).chain(timeout).min()
+        descendants.chain(wake_at).chain(timeout).min()
     }
 
     /// Collects the objects that the leaves wait for, each with the version that the leaf last saw.
@@ -314,7 +314,7 @@ impl NodeState {
         if self.is_finished() {
             return;
         }
-        if let Turn::Waiting { objects: keys, .. } = &self.leaf.turn
+        if let LeafStatus::Waiting { objects: keys, .. } = &self.leaf.status
             && node.is_leaf()
         {
             objects.extend(keys.iter().map(|key| (key, self.leaf.seen(key))));

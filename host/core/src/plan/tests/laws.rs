@@ -75,7 +75,7 @@ proptest! {
         }
         for (request, fault) in &settled {
             let is_charged =
-                request.of.as_ref().is_some_and(|of| conclusion.charged.contains_key(of));
+                request.of.as_ref().is_some_and(|of| conclusion.object_failures.contains_key(of));
             let is_dropped = fault.is_some()
                 && request.effective_on_error(BatchErrorStrategy::CatchError) == OnError::DropError;
             prop_assert_eq!(seen.contains(&*request.name), !is_charged && !is_dropped);
@@ -83,7 +83,7 @@ proptest! {
         let first_member = |key: &String| {
             settled.iter().position(|(request, _)| {
                 let is_charged =
-                    request.of.as_ref().is_some_and(|of| conclusion.charged.contains_key(of));
+                    request.of.as_ref().is_some_and(|of| conclusion.object_failures.contains_key(of));
                 !is_charged && request.group_by.as_ref().unwrap_or(&request.name) == key
             })
         };
@@ -111,12 +111,12 @@ proptest! {
             Reaction::Fail => 3,
         };
         let mut common = Vec::new();
-        let mut charged: BTreeMap<ObjectRef, Vec<u8>> = BTreeMap::new();
+        let mut object_failures: BTreeMap<ObjectRef, Vec<u8>> = BTreeMap::new();
         for (request, fault) in &settled {
             let Some(fault) = fault.filter(|fault| uncaught(request, *fault)) else { continue };
             match &request.of {
                 Some(of) if is_batch => {
-                    charged.entry(of.clone()).or_default().push(severity(fault.reaction()));
+                    object_failures.entry(of.clone()).or_default().push(severity(fault.reaction()));
                 }
                 _ => common.push(severity(fault.reaction())),
             }
@@ -124,11 +124,11 @@ proptest! {
         let found = conclusion.failure.as_ref().map(|failure| severity(failure.reaction));
         prop_assert_eq!(found, common.into_iter().max());
         let found: BTreeMap<ObjectRef, u8> = conclusion
-            .charged
+            .object_failures
             .iter()
             .map(|(of, failure)| (of.clone(), severity(failure.reaction)))
             .collect();
-        let most_severe = charged.into_iter().map(|(of, all)| (of, all.into_iter().max().unwrap()));
+        let most_severe = object_failures.into_iter().map(|(of, all)| (of, all.into_iter().max().unwrap()));
         prop_assert_eq!(found, most_severe.collect::<BTreeMap<_, _>>());
     }
 

@@ -567,6 +567,6 @@ fn a_chain_that_cannot_pause_restarts_after_the_same_delay() {
             failure: failure.clone(),
             attempts: run.attempts(),
         };
-        assert_eq!(run.finish_instead_of(pause), expected);
+        assert_eq!(run.finish_without_pausing(pause), expected);
     }
 }

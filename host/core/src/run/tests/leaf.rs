@@ -205,7 +205,7 @@ fn an_entry_that_cannot_pause_fails_and_may_be_retried() {
         failure: host_failure(fault, Reaction::Park),
         attempts: harness.run.attempts(),
     };
-    let finish = harness.run.finish_instead_of(pause);
+    let finish = harness.run.finish_without_pausing(pause);
     assert!(matches!(finish, Finish::Failed { failures: 4, .. }));
     let Some((EntryResult::Failed(failure), _)) = harness.run.take_entry_result() else {
         panic!("the entry must fail");

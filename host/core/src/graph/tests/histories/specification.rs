@@ -22,7 +22,7 @@ impl History {
         object.is_some_and(|object| {
             let is_written = self.is_ours(&entry.key)
                 && object.content == self.server.content_of(&entry.key)
-                && !object.is_marked;
+                && !object.is_marked_for_pruning;
             is_written || entry.on_existing == OnExisting::CreateOnly
         })
     }
@@ -110,7 +110,7 @@ impl History {
                     "{key} is deleted, but should be retained"
                 );
                 if !self.is_deleting {
-                    assert!(object.is_some_and(|object| object.is_marked));
+                    assert!(object.is_some_and(|object| object.is_marked_for_pruning));
                     assert!(
                         entries.iter().all(|entry| self.is_ready(entry)),
                         "{key} is pruned before all entries are ready"

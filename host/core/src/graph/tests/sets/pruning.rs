@@ -92,7 +92,7 @@ fn a_member_that_gets_an_entry_again_loses_its_mark() {
     let mut server = Server::default();
     server.run(&graph(&["a", "b"]));
     server.version = 2;
-    server.get("b").is_marked = true;
+    server.get("b").is_marked_for_pruning = true;
     server.observe_all();
     check(
         server.run(&graph(&["a", "b"])),

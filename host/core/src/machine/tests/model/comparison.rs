@@ -218,7 +218,7 @@ impl Comparison {
             state.phase,
             state.is_halted,
             state.unfinished,
-            state.then,
+            state.after_unfinished,
             state
                 .signals
                 .iter()
@@ -301,13 +301,13 @@ pub fn difference(engine: &str, expected: &str) -> String {
 }
 
 fn activity_of(node: &NodeState) -> Activity {
-    use crate::machine::state::Turn;
-    match node.leaf.turn.clone() {
-        Turn::Idle => Activity::Idle,
-        Turn::Ready(cause) => Activity::Ready(cause_name(&cause)),
-        Turn::Running { .. } => Activity::Running,
-        Turn::Due { at, cause } => Activity::Due(at, cause_name(&cause)),
-        Turn::Waiting {
+    use crate::machine::state::LeafStatus;
+    match node.leaf.status.clone() {
+        LeafStatus::Idle => Activity::Idle,
+        LeafStatus::Ready(cause) => Activity::Ready(cause_name(&cause)),
+        LeafStatus::Running { .. } => Activity::Running,
+        LeafStatus::Due { at, cause } => Activity::Due(at, cause_name(&cause)),
+        LeafStatus::Waiting {
             until,
             signals,
             objects,

@@ -40,7 +40,7 @@ pub enum Activity {
 #[derive(Clone, Default)]
 struct Group {
     started_at: Option<Timestamp>,
-    is_broken: bool,
+    has_own_failure: bool,
     is_skipped: bool,
 }
 
@@ -78,7 +78,7 @@ impl Spec {
         }
         let group = self.group(path);
         let is_child_done = |child: &Node| self.done(child, &child_path(path, child));
-        group.is_broken
+        group.has_own_failure
             || group.is_skipped
             || (group.started_at.is_some() && node.children().iter().all(is_child_done))
     }
@@ -89,7 +89,7 @@ impl Spec {
         }
         let group = self.group(path);
         let any = |child: &Node| self.any(child, &child_path(path, child), predicate);
-        group.is_broken || (!group.is_skipped && node.children().iter().any(any))
+        group.has_own_failure || (!group.is_skipped && node.children().iter().any(any))
     }
 
     pub fn failed(&self, node: &Node, path: &str) -> bool {
@@ -286,7 +286,7 @@ impl Spec {
         let group = self.groups.entry(path.to_owned()).or_default();
         group.started_at.get_or_insert(now);
         if node.children().is_empty() {
-            group.is_broken = true;
+            group.has_own_failure = true;
             return true;
         }
         for child in node.children() {
@@ -410,7 +410,7 @@ impl Spec {
                 && group.started_at.is_some()
             {
                 group.started_at = Some(now);
-                group.is_broken = false;
+                group.has_own_failure = false;
                 if let NodeKind::Flow(flow) = &node.kind
                     && from.unwrap_or(flow.recover_from) == RecoverFrom::FirstStep
                 {

@@ -89,7 +89,7 @@ impl Spec {
             let is_below = |ancestor: &String| path.starts_with(&format!("{ancestor}/"));
             let has_finished_ancestor = all.iter().any(|(ancestor, node)| {
                 is_below(ancestor)
-                    && (before.is_finished(node, ancestor) || self.group(ancestor).is_broken)
+                    && (before.is_finished(node, ancestor) || self.group(ancestor).has_own_failure)
             });
             if has_finished_ancestor || before.is_finished(node, path) {
                 continue;
@@ -110,7 +110,7 @@ impl Spec {
                         .filter(|other| other.starts_with(&format!("{path}/")))
                         .collect();
                     self.cancel(&descendants, None);
-                    self.groups.get_mut(path).unwrap().is_broken = true;
+                    self.groups.get_mut(path).unwrap().has_own_failure = true;
                 }
                 continue;
             }
@@ -367,7 +367,7 @@ impl Spec {
         } else {
             let group = self.groups.entry(path.to_owned()).or_default();
             group.is_skipped = true;
-            group.is_broken = false;
+            group.has_own_failure = false;
         }
         if is_current {
             self.settle(machine, now);
