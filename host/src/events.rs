@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_note_is_cut_between_characters() {
+    fn a_long_note_is_truncated_at_a_character_boundary() {
         let note = truncate("日".repeat(1000), MAX_NOTE);
         assert!(note.len() <= MAX_NOTE);
         assert!(note.ends_with("日…"));

@@ -1,9 +1,9 @@
 end:
   config: {}
   events:
-  - "DriftRepaired: ConfigMap default/books-page was changed by others and is corrected: 1 conflict: conflict with \"scenario\": .data.greeting (Conflict)"
+  - "DriftRepaired: ConfigMap default/books-page was repaired after an external change: 1 conflict: conflict with \"scenario\": .data.greeting (Conflict)"
   - "PhaseEntered: Creating → Running"
-  - "PhaseEntered: the object begins in Creating"
+  - "PhaseEntered: the object starts in Creating"
   objects:
   - metadata:
       finalizers:

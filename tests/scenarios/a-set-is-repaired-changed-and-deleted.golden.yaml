@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "DriftRepaired: ConfigMap default/books-page was changed by others and is corrected: 1 conflict: conflict with \"scenario\": .data.greeting (Conflict)"
+  - "DriftRepaired: ConfigMap default/books-page was repaired after an external change: 1 conflict: conflict with \"scenario\": .data.greeting (Conflict)"
   objects: []
   secrets: []
 runs:

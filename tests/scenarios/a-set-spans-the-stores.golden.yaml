@@ -2,9 +2,9 @@ end:
   config:
     basic/limits: "10"
   events:
-  - "DriftRepaired: config-store key basic/limits was changed by others and is corrected: the store does not record the writer"
-  - "DriftRepaired: secret-store secret password was changed by others and is corrected: the store does not record the writer"
-  - "DriftRepaired: secret-store secret token was changed by others and is corrected: the store does not record the writer"
+  - "DriftRepaired: config-store key basic/limits was repaired after an external change: the store does not record the writer"
+  - "DriftRepaired: secret-store secret password was repaired after an external change: the store does not record the writer"
+  - "DriftRepaired: secret-store secret token was repaired after an external change: the store does not record the writer"
   objects:
   - apiVersion: v1
     data:

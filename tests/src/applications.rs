@@ -3,7 +3,7 @@
 #![allow(
     clippy::unwrap_used,
     clippy::indexing_slicing,
-    reason = "a test that a benchmark shares"
+    reason = "test code that a benchmark also uses"
 )]
 
 use std::collections::BTreeSet;

@@ -257,7 +257,7 @@ pub async fn latencies(
     };
     let created = tokio::select! {
         created = working => created?,
-        poisoned = poisoning => return Err(poisoned.err().context("the poison ended")?),
+        poisoned = poisoning => return Err(poisoned.err().context("the poisoning task ended early")?),
     };
     let done = watcher.done();
     world.kill().await?;

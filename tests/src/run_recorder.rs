@@ -92,7 +92,7 @@ impl RunRecorder {
     /// # Errors
     /// Fails if that takes longer than [`WAIT_TIMEOUT`].
     pub async fn until_unused(&self, module: &str, changes: &Changes) -> Result<()> {
-        until("all objects have left the module", async || {
+        until("no object uses the module", async || {
             let seen = self.seen.lock().unwrap();
             Ok(changes.keys().all(|object| {
                 let last = seen.calling.get(&format!("shop/{object}"));
@@ -136,7 +136,7 @@ impl RunRecorder {
                 let number = number.expect("the run has content that was never written");
                 let run = (number, recorded.module());
                 if let Some(before) = before.replace(run) {
-                    assert!(run.0 >= before.0, "older than the run before: {recorded:?}");
+                    assert!(run.0 >= before.0, "a run has older content than the previous run: {recorded:?}");
                     assert_ne!(run, before, "a run is duplicated: {recorded:?}");
                 }
             }

@@ -62,7 +62,7 @@ async fn until_reason(world: &World, name: &str, reason: &str) -> Result<String>
         })
         .await
         .with_context(|| name.to_owned())?;
-    let (status, _, message) = condition(world, name).await?.context("the condition")?;
+    let (status, _, message) = condition(world, name).await?.context("the condition is missing")?;
     Ok(format!("{status} {reason}: {message}"))
 }
 
@@ -146,7 +146,7 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
     object["spec"]["module"]["file"] = json!("core.wasm");
     world.apply(&object).await?;
     world
-        .until("the core module is named", || async {
+        .until("the condition reports a core module", || async {
             Ok(condition(&world, "ModuleLoaded")
                 .await?
                 .is_some_and(|(_, _, message)| message.contains("core.wasm")))

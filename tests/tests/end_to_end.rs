@@ -98,7 +98,7 @@ async fn check_pod_lifecycle(servers: Servers) -> Result<()> {
     // A deleted object leaves nothing behind.
     pods.delete("web", &DeleteParams::default()).await?;
     world
-        .until("nothing left", || async {
+        .until("all keys are deleted", || async {
             Ok(world.keys().await?.is_empty())
         })
         .await?;

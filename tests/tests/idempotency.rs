@@ -60,7 +60,7 @@ async fn apply_and_settle(
 ) -> Result<()> {
     world.apply(object).await?;
     world
-        .until("the effect", || async {
+        .until("the request takes effect", || async {
             Ok(endpoint.effects().len() >= effects)
         })
         .await?;
@@ -74,7 +74,7 @@ async fn a_request_takes_effect_again_when_the_content_is_reverted() -> Result<(
     world
         .apply(&sender(
             &endpoint,
-            "a body that says nothing of the content",
+            "a body that is independent of the content",
         ))
         .await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {

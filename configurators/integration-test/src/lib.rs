@@ -14,6 +14,6 @@ configurator_sdk::module! {
     handlers: [
         Handler::new("check", enter::<Pending>).description("Checks the spec."),
         Handler::new("run", enter::<Running>).description("Runs the rounds of the test."),
-        Handler::new("abort", enter::<Aborting>).description("Tears down a cancelled test."),
+        Handler::new("abort", enter::<Aborting>).description("Tears down a canceled test."),
     ],
 }

@@ -24,6 +24,6 @@ configurator_sdk::module! {
         Handler::new("check", enter::<Pending>).description("Checks the spec."),
         Handler::new("initialize", enter::<Initializing>).description("Applies the target, and waits until it is ready."),
         Handler::new("run", enter::<Running>).description("Applies the workload, and checks the target periodically."),
-        Handler::new("abort", enter::<Aborting>).description("Tears down a cancelled test."),
+        Handler::new("abort", enter::<Aborting>).description("Tears down a canceled test."),
     ],
 }

@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "DriftRepaired: ConfigMap shop/settings was changed by others and is corrected: 1 conflict: conflict with \"scenario\": .data.color (Conflict)"
+  - "DriftRepaired: ConfigMap shop/settings was repaired after an external change: 1 conflict: conflict with \"scenario\": .data.color (Conflict)"
   objects: []
   secrets: []
 runs:

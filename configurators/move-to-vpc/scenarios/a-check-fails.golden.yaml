@@ -3,7 +3,7 @@ end:
   events:
   - "PhaseEntered: Initializing → PreFlight"
   - "PhaseEntered: PreFlight → PreFailed"
-  - "PhaseEntered: the object begins in Initializing"
+  - "PhaseEntered: the object starts in Initializing"
   - "StepEnded: PreFlight/prechkAccount/prechkSecretAppId failed permanently: the access key AKID belongs to the account 1250000001, not to 7"
   objects:
   - apiVersion: network.example.org/v1

@@ -6,7 +6,7 @@ end:
   - "PhaseEntered: InFlight → Succeeded"
   - "PhaseEntered: Initializing → PreFlight"
   - "PhaseEntered: PreFlight → InFlight"
-  - "PhaseEntered: the object begins in Initializing"
+  - "PhaseEntered: the object starts in Initializing"
   objects:
   - apiVersion: network.example.org/v1
     kind: MoveToVpc

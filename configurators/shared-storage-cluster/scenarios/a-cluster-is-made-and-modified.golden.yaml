@@ -4,13 +4,13 @@ end:
   - "FlowCompleted: the flow CreateSharedStorageCluster is done"
   - "FlowCompleted: the flow ModifyClass is done"
   - "FlowCompleted: the flow RebuildPods is done"
-  - "FlowStarted: the flow CreateSharedStorageCluster has begun"
-  - "FlowStarted: the flow ModifyClass has begun"
-  - "FlowStarted: the flow RebuildPods has begun"
+  - "FlowStarted: the flow CreateSharedStorageCluster has started"
+  - "FlowStarted: the flow ModifyClass has started"
+  - "FlowStarted: the flow RebuildPods has started"
   - "PhaseEntered: Creating → Running"
   - "PhaseEntered: Init → Creating"
   - "PhaseEntered: Running → ModifyClass"
-  - "PhaseEntered: the object begins in Init"
+  - "PhaseEntered: the object starts in Init"
   objects:
   - apiVersion: v1
     data:

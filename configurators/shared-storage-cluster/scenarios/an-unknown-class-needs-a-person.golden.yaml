@@ -5,10 +5,10 @@ end:
     ActionNeeded: Creating/InitMeta failed with UNKNOWN_CLASS, and a person must act. Correct `spec.classInfo.className`, or have the class added to the parameters of the Configurator, then resume.
   - "FlowFailed: the flow CreateSharedStorageCluster was aborted: unknown class \"tiny\"; use one of large, medium, small"
   - "FlowResumed: the flow CreateSharedStorageCluster resumes at the step that failed"
-  - "FlowStarted: the flow CreateSharedStorageCluster has begun"
+  - "FlowStarted: the flow CreateSharedStorageCluster has started"
   - "PhaseEntered: Creating → Interrupt"
   - "PhaseEntered: Init → Creating"
-  - "PhaseEntered: the object begins in Init"
+  - "PhaseEntered: the object starts in Init"
   - "StepEnded: Creating/InitMeta failed permanently: unknown class \"tiny\"; use one of large, medium, small"
   objects:
   - apiVersion: v1

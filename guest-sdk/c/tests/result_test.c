@@ -5,7 +5,7 @@ static cfgr_result failed(cfgr_error_kind kind) {
     return cfgr_test_failed("node", CFGR_SINK_KUBERNETES, kind, "it said no");
 }
 
-static void absence_is_not_a_failure_for_found(void) {
+static void found_does_not_treat_absence_as_a_failure(void) {
     cfgr_json object = {0};
     cfgr_result result = failed(CFGR_RESOURCE_NOT_FOUND);
     CFGR_EXPECT(cfgr_result_found(&result, &object) == NULL && cfgr_is_absent(object));
@@ -56,7 +56,7 @@ static void an_http_response_has_a_status_headers_and_a_body(void) {
 }
 
 void test_results(void) {
-    absence_is_not_a_failure_for_found();
+    found_does_not_treat_absence_as_a_failure();
     a_failure_is_fatal_unless_a_retry_may_help();
     a_list_may_be_empty_but_an_object_may_not();
     an_http_response_has_a_status_headers_and_a_body();

@@ -69,7 +69,7 @@ def _warm_up() -> None:
 
 _PERMANENT: list[Any] = [None] * 131_072
 # Converted to upper case, so that a search does not match this source text.
-_FRAME = b"configurator: what lasts".upper()
+_FRAME = b"configurator:immortalize".upper()
 _NOTE = bytearray(2 * len(_FRAME) + 16)
 
 

@@ -183,7 +183,7 @@ class TestContext(unittest.TestCase):
 
 
 class TestResult(unittest.TestCase):
-    def test_absence_is_not_a_failure_for_found(self):
+    def test_found_does_not_treat_absence_as_a_failure(self):
         self.assertIsNone(Result.failed("node", ErrorKind.RESOURCE_NOT_FOUND).found)
         self.assertIsNone(Result.answered("node").found)
         self.assertEqual(Result.answered("node", 1).found, 1)

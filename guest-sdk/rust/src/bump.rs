@@ -270,7 +270,7 @@ mod tests {
         assert_eq!(
             bump.allocate(1, 1, &mut grow),
             Some(1000 + PAGE),
-            "a refusal leaves the rest usable"
+            "the remaining memory is usable after a failed allocation"
         );
     }
 

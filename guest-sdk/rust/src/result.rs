@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn absence_is_not_a_failure_for_found() {
+    fn found_does_not_treat_absence_as_a_failure() {
         assert_eq!(failed(ErrorKind::ResourceNotFound).found().unwrap(), None);
         let nothing: [Json; 0] = [];
         assert_eq!(

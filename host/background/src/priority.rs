@@ -109,7 +109,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_thread_that_runs_when_idle_has_the_idle_policy_and_others_do_not() {
+    fn only_idle_priority_threads_have_the_idle_policy() {
         // The policy is the 41st field. The second field, the name, may contain spaces.
         let policy = || {
             let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();

@@ -57,7 +57,7 @@ pub enum BackgroundError {
     #[error("cannot start a thread: {0}")]
     Thread(#[from] ThreadPoolBuildError),
     /// The job panicked.
-    #[error("a job in the background panicked")]
+    #[error("a background job panicked")]
     Panicked,
 }
 

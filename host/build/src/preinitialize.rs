@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_module_starts_the_same_every_time() {
+    fn initialization_is_deterministic() {
         let items = r#"(func (export "_initialize")
             (drop (call $random (i32.const 100) (i32.const 300)))
             (drop (call $time (i32.const 0) (i64.const 0) (i32.const 500)))

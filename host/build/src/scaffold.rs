@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_has_its_own_name_everywhere() {
+    fn a_new_module_contains_no_template_names() {
         let pairs = |language| Template::ALL.map(|template| (language, template));
         for (language, template) in Language::ALL.into_iter().flat_map(pairs) {
             let folder = tempfile::tempdir().unwrap();

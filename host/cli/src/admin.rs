@@ -158,7 +158,7 @@ pub async fn request_preview(
     };
     let response = tokio::time::timeout(deadline, exchange)
         .await
-        .context("the host does not respond")??;
+        .context("the host did not respond in time")??;
     serde_json::from_slice::<Result<Preview, String>>(&response)?
         .map_err(|message| anyhow!("{}", Escaped(message)))
 }

@@ -228,7 +228,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
             Ok(())
         }
         applied => applied
-            .with_context(|| format!("cannot apply the CustomResourceDefinition of the {kind}")),
+            .with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}")),
     }
 }
 

@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fraction_with_few_objects_needs_one_run_of_each() {
+    fn a_canary_with_few_objects_needs_one_run_of_each() {
         assert_eq!(decision_with(2, 0, 60, Some((3, 1))), CanaryDecision::Wait);
         assert_eq!(decision_with(3, 0, 59, Some((3, 0))), CanaryDecision::Wait);
         assert_eq!(
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_fraction_is_promoted_after_the_duration() {
+    fn a_canary_without_objects_is_promoted_after_the_duration() {
         assert_eq!(decision_with(0, 0, 59, Some((0, 0))), CanaryDecision::Wait);
         assert_eq!(
             decision_with(0, 0, 60, Some((0, 0))),

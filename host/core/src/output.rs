@@ -173,7 +173,7 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
         Outcome::Done => Ok(()),
         Outcome::Failed(_) if output.requests.resource_requests.is_empty() => Ok(()),
         Outcome::Failed(_) => Err(invalid(
-            "an outcome `failed` must not have requests".to_owned(),
+            "an output with the outcome `failed` must not have requests".to_owned(),
         )),
         Outcome::Again(_) | Outcome::Wait(_) if is_leaf => Ok(()),
         Outcome::Again(_) => Err(unsupported(

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_has_milliseconds_and_reads_back() {
+    fn text_has_milliseconds_and_round_trips() {
         for (millis, text) in [
             (0, "1970-01-01T00:00:00.000Z"),
             (1_769_846_400_000, "2026-01-31T08:00:00.000Z"),

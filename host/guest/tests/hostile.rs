@@ -166,7 +166,7 @@ fn an_input_past_the_limit_is_refused() {
 }
 
 #[test]
-fn a_flood_of_log_lines_is_cut() {
+fn a_flood_of_log_lines_is_truncated() {
     let seen = Arc::new(AtomicUsize::new(0));
     let sink_count = Arc::clone(&seen);
     let sink: LogSink = Arc::new(move |_| {

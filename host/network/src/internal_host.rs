@@ -87,7 +87,7 @@ impl Addresses {
         }
         let network: IpNet = text.parse().map_err(|_| {
             format!(
-                "{text:?} is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; \
+                "{text:?} is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); \
                  loopback, link-local and metadata addresses must be listed one by one"
             )
         })?;
@@ -284,19 +284,19 @@ mod tests {
         check(
             "a = loopback",
             expect![[
-                r#""a = loopback": "loopback" is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = loopback": "loopback" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
             ]],
         );
         check(
             "a = public",
             expect![[
-                r#""a = public": "public" is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = public": "public" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
             ]],
         );
         check(
             "a = 10.0.0.0/33",
             expect![[
-                r#""a = 10.0.0.0/33": "10.0.0.0/33" is not an address, a network such as 10.0.0.0/8, or one of the classes private and shared; loopback, link-local and metadata addresses must be listed one by one"#
+                r#""a = 10.0.0.0/33": "10.0.0.0/33" is not an address, a network such as 10.0.0.0/8, or an address class (private or shared); loopback, link-local and metadata addresses must be listed one by one"#
             ]],
         );
         check(

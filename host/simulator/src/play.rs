@@ -76,7 +76,7 @@ pub(super) struct FinalState {
 pub(super) enum SettleError {
     #[error("it did not settle within {0:?} of virtual time")]
     TimeLimit(Duration),
-    #[error("it did not settle within {0} calls of handlers")]
+    #[error("it did not settle within {0} handler calls")]
     CallLimit(usize),
     #[error("NoProgress: {0}; let the handler wait, or raise maxCallsPerInstant")]
     NoProgress(String),

@@ -46,13 +46,13 @@ fn topic_of(notice: &MachineNotice) -> &str {
 fn describe(notice: &MachineNotice) -> Option<(bool, &'static str, String)> {
     Some(match notice {
         MachineNotice::PhaseEntered { from, to } if from.is_empty() => {
-            (false, "PhaseEntered", format!("the object begins in {to}"))
+            (false, "PhaseEntered", format!("the object starts in {to}"))
         }
         MachineNotice::PhaseEntered { from, to } => {
             (false, "PhaseEntered", format!("{from} → {to}"))
         }
         MachineNotice::FlowStarted { flow } => {
-            (false, "FlowStarted", format!("the flow {flow} has begun"))
+            (false, "FlowStarted", format!("the flow {flow} has started"))
         }
         MachineNotice::FlowCompleted { flow } => {
             (false, "FlowCompleted", format!("the flow {flow} is done"))

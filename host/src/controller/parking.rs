@@ -129,7 +129,7 @@ impl Availability {
         let unavailable = parking.unavailable();
         match unavailable.get(server) {
             Some(UnavailableReason::Down) => {
-                tracing::warn!(%server, "the server is down; the runs that need it are parked");
+                tracing::warn!(%server, "the server is unavailable; the runs that need it are parked");
             }
             Some(UnavailableReason::Refusing) => {
                 tracing::warn!(%server, "the server refuses several objects with the same status; their runs are parked");

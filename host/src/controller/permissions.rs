@@ -131,7 +131,7 @@ fn describe_needed(needed: usize) -> String {
                 "the {MAX_ACCESS_CHECKS} permissions that the host checked; {more} more are needed"
             )
         }
-        _ => format!("the {needed} permissions that are needed"),
+        _ => format!("the {needed} required permissions"),
     }
 }
 

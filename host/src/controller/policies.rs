@@ -196,7 +196,7 @@ impl Policies {
         let reason = snapshot
             .unknown_reason
             .clone()
-            .unwrap_or_else(|| format!("the namespace {namespace} is not known"));
+            .unwrap_or_else(|| format!("the namespace {namespace} is unknown"));
         Arc::new(NamespacePolicy::denied(self.host.ceiling.clone(), reason))
     }
 

@@ -273,7 +273,7 @@ fn error_code(path: &str, spec: &ErrorCodeSpec) -> Result<ErrorCode, Declaration
     let remedy = match (spec.action, &spec.handler) {
         (ErrorActionSpec::Manual, None) => Remedy::Manual,
         (ErrorActionSpec::Manual, Some(_)) => {
-            let message = "a handler needs action: Remediate";
+            let message = "a handler needs `action: Remediate`";
             return Err(invalid_field(&format!("{path}.handler"), message));
         }
         (ErrorActionSpec::Remediate, None) => {

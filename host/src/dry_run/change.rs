@@ -99,7 +99,7 @@ pub enum Approximation {
 impl fmt::Display for Approximation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Prerequisite => "it needs an earlier change of the plan",
+            Self::Prerequisite => "it depends on an earlier change in the plan",
             Self::EarlierWrite => "it follows another write to the object",
             Self::NoDryRun => "a dry run is unsupported",
             Self::Unreadable => "permission to read the current object is missing",

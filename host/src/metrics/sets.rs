@@ -103,12 +103,12 @@ impl SetFamilies {
         );
         registry.register(
             "set_repairs",
-            "Members that the host repaired after others had changed them",
+            "Members that the host repaired after an external change",
             self.repairs.clone(),
         );
         registry.register(
             "set_contentions",
-            "Members that others changed repeatedly, so that the host slowed down its repairs",
+            "Members that other clients changed repeatedly, so that the host slowed down its repairs",
             self.contentions.clone(),
         );
         registry.register(

@@ -36,7 +36,7 @@ pub(super) async fn request(
     configurator.watch.fields.apply(&mut probe);
     if marks::annotation(&probe, marks::UNDO).is_none() {
         return Err(PreviewError::Invalid(format!(
-            "{} cannot see a request to undo; add .metadata.annotations to spec.watch.fields",
+            "{} cannot see undo requests; add .metadata.annotations to spec.watch.fields",
             configurator.key
         )));
     }

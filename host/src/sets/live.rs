@@ -318,7 +318,7 @@ impl LiveSet {
         (differs && self.is_applied(key, desired)).then(|| Rejection {
             kind: RejectionKind::RetryAt(next),
             message: format!(
-                "{key} is changed by others repeatedly; the next correction is at {next}"
+                "{key} keeps being changed externally; the next repair is at {next}"
             ),
         })
     }

@@ -309,7 +309,7 @@ impl SetRun<'_> {
                 .nth(1)
                 .unwrap_or(conflict),
         };
-        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was corrected");
+        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was repaired");
         let emit_event = |reason: &'static str, message: String| {
             self.publisher.publish(HostEvent {
                 action: key.to_string(),
@@ -318,7 +318,7 @@ impl SetRun<'_> {
         };
         emit_event(
             "DriftRepaired",
-            format!("{key} was changed by others and is corrected:{conflicts}"),
+            format!("{key} was repaired after an external change:{conflicts}"),
         );
         if starts_contention {
             self.sets.metrics.contention_started();
@@ -329,7 +329,7 @@ impl SetRun<'_> {
             emit_event(
                 "DriftContention",
                 format!(
-                    "{key} is changed by others repeatedly, so the host corrects it with a backoff; {advice}:{conflicts}"
+                    "{key} keeps being changed externally, so the host repairs it with a backoff; {advice}:{conflicts}"
                 ),
             );
         }

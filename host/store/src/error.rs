@@ -5,7 +5,7 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The file exists, but it is damaged or is not a store file.
-    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a copy, or move it away to start with an empty one", path = path.display())]
+    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a copy, or move it elsewhere to start with an empty store", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,

@@ -230,7 +230,7 @@ impl Store {
 impl std::fmt::Display for Store {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.engine {
-            Engine::Memory(_) => f.write_str("the store in memory"),
+            Engine::Memory(_) => f.write_str("the in-memory store"),
             Engine::File(file) => write!(f, "{}", file.path().display()),
         }
     }

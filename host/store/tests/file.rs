@@ -122,7 +122,7 @@ fn damaged_files_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.redb");
     for content in [
-        b"hello, this is no database".to_vec(),
+        b"hello, this is not a database".to_vec(),
         vec![0; 100_000],
         vec![0xff; 4096],
     ] {

@@ -271,7 +271,7 @@ impl Sessions {
         secret: &SecretText,
         body: &str,
     ) -> Result<(HeaderValue, Grant), Fault> {
-        let subject = format!("the login at Vault's auth/{mount}");
+        let subject = format!("the Vault login at auth/{mount}");
         let failed = |failure: &VaultFailure| failure.fault(Step::Login, &subject);
         let request = Request {
             method: &Method::POST,
@@ -363,7 +363,7 @@ impl Sessions {
             Ok(LoginResponse { auth }) => {
                 tracing::debug!(
                     seconds = auth.lease_duration,
-                    "the login at Vault was renewed"
+                    "the Vault login was renewed"
                 );
                 self.lease(
                     &auth,
@@ -378,7 +378,7 @@ impl Sessions {
                 let wait = (previous.expires_at.since(now) / 4)
                     .max(failure.retry_after.unwrap_or(MIN_WAIT))
                     .max(MIN_WAIT);
-                tracing::warn!(%fault, ?wait, "the login at Vault was not renewed; retrying");
+                tracing::warn!(%fault, ?wait, "the Vault login was not renewed; retrying");
                 Some(Lease {
                     renew_at: Some(now.after(wait)).filter(|at| *at < previous.expires_at),
                     ..previous
@@ -392,14 +392,14 @@ impl Sessions {
     async fn on_refused_renewal(&self, session: &Session, refusal: &VaultResponse) {
         let fault = refusal.to_failure().fault(Step::Login, "renew the token");
         if self.is_accepted(session).await.unwrap_or(true) {
-            tracing::warn!(%fault, "the login at Vault cannot be renewed; the host logs in again after it expires");
+            tracing::warn!(%fault, "the Vault login cannot be renewed; the host logs in again after it expires");
             let lease = session.lease.map(|lease| Lease {
                 renew_at: None,
                 ..lease
             });
             self.replace(session, lease);
         } else {
-            tracing::warn!(%fault, "the login at Vault has expired; the next request logs in again");
+            tracing::warn!(%fault, "the Vault login has expired; the next request logs in again");
             self.forget(session);
         }
     }

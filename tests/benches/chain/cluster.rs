@@ -154,7 +154,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         "{deleted:?}"
     );
     row(
-        &format!("{DELETIONS} of them are deleted at once, each in its order"),
+        &format!("{DELETIONS} of them are deleted at once, each following its deletion order"),
         &format!("{elapsed:.1?}"),
     );
     world.kill().await

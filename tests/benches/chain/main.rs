@@ -466,7 +466,7 @@ impl Sink for Stub {
         } else {
             Err(Fault::new(
                 FaultKind::ResourceNotFound,
-                "the stub has nothing",
+                "the stub has no objects",
             ))
         }
     }

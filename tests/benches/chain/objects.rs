@@ -89,7 +89,7 @@ async fn create_objects(client: &Client) -> Result<()> {
                 "metadata": {"name": format!("object-{number:06}"), "labels": {"app": format!("app-{}", number % 100)}},
                 "data": {
                     "level": "info", "number": number.to_string(),
-                    "text": "what a small ConfigMap holds: some lines of settings that a program reads at its start",
+                    "text": "typical data of a small ConfigMap: some lines of settings that a program reads on boot",
                 },
             }));
             let api = api.clone();

@@ -237,7 +237,7 @@ fn member(owner: &str, number: impl Display) -> Value {
         "metadata": {"name": format!("{owner}-{number}"), "namespace": NAMESPACE, "labels": {"part-of": owner}},
         "data": {
             "level": "info", "number": number.to_string(),
-            "text": "what a small ConfigMap holds: some lines of settings that a program reads at its start",
+            "text": "typical data of a small ConfigMap: some lines of settings that a program reads on boot",
         },
     })
 }

@@ -15,7 +15,7 @@ const NAMESPACES: [&str; 3] = ["", "shop", "kube-system"];
 const NAMES: [&str; 4] = ["hello", "admin", "app-x", "system:node"];
 const SUBRESOURCES: [&str; 3] = ["status", "scale", "finalize"];
 /// Strings that are invalid as path segments, and strings that only look invalid.
-const ODD: [&str; 24] = [
+const UNUSUAL_SEGMENTS: [&str; 24] = [
     "",
     ".",
     "..",
@@ -68,7 +68,7 @@ pub struct GeneratedBody {
 
 fn segment(rng: &mut Rng, ordinary: &[&str]) -> String {
     match rng.one_in(24) {
-        true => rng.pick(&ODD).to_owned(),
+        true => rng.pick(&UNUSUAL_SEGMENTS).to_owned(),
         false => rng.pick(ordinary).to_owned(),
     }
 }
@@ -286,7 +286,7 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> GeneratedBody {
         "/m\u{65}tadata/name",
     ];
     /// Paths whose first segment some servers ignore.
-    const LOOSE: [&str; 2] = ["metadata/name", "x/kind"];
+    const RELATIVE_PATHS: [&str; 2] = ["metadata/name", "x/kind"];
     let mut generated = GeneratedBody::default();
     let mut operations = Vec::new();
     for _ in 0..=rng.below(2) {
@@ -316,7 +316,7 @@ fn json_patch(rng: &mut Rng, request: &mut KubernetesRequest) -> GeneratedBody {
     }
     if rng.one_in(12) {
         generated.touches_identity = true;
-        operations.push(json!({"op": "add", "path": rng.pick(&LOOSE), "value": "x"}));
+        operations.push(json!({"op": "add", "path": rng.pick(&RELATIVE_PATHS), "value": "x"}));
     }
     generated.value = Value::Array(operations);
     request.body = Some(Document::of(&generated.value).unwrap());

@@ -69,7 +69,7 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
     println!("{sent} sent, of which {hidden} with hidden responses; {refused} refused");
     assert!(
         sent > 2_000 && refused > 2_000 && hidden > 500,
-        "the cases are one-sided"
+        "too few cases cover one of the outcomes"
     );
 }
 

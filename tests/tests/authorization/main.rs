@@ -65,7 +65,7 @@ impl Rules {
         caller: Caller<'_>,
     ) -> Result<AuthorizedOperation, Fault> {
         let [configurator, host, policies @ ..] = &self.early[..] else {
-            panic!("a Configurator and a host have rules");
+            panic!("expected the rules of a Configurator and of a host");
         };
         let mut ceiling = Ceiling::of_host(Arc::new(host.clone()));
         for policy in policies {

@@ -334,7 +334,7 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
         sent += 1;
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 300 && refused > 300, "the cases are one-sided");
+    assert!(sent > 300 && refused > 300, "too few cases cover one of the outcomes");
 }
 
 #[tokio::test]
@@ -431,5 +431,5 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
         sent += 1;
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 200 && refused > 200, "the cases are one-sided");
+    assert!(sent > 200 && refused > 200, "too few cases cover one of the outcomes");
 }

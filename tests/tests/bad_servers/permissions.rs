@@ -73,10 +73,10 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "False Refused")
         .await?;
-    expect!["False Refused: the cluster refuses 12 of the 17 permissions that are needed: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in permissions-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 12 of the 17 required permissions: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in permissions-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let events: Api<Event> = Api::namespaced(cluster.client.clone(), "default");
     cluster
-        .until("an Event about it", async || {
+        .until("an Event is published", async || {
             let events = events.list(&ListParams::default()).await?;
             let mut reasons = events.iter().map(|event| event.reason.as_deref());
             Ok(reasons.any(|reason| reason == Some("PermissionsDenied")))
@@ -121,7 +121,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 17 permissions that are needed"]
+    expect!["True AllAllowed: the cluster allows the 17 required permissions"]
         .assert_eq(&actual);
     world.stop().await
 }
@@ -152,7 +152,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 2 of the 5 permissions that are needed: list pods in permissions-tales, watch pods in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 2 of the 5 required permissions: list pods in permissions-tales, watch pods in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     cluster
         .grant("teller", "teller", host_rules("pods"))
         .await?;
@@ -162,7 +162,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 5 permissions that are needed"]
+    expect!["True AllAllowed: the cluster allows the 5 required permissions"]
         .assert_eq(&actual);
     cluster
         .apply(&json!({
@@ -174,7 +174,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 1 of the 6 permissions that are needed: patch pods/status in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
+    expect!["False Refused: the cluster refuses 1 of the 6 required permissions: patch pods/status in permissions-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let status_rule =
         json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
     cluster
@@ -240,7 +240,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .await?;
     enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
-    expect!["True AllAllowed: the cluster allows the 7 permissions that are needed"]
+    expect!["True AllAllowed: the cluster allows the 7 required permissions"]
         .assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 
 /// Returns a Configurator for Pods that runs this script and stops retrying early.
-fn writing(script: Value) -> Value {
+fn pod_configurator(script: Value) -> Value {
     let mut writing = scripted(
         "writing",
         json!({"apiVersion": "v1", "kind": "Pod", "namespaces": ["default"], "fields": [".metadata.labels"]}),
@@ -39,7 +39,7 @@ async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<
     let wrong = json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "wrong", "namespace": "default"}, "data": {"a": {"b": 1}}});
     let check = async |script: Value, expected: Expect| -> Result<()> {
-        cluster.apply(&writing(script)).await?;
+        cluster.apply(&pod_configurator(script)).await?;
         let all: Api<ClusterConfigurator> = Api::all(cluster.client.clone());
         let mut actual = String::new();
         cluster

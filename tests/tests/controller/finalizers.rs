@@ -27,7 +27,7 @@ use crate::fixture::{config_maps, object, put, scripted};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
-    let (world, _) = holding(|_, _| async { Ok(()) }).await?;
+    let (world, _) = start_with_finalizer(|_, _| async { Ok(()) }).await?;
     let maps = config_maps(&world).await?;
     let finalizers = maps.get("web").await?.finalizers().to_vec();
     expect![[r#"
@@ -53,7 +53,7 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
 }
 
 /// Starts a host whose Configurator holds the object `web`. `intercept` sees each request first, and can make it fail.
-async fn holding<F>(
+async fn start_with_finalizer<F>(
     intercept: impl Fn(&Request<Body>, Client) -> F + Send + 'static,
 ) -> Result<(World, Value)>
 where
@@ -83,7 +83,7 @@ where
 async fn a_failed_discovery_delays_the_deletion_of_a_configurator() -> Result<()> {
     let fails = Arc::new(AtomicBool::new(false));
     let should_fail = fails.clone();
-    let (world, _) = holding(move |request, _| {
+    let (world, _) = start_with_finalizer(move |request, _| {
         let fails = request.uri().path() == "/api/v1" && should_fail.swap(false, Ordering::Relaxed);
         async move {
             ensure!(!fails, "discovery is unavailable");
@@ -104,7 +104,7 @@ async fn a_failed_discovery_delays_the_deletion_of_a_configurator() -> Result<()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_keeps_a_finalizer_that_is_added_while_it_removes_its_own() -> Result<()> {
-    let (world, mut configurator) = holding(|request, client| {
+    let (world, mut configurator) = start_with_finalizer(|request, client| {
         let is_removal = request.method() == Method::PATCH
             && request
                 .uri()

@@ -55,7 +55,7 @@ pub async fn until_reason(
             Ok(found().await?.is_some())
         })
         .await?;
-    Ok(found().await?.context("the condition")?.message)
+    Ok(found().await?.context("the condition is missing")?.message)
 }
 
 pub async fn has_key(world: &World, key: &str) -> Result<bool> {

@@ -23,7 +23,7 @@ async fn the_host_is_ready_when_its_readiness_dependencies_have_succeeded() -> R
     world.apply(&configurator).await?;
     until_reason(&world, "needed", "Bootstrapped", "Settling").await?;
     world
-        .until("the copy was tried", || async {
+        .until("the copy was attempted", || async {
             Ok(world
                 .metric("configurator_requests_total")
                 .contains("ResourceNotFound"))

@@ -41,7 +41,7 @@ const DELETED: std::ops::Range<usize> = 30..35;
 /// The number of configured Pods at which the host is in the middle of its work.
 const MID_WORK_PODS: usize = 4;
 /// A duration that exceeds all backoffs of a scene combined.
-const BEYOND_ALL_BACKOFFS: Duration = Duration::from_secs(1);
+const TOTAL_BACKOFF_BOUND: Duration = Duration::from_secs(1);
 /// The time allowed to converge to the fault-free state after the fault ends.
 const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(30);
 

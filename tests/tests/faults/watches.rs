@@ -9,7 +9,7 @@ use crate::scene::{Options, PODS, Scene, revision};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()> {
-    const BREAKS: u64 = 3;
+    const DISCONNECTS: u64 = 3;
     let scene = Scene::on_shared("watches", Options::default()).await?;
     scene
         .kubernetes
@@ -18,12 +18,12 @@ async fn the_host_converges_although_watches_disconnect_at_random() -> Result<()
     scene.kubernetes.disconnect();
     for number in 0..PODS {
         scene.create_pod(number).await?;
-        if scene.kubernetes.broken() < BREAKS {
+        if scene.kubernetes.broken() < DISCONNECTS {
             // Pace the creation, so that the watch keeps receiving events.
             scene.until_configured(number.saturating_sub(2)).await?;
         }
     }
-    assert!(scene.kubernetes.broken() >= BREAKS);
+    assert!(scene.kubernetes.broken() >= DISCONNECTS);
     scene.change_and_delete().await?;
     scene.converges(0).await
 }

@@ -77,7 +77,7 @@ impl Names {
     }
 
     /// Returns whether this version can be the stored one. Version 0 means that the secret does not exist.
-    fn can_be(&self, name: u64, version: u64) -> bool {
+    fn can_match(&self, name: u64, version: u64) -> bool {
         let newest = self.versions.get(&name).copied().unwrap_or_default();
         match self.secrets.get(&name) {
             None => version == 0,
@@ -122,10 +122,10 @@ impl Model for Names {
                 }
             }
             (Operation::Update(name, version, number), result) => {
-                let can_be = next.can_be(*name, *version);
+                let can_match = next.can_match(*name, *version);
                 match result {
                     None => {
-                        if can_be {
+                        if can_match {
                             next.update(*name, *version, *number);
                         }
                         true
@@ -133,7 +133,7 @@ impl Model for Names {
                     Some(OperationResult::Updated(None)) => next.can_differ(*name, *version),
                     Some(OperationResult::Updated(Some(secret))) => {
                         next.update(*name, *version, *number);
-                        can_be && next.observe(*name, *secret)
+                        can_match && next.observe(*name, *secret)
                     }
                     Some(_) => false,
                 }

@@ -305,10 +305,10 @@ on_both!(
         let contentions = scene.world.metric("configurator_set_contentions_total");
         assert!(contentions.ends_with(" 1"), "{contentions}");
         // The first backoff delay may have passed already, so keep changing the field. The next delay is twice as long.
-        scene.world.until("a correction is delayed", || async {
+        scene.world.until("a repair is delayed", || async {
             scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
             let status = scene.object_set("web").await?.unwrap().status.unwrap();
-            Ok(status.waiting_for.contains("is changed by others repeatedly")
+            Ok(status.waiting_for.contains("keeps being changed externally")
                 && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
         }).await?;
         // An entry that has changed is written at once.

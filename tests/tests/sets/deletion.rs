@@ -130,7 +130,7 @@ on_both!(
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
         let earlier = scene.object_set("web").await?.unwrap();
         assert!(earlier.spec.members[0].uid.is_some());
-        assert_eq!(earlier.spec.sequence, 1, "recording a uid does not count");
+        assert_eq!(earlier.spec.sequence, 1, "recording a uid keeps the sequence number");
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         scene.until_status("web", "both are ready", |status| status.ready == 2).await?;
         let name = earlier.metadata.name.unwrap();

@@ -59,7 +59,7 @@ on_both!(
 
         let (runs, requests) = count();
         scene.patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
-        scene.world.until("b is corrected", || async {
+        scene.world.until("b is repaired", || async {
             Ok(scene.config_map("b").await?.unwrap()["data"]["text"] == "1")
         }).await?;
         scene.until_runs(runs).await?;

@@ -145,7 +145,7 @@ on_both!(
 
 on_both!(
     /// A node whose host stops while members are not ready is entered again by the next host.
-    a_node_that_waits_for_members_survives_its_host,
+    a_node_that_waits_for_members_survives_a_host_restart,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;
         let mut gated = gated_entry("a", "no");

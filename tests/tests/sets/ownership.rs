@@ -53,7 +53,7 @@ on_both!(
 
 on_both!(
     /// A field that another manager has set to the same value belongs to both managers, and remains when the set releases it.
-    a_field_with_the_same_value_belongs_to_both,
+    a_field_with_the_same_value_belongs_to_both_managers,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -214,7 +214,7 @@ on_both!(
 
 on_both!(
     /// Members that a backup tool has restored, with new uids, are members again.
-    restored_members_are_members_again,
+    restored_members_are_recognized,
     async |scene: Scene| {
         let entries = json!([entry("a", "1"), entry_after("b", "1", &["a"])]);
         scene.owner("web", entries).await?;

@@ -177,8 +177,8 @@ async fn prerequisites(scene: Scene) -> Result<()> {
           create  CustomResourceDefinition.apiextensions.k8s.io ideas.planned.example (entry "CustomResourceDefinition")
           create  Namespace planned (entry "Namespace")
           create  Service NS/front (entry "Service"; approximate: it has generated values)
-          create  Idea.planned.example NS/idea (entry "Idea"; approximate: it needs an earlier change of the plan)
-          create  ConfigMap planned/inside (entry "ConfigMap"; approximate: it needs an earlier change of the plan)
+          create  Idea.planned.example NS/idea (entry "Idea"; approximate: it depends on an earlier change in the plan)
+          create  ConfigMap planned/inside (entry "ConfigMap"; approximate: it depends on an earlier change in the plan)
           delete  ConfigMap NS/a (the set no longer has its entry)
         Plan for 1 owner: 5 to create, 1 to delete.
     "#]]).await?;

@@ -235,7 +235,7 @@ on_both!(
         scene.put("limits", "99").await?;
         scene.until_value("limits", Some("10")).await?;
         let events = scene.events("DriftRepaired").await?;
-        expect!["config-store key basic/SCENE-limits was changed by others and is corrected: the store does not record the writer"]
+        expect!["config-store key basic/SCENE-limits was repaired after an external change: the store does not record the writer"]
             .assert_eq(&events[0].replace(&scene.name, "SCENE"));
 
         scene.world.config.write(vec![Write::Delete(scene.key_of("gone"))], &[]).await?;

@@ -26,7 +26,7 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         scene.patch_externally("sets.example/v1", "Thing", "b", json!({"spec": {"size": 2}})).await?;
         let things = scene.api("sets.example/v1", "Thing").await?;
-        scene.world.until("b is corrected", || async {
+        scene.world.until("b is repaired", || async {
             Ok(things.get("b").await?.data["spec"]["size"] == 1)
         }).await?;
         let before = things.get("c").await?.metadata.uid;
@@ -60,7 +60,7 @@ on_both!(
             let maps = scene.world.objects("v1", "ConfigMap", namespace).await?;
             let patch = Patch::Merge(json!({"data": {"text": "mine"}}));
             maps.patch("a", &PatchParams::default(), &patch).await?;
-            scene.world.until("a is corrected", || async {
+            scene.world.until("a is repaired", || async {
                 Ok(maps.get("a").await?.data["data"]["text"] == "1")
             }).await?;
             maps.delete("a", &DeleteParams::default()).await?;

@@ -306,7 +306,7 @@ impl Fleet {
             let spec = lease.spec.clone().unwrap_or_default();
             let holder = spec.holder_identity.unwrap_or_default();
             if holder.starts_with(&format!("{name}-")) && lease.name_any().contains("-shard-") {
-                let body = json!({"spec": {"holderIdentity": "a thief"}});
+                let body = json!({"spec": {"holderIdentity": "another holder"}});
                 let params = PatchParams::default();
                 leases
                     .patch(&lease.name_any(), &params, &Patch::Merge(&body))

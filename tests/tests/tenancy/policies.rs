@@ -101,10 +101,10 @@ async fn until_message_of(world: &World, name: &str, part: &str) -> Result<Strin
 }
 
 async fn check(world: &World, part: &str, expected: Expect) -> Result<()> {
-    check_of(world, "worker", part, expected).await
+    check_named(world, "worker", part, expected).await
 }
 
-async fn check_of(world: &World, name: &str, part: &str, expected: Expect) -> Result<()> {
+async fn check_named(world: &World, name: &str, part: &str, expected: Expect) -> Result<()> {
     expected.assert_eq(&until_message_of(world, name, part).await?);
     Ok(())
 }
@@ -248,7 +248,7 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     // Configurators created in the same second are ordered by uid.
     until_created_later(&world).await?;
     world.apply(&named("younger")).await?;
-    check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
+    check_named(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
     until_message(&world, "Running").await?;
     let version = "configurator.dev/v1alpha1";
     let all = world.objects(version, "Configurator", "team-a").await?;
@@ -265,7 +265,7 @@ async fn check_quotas(servers: Servers) -> Result<()> {
     world.settled(&["team-a/younger"]).await?;
     until_created_later(&world).await?;
     world.apply(&named("youngest")).await?;
-    check_of(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave 2, and spec.watch selects more objects than that"]).await?;
+    check_named(&world, "youngest", "QuotaExceeded", expect!["QuotaExceeded: the quota of watched objects in the namespace is 5. Older Configurators leave room for 2, and spec.watch selects more objects than that"]).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     maps.delete("one", &DeleteParams::default()).await?;
     until_message_of(&world, "youngest", "Running").await?;

@@ -62,7 +62,7 @@ pub fn violated(expected: &Precedences, run: &Precedences) -> Vec<String> {
 }
 
 #[test]
-fn only_pairs_that_all_runs_show_are_required() {
+fn only_precedences_common_to_all_runs_are_required() {
     let run = |text: &str| of(&Vec::from_iter(text.chars().map(String::from)));
     let expected = common(&[run("abca"), run("acbxa")]);
     assert!(violated(&expected, &run("yacba")).is_empty());

@@ -126,7 +126,7 @@ fn decode_message(
         .ok_or("the document is nested too deeply")?;
     let fields = table
         .fields(name)
-        .ok_or_else(|| format!("the message {name} is not known"))?;
+        .ok_or_else(|| format!("unknown message type {name}"))?;
     for_each_field(bytes, |number, wire| {
         // Skip fields from newer clients that are not in the table, like any other unknown field.
         let Some(field) = fields

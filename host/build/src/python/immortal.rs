@@ -12,7 +12,7 @@ use crate::segments::{self, Segment};
 /// The minimum gap between segments, which ensures that no word is split across two of them.
 const GAP: usize = 8;
 /// The marker before and after the numbers of a note.
-const MARKER: &[u8] = b"CONFIGURATOR: WHAT LASTS";
+const MARKER: &[u8] = b"CONFIGURATOR:IMMORTALIZE";
 /// The count of numbers in a note: the number of objects, the address of their list, and the addresses of the first and last object.
 const NUMBERS: usize = 4;
 /// The reference count that Python gives immortal objects on 32-bit targets: `_Py_IMMORTAL_INITIAL_REFCNT`.

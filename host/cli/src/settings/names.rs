@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn harmless_settings_exist() {
+    fn every_non_critical_name_is_a_known_setting() {
         let known = all();
         for name in NON_CRITICAL {
             assert!(known.iter().any(|setting| setting == name), "{name}");

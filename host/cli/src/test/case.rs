@@ -137,7 +137,7 @@ impl Case {
             api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
                 .await?;
             let ended = timeout(END_TIMEOUT, watch.until(has_ended)).await;
-            ended.context("the test was cancelled, but did not end in time")?;
+            ended.context("the test was canceled, but did not end in time")?;
         }
         let status = (watch.test).and_then(|mut test| test.get_mut("status").map(Value::take));
         let status = status.context("the test was deleted before it ended")?;

@@ -118,7 +118,7 @@ impl Search<'_> {
             without_verdict += usize::from(outcome.verdict != Verdict::Passed);
         }
         if survived == 0 || runner.cancel.is_cancelled() {
-            let reason = "no verdict: the search was cancelled, or no fault affected a request from a Configurator in these files";
+            let reason = "no verdict: the search was canceled, or no fault affected a request from a Configurator in these files";
             runner.print(&format!("{WAITING}?{WAITING:#} {name}\n  {reason}"));
             return Ok(Verdict::Inconclusive);
         }

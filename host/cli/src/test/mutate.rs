@@ -58,7 +58,7 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
     let results: Vec<Option<String>> = results.buffered(runner.parallel).collect().await;
     if results.is_empty() || runner.cancel.is_cancelled() {
         runner.print(
-            "no score: the run was cancelled, or no Configurator in these files returned a request",
+            "no score: the run was canceled, or no Configurator in these files returned a request",
         );
         return Verdict::Inconclusive.exit_code();
     }

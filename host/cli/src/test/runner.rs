@@ -201,7 +201,7 @@ fn cancel_at_signal(cancel: CancellationToken) -> anyhow::Result<()> {
     let mut signals = StopSignals::listen()?;
     tokio::spawn(async move {
         signals.next().await;
-        anstream::eprintln!("cancelling the tests; a second signal stops at once");
+        anstream::eprintln!("canceling the tests; a second signal stops at once");
         cancel.cancel();
         signals.next().await;
         std::process::exit(Verdict::Inconclusive.exit_code().into());

@@ -248,7 +248,7 @@ fn a_chain_handler_may_only_succeed_or_fail_without_requests() {
         expect![[r#"
             done: ok
             failed: ok
-            failed with requests: ResourceGeneric: the output is invalid: an outcome `failed` must not have requests
+            failed with requests: ResourceGeneric: the output is invalid: an output with the outcome `failed` must not have requests
             again: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
             again later: UnsupportedResourceOperation: unsupported output: the outcome `again` is valid only in the nodes of a machine
             wait: UnsupportedResourceOperation: unsupported output: the outcome `wait` is valid only in the nodes of a machine

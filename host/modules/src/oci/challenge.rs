@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn a_challenge_is_a_password_or_a_token() {
+    fn a_challenge_asks_for_a_password_or_a_token() {
         check_challenge(r#"Basic realm="tests""#, expect!["[Password]"]);
         check_challenge(
             r#"bearer realm="https://a/token",service="a, b",scope="c""#,

@@ -222,7 +222,7 @@ async fn faults_do_not_reveal_the_content_of_requests_or_responses() {
 #[tokio::test]
 async fn a_malformed_or_truncated_response_is_an_outage() {
     check_response(b"", expect!["HttpUnavailable: HOST: error sending request: client error (SendRequest): connection closed before message completed"]).await;
-    check_response(b"I speak something else\r\n\r\n", expect!["HttpUnavailable: HOST: error sending request: client error (SendRequest): invalid HTTP version parsed"]).await;
+    check_response(b"this is not HTTP\r\n\r\n", expect!["HttpUnavailable: HOST: error sending request: client error (SendRequest): invalid HTTP version parsed"]).await;
     check_response(
         b"HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf",
         expect!["HttpUnavailable: HOST: error decoding response body: error reading a body from connection: end of file before message length reached"],

@@ -24,7 +24,7 @@ pub fn read_unverified(location: &StateLocation, container: &Value) -> Result<St
     let (_, _, _, engine) =
         split_memento(&text).ok_or("its memento was not written by a host of this version")?;
     if engine.is_empty() {
-        return Err("it is so large that it is kept in the config store".to_owned());
+        return Err("it is kept in the config store because of its size".to_owned());
     }
     let document = |text: String| Document::parse(text).map_err(|error| error.to_string());
     let memento = Memento {
@@ -111,8 +111,8 @@ mod tests {
             ("later", 8, "seal-7", "seal-8"),
             ("much later", 11, "seal-7", "seal-11"),
             ("older", 3, "seal-2", "seal-3"),
-            ("of another branch", 7, "seal-4", "other"),
-            ("later, of another branch", 9, "seal-4", "seal-9"),
+            ("from another branch", 7, "seal-4", "other"),
+            ("later, from another branch", 9, "seal-4", "seal-9"),
         ];
         let verdicts = states.map(|(case, revision, base, seal)| {
             let result = check_successor(Some(&recorded), revision, base, seal);
@@ -126,8 +126,8 @@ mod tests {
             later: accepted
             much later: accepted
             older: an older state was restored: revision 3, after 7 was stored
-            of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
-            later, of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
+            from another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
+            later, from another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
         "#]]
         .assert_eq(&verdicts.concat());
         assert!(check_successor(Some(&initial), 1, initial.seal(), "seal-1").is_ok());

@@ -152,7 +152,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
     check(
         |machine| machine["phases"][0]["serial"][2]["flow"] = json!("none"),
         expect![[
-            r#"spec.machine.phases[0].serial[2].flow: there is no flow "none" in spec.machine.flows or as a Flow"#
+            r#"spec.machine.phases[0].serial[2].flow: there is no flow "none" in spec.machine.flows, and no Flow has that name"#
         ]],
     );
     check(
@@ -173,7 +173,7 @@ fn invalid_flows_and_oversized_trees_are_refused() {
     check(
         |machine| machine["flows"]["attach"]["flowName"] = json!("other"),
         expect![[
-            r#"spec.machine.flows["attach"].flowName: the flow is named "attach" by its key, and "other" here"#
+            r#"spec.machine.flows["attach"].flowName: the name "other" differs from the flow's key, "attach""#
         ]],
     );
     check(
@@ -303,7 +303,7 @@ fn invalid_counts_durations_and_remedies_are_refused() {
     );
     check(
         |machine| machine["errorCodes"] = json!({"BUSY": {"handler": "x"}}),
-        expect![[r#"spec.machine.errorCodes["BUSY"].handler: a handler needs action: Remediate"#]],
+        expect![[r#"spec.machine.errorCodes["BUSY"].handler: a handler needs `action: Remediate`"#]],
     );
 }
 

@@ -201,7 +201,7 @@ impl<'a> Trees<'a> {
     ) -> Result<Arc<Flow>, DeclarationError> {
         let inline = self.inline.get_key_value(name);
         let Some((key, spec)) = inline.or_else(|| self.shared.get_key_value(name)) else {
-            let message = format!("there is no flow {name:?} in spec.machine.flows or as a Flow");
+            let message = format!("there is no flow {name:?} in spec.machine.flows, and no Flow has that name");
             return Err(invalid_field(path, &message));
         };
         if walk.enclosing_flows.contains(key) {
@@ -218,7 +218,7 @@ impl<'a> Trees<'a> {
             && inline.is_some()
             && other != name
         {
-            let message = format!("the flow is named {name:?} by its key, and {other:?} here");
+            let message = format!("the name {other:?} differs from the flow's key, {name:?}");
             return Err(invalid_field(&format!("{flow_path}.flowName"), &message));
         }
         let (field, steps) = match (&spec.serial, &spec.steps) {

@@ -120,7 +120,7 @@ async fn a_service_account_logs_in() -> Result<()> {
     let fault = vault.store(auth)?.get("a").await.unwrap_err();
     assert!(!fault.message.contains(&jwt), "{fault}");
     expect![[r#"
-        SecretstoreUnavailable: the login at Vault's auth/kubernetes: Vault at URL responds with 403: service account name not authorized; check the role, its credential, and where the login is mounted
+        SecretstoreUnavailable: the Vault login at auth/kubernetes: Vault at URL responds with 403: service account name not authorized; check the role, its credential, and where the login is mounted
     "#]].assert_eq(&render(&fault, &[(&vault.info.vault.url, "URL")]));
     Ok(())
 }
@@ -253,9 +253,9 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
     expect![[r#"
         SecretstoreUnavailable: the credential for Vault in FILE cannot be read: No such file or directory (os error 2)
         SecretstoreUnavailable: the credential for Vault in FILE is empty
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the login at Vault's auth/elsewhere: Vault at URL responds with 403: permission denied; check the role, its credential, and where the login is mounted
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at URL responds with 500: invalid secret id; check the role, its credential, and where the login is mounted
+        SecretstoreUnavailable: the Vault login at auth/elsewhere: Vault at URL responds with 403: permission denied; check the role, its credential, and where the login is mounted
         SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
         SecretstoreUnavailable: the token for Vault: Vault at URL responds with 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
     "#]].assert_eq(&actual);

@@ -141,8 +141,8 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     let proxied_store = store_at(vec![proxy.url.clone(), standby.clone()])?;
     check_use(&proxied_store).await?;
     expect![[r#"
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY redirects requests, but not to an active node
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at PROXY redirects requests, but not to an active node
+        SecretstoreUnavailable: the Vault login at auth/approle: Vault at PROXY is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
     "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.

@@ -44,7 +44,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     let mut actual = format!("{options:?}");
     let store = VaultSecretStore::new(options)?;
     let (secret, _) = store
-        .create("a", document("\"a value for nobody\""))
+        .create("a", document("\"a confidential value\""))
         .await?;
     actual += &format!("{secret:?}");
     let accessor = vault.logins(&role_id)[0].clone();
@@ -95,7 +95,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     assert!(tokens.len() >= 2);
     for secret in tokens
         .into_iter()
-        .chain([token, secret_id, "a value for nobody".into()])
+        .chain([token, secret_id, "a confidential value".into()])
     {
         assert!(!actual.contains(&secret), "{secret} is revealed");
     }

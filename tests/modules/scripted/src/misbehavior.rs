@@ -24,7 +24,7 @@ pub(crate) fn misbehave(misbehavior: &Misbehavior) -> Output {
     let put = |name: &str, value: String| Request::new(name, Basic::new("never").put(value));
     match misbehavior {
         Misbehavior::Panic => {
-            #[allow(clippy::panic, reason = "the panic is what is tested")]
+            #[allow(clippy::panic, reason = "the test needs this panic")]
             {
                 panic!("it was told to panic")
             }

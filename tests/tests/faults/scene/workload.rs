@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use serde_json::json;
 
-use super::{BEYOND_ALL_BACKOFFS, CHANGED, DELETED, MID_WORK_PODS, PODS, Scene, pod};
+use super::{TOTAL_BACKOFF_BOUND, CHANGED, DELETED, MID_WORK_PODS, PODS, Scene, pod};
 
 impl Scene {
     /// Creates, changes and deletes Pods, without waiting for anything.
@@ -68,7 +68,7 @@ impl Scene {
                 Ok(is_parked())
             })
             .await?;
-        tokio::time::sleep(BEYOND_ALL_BACKOFFS).await;
+        tokio::time::sleep(TOTAL_BACKOFF_BOUND).await;
         Ok(())
     }
 
@@ -84,7 +84,7 @@ impl Scene {
         self.world
             .until("delayed objects", || async { Ok(is_delayed()) })
             .await?;
-        tokio::time::sleep(BEYOND_ALL_BACKOFFS).await;
+        tokio::time::sleep(TOTAL_BACKOFF_BOUND).await;
         Ok(())
     }
 

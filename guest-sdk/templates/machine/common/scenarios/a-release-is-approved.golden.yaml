@@ -2,7 +2,7 @@ end:
   config: {}
   events:
   - "PhaseEntered: Releasing → Released"
-  - "PhaseEntered: the object begins in Releasing"
+  - "PhaseEntered: the object starts in Releasing"
   objects:
   - apiVersion: v1
     data:

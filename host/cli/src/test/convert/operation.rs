@@ -231,7 +231,7 @@ fn wait(action: &Value) -> anyhow::Result<Value> {
                 json!({"path": text(query, "/path"), "value": number.as_ref().or(query.get("value"))}),
             )
         }
-        _ => bail!("wait has nothing to wait for"),
+        _ => bail!("the operation wait has no supported condition"),
     };
     Ok(json!({"function": function, "params": params, "resource": selector}))
 }

@@ -306,7 +306,7 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
                 )),
             ),
             (
-                "a name too",
+                "a prefix and a name",
                 unnamed(r#"{"metadata": {"generateName": "job-", "name": "admin"}}"#),
             ),
             ("a path", unnamed(r#"{"metadata": {"generateName": "a/"}}"#)),
@@ -315,7 +315,7 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
         expect![[r#"
             a prefix: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"job-","name":"job-gznq864kzm","namespace":"ns"}}
             a long prefix: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn","name":"nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnngznq864kzm","namespace":"ns"}}
-            a name too: refused: the body has a `name`, but the request does not; set the name in both
+            a prefix and a name: refused: the body has a `name`, but the request does not; set the name in both
             a path: refused: `name` cannot be part of a path: "a/gznq864kzm"
             nothing: refused: `create` needs `name`
         "#]],

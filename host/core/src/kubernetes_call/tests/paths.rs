@@ -9,7 +9,7 @@ fn each_part_of_a_path_is_one_segment() {
         [
             ("a colon", get(|it| it.name = "system:node".into())),
             ("dots", get(|it| it.name = "a..b".into())),
-            ("letters beyond ASCII", get(|it| it.name = "ä".into())),
+            ("non-ASCII letters", get(|it| it.name = "ä".into())),
             ("a slash in the name", get(|it| it.name = "a/b".into())),
             ("a dot as the name", get(|it| it.name = ".".into())),
             ("dots as the name", get(|it| it.name = "..".into())),
@@ -43,7 +43,7 @@ fn each_part_of_a_path_is_one_segment() {
         expect![[r#"
             a colon: GET /api/v1/namespaces/ns/configmaps/system%3Anode
             dots: GET /api/v1/namespaces/ns/configmaps/a..b
-            letters beyond ASCII: GET /api/v1/namespaces/ns/configmaps/%C3%A4
+            non-ASCII letters: GET /api/v1/namespaces/ns/configmaps/%C3%A4
             a slash in the name: refused: `name` cannot be part of a path: "a/b"
             a dot as the name: refused: `name` cannot be part of a path: "."
             dots as the name: refused: `name` cannot be part of a path: ".."
@@ -115,10 +115,10 @@ fn a_path_addresses_what_the_request_names() {
             ("a watch", request_at(Get, "watch", "", "secrets", None)),
             ("a proxy", request_at(Get, "proxy", "", "nodes", None)),
             (
-                "a list behind a subresource",
+                "a list with a subresource",
                 request_at(List, "pods", "shop", "", Some("log")),
             ),
-            ("a list of one", request_at(List, "pods", "shop", "x", None)),
+            ("a list with a name", request_at(List, "pods", "shop", "x", None)),
         ],
         expect![[r#"
             Secrets of a namespace: refused: a Namespace has no subresource "secrets": that path addresses a resource in the namespace
@@ -129,8 +129,8 @@ fn a_path_addresses_what_the_request_names() {
             a Namespace in a namespace: refused: a Namespace is cluster-scoped: leave `namespace` empty
             a watch: refused: `plural` is "watch", which servers read as a verb in a path
             a proxy: refused: `plural` is "proxy", which servers read as a verb in a path
-            a list behind a subresource: refused: `list` takes no `subresource`
-            a list of one: refused: `list` takes no `name`; use a field selector
+            a list with a subresource: refused: `list` takes no `subresource`
+            a list with a name: refused: `list` takes no `name`; use a field selector
         "#]],
     );
 }

@@ -10,7 +10,7 @@ fn apply_x(name: &str, change: impl FnOnce(&mut KubernetesRequest)) -> Request {
 }
 
 #[test]
-fn an_object_is_applied_to_once_in_an_output() {
+fn an_output_allows_one_apply_per_object() {
     let status = |request: &mut KubernetesRequest| request.subresource = Some("status".into());
     let in_apps = |request: &mut KubernetesRequest| request.group = "apps".into();
     let patch = Request::new(
@@ -63,7 +63,7 @@ fn an_object_is_applied_to_once_in_an_output() {
 }
 
 #[test]
-fn an_object_is_applied_to_once_in_a_run() {
+fn a_run_allows_one_apply_per_object() {
     let status = |request: &mut KubernetesRequest| request.subresource = Some("status".into());
     let object = kubernetes(KubernetesVerb::Apply, "x").object_key();
     let check_after = |applied: &[(&str, Option<&str>)], expected: Expect| {

@@ -55,7 +55,7 @@ fn a_name_has_1_to_256_bytes() {
             ("256 bytes", with_requests([get(&"n".repeat(256))])),
             ("257 bytes", with_requests([get(&"n".repeat(257))])),
             (
-                "258 bytes in 129 letters",
+                "258 bytes in 129 characters",
                 with_requests([get(&"é".repeat(129))]),
             ),
             ("none", with_requests([get("")])),
@@ -66,7 +66,7 @@ fn a_name_has_1_to_256_bytes() {
         expect![[r#"
             256 bytes: ok
             257 bytes: ResourceGeneric: the output is invalid: the name "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn"… of a request or group must have 1 to 256 bytes
-            258 bytes in 129 letters: ResourceGeneric: the output is invalid: the name "éééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééé"… of a request or group must have 1 to 256 bytes
+            258 bytes in 129 characters: ResourceGeneric: the output is invalid: the name "éééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééééé"… of a request or group must have 1 to 256 bytes
             none: ResourceGeneric: the output is invalid: the name "" of a request or group must have 1 to 256 bytes
             a group of 256 bytes: ok
             a group of 257 bytes: ResourceGeneric: the output is invalid: the name "gggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggggg"… of a request or group must have 1 to 256 bytes

@@ -149,13 +149,13 @@ fn a_transaction_has_1_to_100_operations() {
             ("none", transaction(0)),
             ("100", transaction(100)),
             ("101", transaction(101)),
-            ("the last without its value", to_config(bad_last)),
+            ("no value in the last operation", to_config(bad_last)),
         ],
         expect![[r#"
             none: ResourceGeneric: request "r": the output is invalid: a config transaction needs an operation
             100: ok
             101: ResourceGeneric: request "r": the output is invalid: the transaction has 101 operations; the limit is 100
-            the last without its value: ResourceGeneric: request "r": the output is invalid: `update` of basic/k needs `value`
+            no value in the last operation: ResourceGeneric: request "r": the output is invalid: `update` of basic/k needs `value`
         "#]],
     );
 }

@@ -57,7 +57,7 @@ fn an_object_that_fails_leaves_its_batch_and_the_others_continue() {
     assert_eq!(harness.departed[0].member.uid, "b-uid");
     assert!(
         harness.run.take_departed().is_empty(),
-        "departures are taken once"
+        "departed objects are returned only once"
     );
     assert_eq!(
         harness.statuses(),

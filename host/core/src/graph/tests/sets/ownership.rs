@@ -29,7 +29,7 @@ fn existing_objects_are_treated_according_to_their_entries() {
         "foreign",
         MemberOwner::Other("ObjectSet shop/other".to_owned()),
     );
-    let nonce = "a nonce of which the inventory knows nothing".to_owned();
+    let nonce = "a nonce that is not in the inventory".to_owned();
     server.add("lost", MemberOwner::ThisSet { nonce });
     check(
         server.run(&graph),
