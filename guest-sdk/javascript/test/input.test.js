@@ -147,7 +147,7 @@ test('a cause has its signal or changed object', () => {
   assert.deepEqual(Input.of({ cause: { changed: key } }).context.cause, { kind: 'changed', changed: key });
 });
 
-test('absence is not a failure for found', () => {
+test('found accepts a missing object', () => {
   assert.equal(Result.failed('node', 'resource-not-found').found, undefined);
   assert.equal(Result.answered('node').found, undefined);
   assert.equal(Result.answered('node', [1]).found, 1);

@@ -1,4 +1,4 @@
-//! Every decision of the configurator runtime: pure functions and state machines.
+//! The decision logic of the configurator runtime: pure functions and state machines.
 //!
 //! Nothing here does I/O, awaits, reads a clock or generates a random number. Time and random seeds are arguments. Actions are returned as
 //! data, and the host executes them.

@@ -30,7 +30,7 @@ pub enum SinkName {
     Secretstore,
     /// An HTTP endpoint.
     Http,
-    /// A sink that the embedder of the host adds.
+    /// A sink that the embedding program adds.
     Extension,
 }
 
@@ -259,7 +259,7 @@ pub enum Operation {
     Secret(SecretRequest),
     /// A request to an HTTP endpoint.
     Http(HttpRequest),
-    /// A request to a sink that the embedder of the host adds.
+    /// A request to a sink that the embedding program adds.
     Extension(ExtensionRequest),
 }
 
@@ -421,7 +421,7 @@ pub struct HttpRequest {
     pub body: Option<Vec<u8>>,
 }
 
-/// A request to a sink that the embedder of the host adds.
+/// A request to a sink that the embedding program adds.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ExtensionRequest {

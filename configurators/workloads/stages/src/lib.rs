@@ -1,4 +1,4 @@
-//! Plays the Stage resources of KWOK: "when an object matches this selector, wait, and then change it like this".
+//! Runs the Stage resources of KWOK: "when an object matches this selector, wait, and then change it like this".
 //!
 //! This is a separate module, because jq, CEL and Go templates make it large. A host loads it only when a Stage exists.
 
