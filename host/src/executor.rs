@@ -7,7 +7,7 @@ use configurator_core::fault::Fault;
 use configurator_core::plan::{self, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, OnError, Operation};
 use configurator_core::result::{RequestResult, SinkResponse};
-use configurator_core::run::{RunMember, Run, UnreadyPlan};
+use configurator_core::run::{Run, RunMember, UnreadyPlan};
 use configurator_guest::owner::owner_of;
 use futures::StreamExt;
 use serde::Deserialize;

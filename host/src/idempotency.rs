@@ -20,7 +20,7 @@ use configurator_core::layers::Write;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{HttpRequest, ObjectRef, Operation};
 use configurator_core::result::RequestResult;
-use configurator_core::run::{RunMember, Run};
+use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;

@@ -136,7 +136,10 @@ impl RunRecorder {
                 let number = number.expect("the run has content that was never written");
                 let run = (number, recorded.module());
                 if let Some(before) = before.replace(run) {
-                    assert!(run.0 >= before.0, "a run has older content than the previous run: {recorded:?}");
+                    assert!(
+                        run.0 >= before.0,
+                        "a run has older content than the previous run: {recorded:?}"
+                    );
                     assert_ne!(run, before, "a run is duplicated: {recorded:?}");
                 }
             }

@@ -62,7 +62,9 @@ async fn until_reason(world: &World, name: &str, reason: &str) -> Result<String>
         })
         .await
         .with_context(|| name.to_owned())?;
-    let (status, _, message) = condition(world, name).await?.context("the condition is missing")?;
+    let (status, _, message) = condition(world, name)
+        .await?
+        .context("the condition is missing")?;
     Ok(format!("{status} {reason}: {message}"))
 }
 

@@ -352,7 +352,11 @@ mod tests {
         let held = budget.try_reserve(60).unwrap();
         let mut large = queue(&budget, &[80]);
         for _ in 0..MAX_OVERTAKES / 2 {
-            drop(budget.try_reserve(10).expect("a small reservation overtakes a large one"));
+            drop(
+                budget
+                    .try_reserve(10)
+                    .expect("a small reservation overtakes a large one"),
+            );
             drop(budget.reserve(10).unwrap().blocking());
         }
         assert!(budget.try_reserve(10).is_none());

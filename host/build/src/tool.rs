@@ -52,7 +52,10 @@ pub(crate) fn require(
 ///
 /// # Errors
 /// Fails if the command cannot be run, or exits with an error.
-pub(crate) fn run(command: &mut Command, on_line: &mut LineCallback<'_>) -> Result<String, BuildError> {
+pub(crate) fn run(
+    command: &mut Command,
+    on_line: &mut LineCallback<'_>,
+) -> Result<String, BuildError> {
     let command_line = command_line(command);
     command
         .stdin(Stdio::null())

@@ -227,8 +227,9 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
             );
             Ok(())
         }
-        applied => applied
-            .with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}")),
+        applied => {
+            applied.with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}"))
+        }
     }
 }
 

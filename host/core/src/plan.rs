@@ -432,7 +432,9 @@ pub fn conclude(
         match &step.request.of {
             Some(of) if is_batch => {
                 keep_most_severe(
-                    object_failures.entry(of.clone()).or_insert_with(|| found.clone()),
+                    object_failures
+                        .entry(of.clone())
+                        .or_insert_with(|| found.clone()),
                     found,
                 );
             }

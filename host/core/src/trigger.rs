@@ -1,7 +1,7 @@
 //! The trigger of a run.
 
 use crate::digest::digest_of;
-use crate::run::{Chain, RunMember, Run};
+use crate::run::{Chain, Run, RunMember};
 use crate::time::Timestamp;
 
 /// The trigger of a run for one of its objects. A run that is repeated after a failure, a restart of the host or a hand-over has

@@ -26,7 +26,7 @@ use configurator_core::machine::state::{ObservedVersion, State};
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
-use configurator_core::run::{Finish, RunMember, Pause, Run, RunEnd, RunOutcome, RunStart};
+use configurator_core::run::{Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart};
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;

@@ -169,7 +169,11 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn remove_retired(&self, retired_at: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn remove_retired(
+        &self,
+        retired_at: Timestamp,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         let key = self.retired_key();
         let is_retired = [Condition::equals(
             key.as_str(),

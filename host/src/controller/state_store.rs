@@ -352,7 +352,8 @@ impl StateStore {
         let current_state = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
             self.records.offload_write(&handle.uid, revision, memento),
-            self.records.current_state_write(&handle.uid, &current_state),
+            self.records
+                .current_state_write(&handle.uid, &current_state),
         ];
         if handle.revision > 0 {
             writes.push(self.records.delete_write(&handle.uid, handle.revision));

@@ -7,7 +7,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEvent};
 use configurator_core::plan::Failure;
 use configurator_core::retry::Attempts;
-use configurator_core::run::{Call, Chain, Finish, RunMember, Pause, Run, RunStart, Step};
+use configurator_core::run::{Call, Chain, Finish, Pause, Run, RunMember, RunStart, Step};
 use configurator_guest::log::no_log;
 use kube::Client;
 use serde_json::{Value, json};

@@ -313,7 +313,10 @@ impl MemberActions<'_> {
                     .await?;
                 self.observe(member).await
             }
-            PreparedStep::Delete { uid, is_marked_for_pruning } => {
+            PreparedStep::Delete {
+                uid,
+                is_marked_for_pruning,
+            } => {
                 let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
                 let operation = requests.delete(member, uid, version.as_deref())?;

@@ -42,7 +42,8 @@ impl SetRun<'_> {
                 let policy = policy_of(&set.stored.termination_policy, &object);
                 let goal = Goal::Desired(policy, Pruning::Suspended, &checked, &change);
                 let hold = HoldReason::of(&object).unwrap_or(HoldReason::Unmanaged);
-                self.execute_actions(&mut set, &inbox, goal, Some(hold)).await?;
+                self.execute_actions(&mut set, &inbox, goal, Some(hold))
+                    .await?;
             }
             if !self.sets.put(set, &inbox, self.clock.now()) {
                 break;

@@ -317,9 +317,7 @@ impl LiveSet {
         // An entry that has changed is written at once.
         (differs && self.is_applied(key, desired)).then(|| Rejection {
             kind: RejectionKind::RetryAt(next),
-            message: format!(
-                "{key} keeps being changed externally; the next repair is at {next}"
-            ),
+            message: format!("{key} keeps being changed externally; the next repair is at {next}"),
         })
     }
 

@@ -18,7 +18,7 @@ use configurator_core::graph::plan::Pruning;
 use configurator_core::plan::Failure;
 use configurator_core::request::{SinkName, api_version, group_of};
 use configurator_core::result::{RequestResult, ResultEntry};
-use configurator_core::run::{RunMember, Run, SetOutcome, SetRequest};
+use configurator_core::run::{Run, RunMember, SetOutcome, SetRequest};
 use kube::Client;
 use kube::api::ApiResource;
 use serde::Deserialize;
@@ -245,7 +245,9 @@ impl<'a> SetRun<'a> {
             redactor: &redactor,
             ..self
         };
-        let outcome = redacting.execute_actions(&mut set, &inbox, goal, hold).await?;
+        let outcome = redacting
+            .execute_actions(&mut set, &inbox, goal, hold)
+            .await?;
         let has_unserved_kind = set.has_unserved_kind();
         if let AttemptEnd::Failed(_) = outcome {
             set.forget_failures();

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::watch;
 
-use super::{RequiredShards, Permit, ShardNotHeld, Shards};
+use super::{Permit, RequiredShards, ShardNotHeld, Shards};
 
 /// The claim has not been read yet.
 const UNKNOWN: u64 = 0;
@@ -103,7 +103,10 @@ impl ConfiguratorClaim {
     }
 
     /// Returns the shards that hold these objects, limited to this Configurator.
-    pub(crate) fn required_for<'a>(&self, uids: impl IntoIterator<Item = &'a str>) -> RequiredShards {
+    pub(crate) fn required_for<'a>(
+        &self,
+        uids: impl IntoIterator<Item = &'a str>,
+    ) -> RequiredShards {
         self.shards.required_for(uids).of_configurator(self.clone())
     }
 

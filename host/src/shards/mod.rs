@@ -27,7 +27,7 @@ pub(crate) use self::claim_client::{ClaimClient, ClaimFault};
 pub(crate) use self::configurator_claim::ConfiguratorClaim;
 use self::configurator_claim::FIRST_TENURE;
 pub(crate) use self::election::Election;
-pub(crate) use self::permit::{RequiredShards, Permit};
+pub(crate) use self::permit::{Permit, RequiredShards};
 use crate::clock::SharedClock;
 use crate::sinks::configstore::Fence;
 
@@ -247,7 +247,10 @@ impl Shards {
     }
 
     /// Returns the shards of these objects.
-    pub(crate) fn required_for<'a>(self: &Arc<Self>, uids: impl IntoIterator<Item = &'a str>) -> RequiredShards {
+    pub(crate) fn required_for<'a>(
+        self: &Arc<Self>,
+        uids: impl IntoIterator<Item = &'a str>,
+    ) -> RequiredShards {
         let numbers: BTreeSet<u16> = uids.into_iter().map(|uid| self.shard_of(uid)).collect();
         RequiredShards::new(self.clone(), numbers)
     }

@@ -361,10 +361,7 @@ impl Sessions {
         };
         let lease = match result {
             Ok(LoginResponse { auth }) => {
-                tracing::debug!(
-                    seconds = auth.lease_duration,
-                    "the Vault login was renewed"
-                );
+                tracing::debug!(seconds = auth.lease_duration, "the Vault login was renewed");
                 self.lease(
                     &auth,
                     previous.initial_duration,

@@ -110,7 +110,9 @@ pub fn descendants_cpu_time() -> Result<Duration> {
 fn ticks(process: u32, field: usize) -> Result<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat"))?;
     // The name of the program, in parentheses, may contain spaces.
-    let (_, fields) = stat.rsplit_once(')').context("the stat file of the process is malformed")?;
+    let (_, fields) = stat
+        .rsplit_once(')')
+        .context("the stat file of the process is malformed")?;
     let ticks = fields.split_whitespace().skip(field).take(2);
     let ticks = ticks.map(str::parse).collect::<Result<Vec<u64>, _>>()?;
     Ok(Duration::from_millis(ticks.iter().sum::<u64>() * 10))

@@ -135,5 +135,8 @@ async fn an_extension_receives_only_requests_that_a_rule_allows() {
         }
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 100 && refused > 100, "too few cases cover one of the outcomes");
+    assert!(
+        sent > 100 && refused > 100,
+        "too few cases cover one of the outcomes"
+    );
 }

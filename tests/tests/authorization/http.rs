@@ -193,5 +193,8 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
         }
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 200 && refused > 200, "too few cases cover one of the outcomes");
+    assert!(
+        sent > 200 && refused > 200,
+        "too few cases cover one of the outcomes"
+    );
 }

@@ -334,7 +334,10 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
         sent += 1;
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 300 && refused > 300, "too few cases cover one of the outcomes");
+    assert!(
+        sent > 300 && refused > 300,
+        "too few cases cover one of the outcomes"
+    );
 }
 
 #[tokio::test]
@@ -431,5 +434,8 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
         sent += 1;
     }
     println!("{sent} sent, {refused} refused");
-    assert!(sent > 200 && refused > 200, "too few cases cover one of the outcomes");
+    assert!(
+        sent > 200 && refused > 200,
+        "too few cases cover one of the outcomes"
+    );
 }

@@ -121,8 +121,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
     let actual = cluster
         .until_condition("greeter", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 17 required permissions"]
-        .assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 17 required permissions"].assert_eq(&actual);
     world.stop().await
 }
 
@@ -162,8 +161,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 5 required permissions"]
-        .assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 5 required permissions"].assert_eq(&actual);
     cluster
         .apply(&json!({
             "apiVersion": "v1", "kind": "Pod",
@@ -240,8 +238,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .await?;
     enable_reviews.send_replace(true);
     let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
-    expect!["True AllAllowed: the cluster allows the 7 required permissions"]
-        .assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 7 required permissions"].assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});

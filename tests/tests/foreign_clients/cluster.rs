@@ -52,11 +52,12 @@ impl Embedded {
     async fn open(&self) -> ApiServer {
         let path = self.folder.path().join("cluster.redb");
         // The previous user may still be releasing the store.
-        let store = until("the store is unlocked", WAIT_TIMEOUT, || {
-            match Store::open(&path, StoreOptions::default()) {
-                Err(OpenError::HeldByAnotherProcess { .. }) => Ok(None),
-                opened => opened.map(Some),
-            }
+        let store = until("the store is unlocked", WAIT_TIMEOUT, || match Store::open(
+            &path,
+            StoreOptions::default(),
+        ) {
+            Err(OpenError::HeldByAnotherProcess { .. }) => Ok(None),
+            opened => opened.map(Some),
         })
         .unwrap();
         let mut options = ApiServerOptions::new(jiff::Timestamp::now);

@@ -111,7 +111,10 @@ impl Sequence {
         }
         let last_started = self.runs.iter().rposition(StepRun::has_started);
         self.runs.truncate(last_started.map_or(0, |last| last + 1));
-        self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED_STEPS)).count();
+        self.dropped += self
+            .runs
+            .drain(..passed.saturating_sub(MAX_PASSED_STEPS))
+            .count();
         if is_finished {
             Poll::Ready(failure)
         } else {

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use configurator_core::machine::phase::{Machine, Phase, PhaseKind};
-use configurator_core::machine::state::{Execution, NodeState, State, LeafStatus};
+use configurator_core::machine::state::{Execution, LeafStatus, NodeState, State};
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::time::Timestamp;
 

@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use configurator_core::companion::companion_namespace;
 use configurator_core::machine::phase::PhaseKind;
-use configurator_core::machine::state::{NodeState, State, LeafStatus};
+use configurator_core::machine::state::{LeafStatus, NodeState, State};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};

@@ -93,7 +93,11 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
         let table = setting.split_once('.').map(|(table, _)| table);
         let shares_words = format!("_{name}_").contains(&format!("_{words}_"))
             || table.is_some_and(|table| name.starts_with(&format!("{table}_")));
-        let shared = if shares_words { SHARED_WORDS_BONUS } else { 0.0 };
+        let shared = if shares_words {
+            SHARED_WORDS_BONUS
+        } else {
+            0.0
+        };
         (
             setting,
             strsim::normalized_damerau_levenshtein(&name, &words) + shared,

@@ -36,7 +36,11 @@ pub(super) struct Removal<'a> {
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, marks_before_deleting: bool) -> Self {
+    pub(super) fn new(
+        policy: TerminationPolicy,
+        now: Timestamp,
+        marks_before_deleting: bool,
+    ) -> Self {
         Self {
             policy,
             now,

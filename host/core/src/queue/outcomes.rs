@@ -15,7 +15,7 @@ use crate::plan::Failure;
 use crate::request::ObjectRef;
 use crate::retry::{self, Attempts, Decision, RetryVerdict};
 use crate::run::{
-    Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, RunMember, Pause, RunEnd, RunOutcome,
+    Chain, DepartedMember, Finish, MAX_POLL_INTERVAL, Pause, RunEnd, RunMember, RunOutcome,
 };
 use crate::time::Timestamp;
 
@@ -287,7 +287,12 @@ impl<R> Queue<R> {
         }
     }
 
-    pub(super) fn handle_departed(&mut self, chain: Chain, departed: Vec<DepartedMember>, now: Timestamp) {
+    pub(super) fn handle_departed(
+        &mut self,
+        chain: Chain,
+        departed: Vec<DepartedMember>,
+        now: Timestamp,
+    ) {
         for DepartedMember { member, failure } in departed {
             let jitter = self.seed ^ u64::from_be_bytes(first_half(member.content.bytes()));
             let before = self.attempts(chain, &member);

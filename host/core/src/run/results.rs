@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::set::SetProgress;
-use super::{DepartedMember, Finish, RunMember, Run, Step, host_failure};
+use super::{DepartedMember, Finish, Run, RunMember, Step, host_failure};
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::output;
 use crate::plan::{self, Conclusion};

@@ -318,7 +318,10 @@ impl Sender<'_> {
         {
             fault.message = match status_body.reason.as_str() {
                 "" => format!("{description}: {}; {WITHHELD_MESSAGE}", parts.status),
-                reason => format!("{description}: {} ({reason}); {WITHHELD_MESSAGE}", parts.status),
+                reason => format!(
+                    "{description}: {} ({reason}); {WITHHELD_MESSAGE}",
+                    parts.status
+                ),
             };
         }
         Err(Refusal {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
-use configurator_core::run::{RunMember, Run};
+use configurator_core::run::{Run, RunMember};
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
 use kube::api::{ApiResource, PatchParams};

@@ -10,7 +10,7 @@ use configurator_core::machine::state::{NodeError, State};
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::module::RunModule;
 use configurator_core::pipeline::{HandlerName, HandlerRef};
-use configurator_core::run::{RunMember, Pause, Run, RunEnd, RunOutcome, RunStart, Step};
+use configurator_core::run::{Pause, Run, RunEnd, RunMember, RunOutcome, RunStart, Step};
 use configurator_guest::module::Module;
 use futures::FutureExt as _;
 use futures::future::abortable;

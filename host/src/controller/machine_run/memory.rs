@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use configurator_core::document::Document;
 use configurator_core::machine::action::Action;
-use configurator_core::machine::state::{State, LeafStatus};
+use configurator_core::machine::state::{LeafStatus, State};
 use configurator_core::plan::Failure;
 use configurator_core::run::{Pause, Run};
 use configurator_core::time::Timestamp;

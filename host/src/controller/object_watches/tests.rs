@@ -114,7 +114,10 @@ fn config_maps() -> ApiResource {
 async fn next(events: &mut Events) -> String {
     let event = tokio::time::timeout(TIMEOUT, events.next()).await;
     let name = |object: LazyObject| object.key().name;
-    match event.expect("an event arrives before the timeout").expect("an event") {
+    match event
+        .expect("an event arrives before the timeout")
+        .expect("an event")
+    {
         Ok(Event::Init) => "init".to_owned(),
         Ok(Event::InitApply(object)) => format!("listed {}", name(object)),
         Ok(Event::InitDone) => "done".to_owned(),

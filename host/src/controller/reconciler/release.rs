@@ -130,7 +130,9 @@ impl Reconciler {
             return;
         }
         // Another host may still place finalizers.
-        if !self.status_reporter.is_status_writer() || !self.status_reporter.other_hosts().is_empty() {
+        if !self.status_reporter.is_status_writer()
+            || !self.status_reporter.other_hosts().is_empty()
+        {
             self.recheck_at = Some(self.host.clock.now().after(HOSTS_POLL_INTERVAL));
             return;
         }

@@ -10,7 +10,7 @@ use configurator_core::queue::{Action, Ticket};
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, Finish, RunMember, Pause, Run, RunEnd, RunOutcome, RunStart, Step, host_failure,
+    Chain, Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart, Step, host_failure,
 };
 use futures::FutureExt;
 use futures::future::BoxFuture;

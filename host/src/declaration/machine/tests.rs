@@ -303,7 +303,9 @@ fn invalid_counts_durations_and_remedies_are_refused() {
     );
     check(
         |machine| machine["errorCodes"] = json!({"BUSY": {"handler": "x"}}),
-        expect![[r#"spec.machine.errorCodes["BUSY"].handler: a handler needs `action: Remediate`"#]],
+        expect![[
+            r#"spec.machine.errorCodes["BUSY"].handler: a handler needs `action: Remediate`"#
+        ]],
     );
 }
 

@@ -201,7 +201,9 @@ impl<'a> Trees<'a> {
     ) -> Result<Arc<Flow>, DeclarationError> {
         let inline = self.inline.get_key_value(name);
         let Some((key, spec)) = inline.or_else(|| self.shared.get_key_value(name)) else {
-            let message = format!("there is no flow {name:?} in spec.machine.flows, and no Flow has that name");
+            let message = format!(
+                "there is no flow {name:?} in spec.machine.flows, and no Flow has that name"
+            );
             return Err(invalid_field(path, &message));
         };
         if walk.enclosing_flows.contains(key) {

@@ -47,7 +47,10 @@ impl MemberActions<'_> {
                 self.update(&prepared.key, entry, *is_drift, &mut stored)
                     .await
             }
-            PreparedStep::Delete { is_marked_for_pruning, .. } => {
+            PreparedStep::Delete {
+                is_marked_for_pruning,
+                ..
+            } => {
                 let is_pruning = stored.get().is_some_and(|mark| mark.pruning.is_some());
                 match *is_marked_for_pruning == is_pruning {
                     true => self.delete(&prepared.key, &mut stored).await,

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use serde_json::json;
 
-use super::{TOTAL_BACKOFF_BOUND, CHANGED, DELETED, MID_WORK_PODS, PODS, Scene, pod};
+use super::{CHANGED, DELETED, MID_WORK_PODS, PODS, Scene, TOTAL_BACKOFF_BOUND, pod};
 
 impl Scene {
     /// Creates, changes and deletes Pods, without waiting for anything.

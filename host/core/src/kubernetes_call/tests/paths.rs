@@ -118,7 +118,10 @@ fn a_path_addresses_what_the_request_names() {
                 "a list with a subresource",
                 request_at(List, "pods", "shop", "", Some("log")),
             ),
-            ("a list with a name", request_at(List, "pods", "shop", "x", None)),
+            (
+                "a list with a name",
+                request_at(List, "pods", "shop", "x", None),
+            ),
         ],
         expect![[r#"
             Secrets of a namespace: refused: a Namespace has no subresource "secrets": that path addresses a resource in the namespace

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Engine;
 use crate::machine::action::MachineNotice;
-use crate::machine::state::{Execution, MAX_HISTORY, NodeState, LeafStatus, push_bounded};
+use crate::machine::state::{Execution, LeafStatus, MAX_HISTORY, NodeState, push_bounded};
 use crate::machine::tree::{Node, NodeKind, RecoverFrom};
 
 impl<'m> Engine<'m> {

@@ -5,7 +5,7 @@ use crate::document::Document;
 use crate::handler::Cause;
 use crate::machine::action::{Action, Entry, MachineNotice, Role};
 use crate::machine::phase::Remedy;
-use crate::machine::state::{NodeError, NodeState, LeafStatus};
+use crate::machine::state::{LeafStatus, NodeError, NodeState};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
@@ -171,7 +171,9 @@ impl<'m> Engine<'m> {
                 LeafStatus::Idle if was_entered => Cause::Retry,
                 LeafStatus::Idle => Cause::Entered,
                 LeafStatus::Ready(cause) => cause.clone(),
-                LeafStatus::Running { .. } | LeafStatus::Due { .. } | LeafStatus::Waiting { .. } => return false,
+                LeafStatus::Running { .. }
+                | LeafStatus::Due { .. }
+                | LeafStatus::Waiting { .. } => return false,
             };
             self.enter_leaf(node, handler, *once, state, position, cause, inputs);
             return false;

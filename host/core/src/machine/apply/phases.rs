@@ -4,7 +4,7 @@ use super::Engine;
 use super::leaves::{LeafInputs, NodePosition};
 use crate::machine::action::{Action, MachineNotice};
 use crate::machine::phase::PhaseKind;
-use crate::machine::state::{NodeError, NodeState, LeafStatus};
+use crate::machine::state::{LeafStatus, NodeError, NodeState};
 use crate::machine::tree::{Node, WhenUnfinished};
 
 /// The reason for leaving a phase.

@@ -9,7 +9,7 @@ use crate::handler::{Cause, Outcome, Signal, Wake};
 use crate::machine::action::MachineNotice;
 use crate::machine::event::{EntryResult, LeafFailure, LeafOutput};
 use crate::machine::phase::Remedy;
-use crate::machine::state::{NodeError, NodeState, RemedyState, State, LeafStatus};
+use crate::machine::state::{LeafStatus, NodeError, NodeState, RemedyState, State};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::time::Timestamp;
 

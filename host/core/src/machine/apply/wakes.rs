@@ -6,7 +6,7 @@ use crate::handler::{Cause, Signal};
 use crate::machine::action::MachineNotice;
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{
-    MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, LeafStatus, push_bounded,
+    LeafStatus, MAX_SIGNALS, NodeError, NodeState, ObservedVersion, State, push_bounded,
 };
 use crate::machine::tree::Node;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{LeafState, StepRecord, LeafStatus, is_default};
+use super::{LeafState, LeafStatus, StepRecord, is_default};
 use crate::handler::{HandlerError, HandlerState};
 use crate::machine::tree::{Node, NodeKind};
 use crate::request::ObjectKey;
