@@ -25,6 +25,7 @@ use self::comparison::{difference, state};
 pub use self::report::{Coverage, ExplorationReport, Finding, FindingKind, VaryingHandler};
 use crate::SimulatorError;
 use crate::faults::SeenRequest;
+use crate::play::template::Template;
 use crate::play::{FinalState, ScenarioResult, SettleError, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedFault, Scenario, Step};
@@ -66,7 +67,7 @@ pub(super) fn explore(
 ) -> Result<ExplorationReport, SimulatorError> {
     let mut explorer = Explorer {
         guest,
-        scenario,
+        template: Template::new(scenario),
         rng: exploration.seed,
         max_calls: exploration.max_calls,
         modules: BTreeMap::new(),
@@ -90,7 +91,7 @@ pub(super) fn explore(
 
 struct Explorer<'a> {
     guest: &'a GuestRuntime,
-    scenario: &'a Scenario,
+    template: Template<'a>,
     rng: u64,
     max_calls: usize,
     /// The modules by digest, held here so that they stay compiled between worlds.
@@ -141,7 +142,7 @@ impl Explorer<'_> {
         let baseline = Baseline {
             max_calls: calls * CALL_BUDGET_FACTOR + SPARE_CALLS,
             is_machine: played.is_machine,
-            deletes: deletes(&self.scenario.steps),
+            deletes: deletes(&self.template.scenario.steps),
             end,
         };
 
@@ -293,7 +294,7 @@ impl Explorer<'_> {
             let new_failures =
                 new_failures.filter(|object| !expected.failures.contains_key(*object));
             // The scenario's own faults may still be active.
-            for object in new_failures.filter(|_| self.scenario.faults.is_empty()) {
+            for object in new_failures.filter(|_| self.template.scenario.faults.is_empty()) {
                 let description = format!(
                     "{object} failed permanently, and still fails after a restart of the host"
                 );
@@ -320,7 +321,7 @@ impl Explorer<'_> {
         }
         self.found_in_world.clear();
         let recorder = Arc::new(Recorder::with_call_limit(max_calls.min(remaining)));
-        let played = play_with_faults(self.guest, self.scenario, faults, &recorder, true);
+        let played = play_with_faults(self.guest, &self.template, faults, &recorder, true);
         let calls = recorder.take_calls();
         self.report.calls += calls.len();
         let played = played?;

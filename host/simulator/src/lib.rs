@@ -16,6 +16,7 @@
 //! # }
 //! ```
 
+pub mod api;
 pub mod explore;
 mod extensions;
 mod faults;

@@ -2,12 +2,11 @@
 
 mod final_state;
 mod inputs;
+pub(super) mod template;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_core::backoff::mix;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
@@ -15,19 +14,19 @@ use configurator_core::run::MAX_POLL_INTERVAL;
 use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
+use configurator_host::clock::VirtualClock;
 use configurator_host::host::{DefaultPolicy, Host};
 use configurator_host::resource;
 use configurator_host::resource::object_set::ObjectSet;
 use configurator_host::seal::StateKey;
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretGenerator};
-use configurator_store::Store;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
+use self::template::Template;
 use crate::SimulatorError;
 use crate::extensions::ScriptedExtensions;
 use crate::faults::{FaultScript, ScriptedHttp, SeenRequest};
@@ -45,7 +44,7 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Runs the scenario to completion.
 pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
-    let played = play_with_faults(guest, scenario, &[], &Arc::default(), false)?;
+    let played = play_with_faults(guest, &Template::new(scenario), &[], &Arc::default(), false)?;
     match played.end {
         Ok(end) => Ok(end.outcome),
         Err(unsettled) => Err(SimulatorError::Setup {
@@ -87,11 +86,12 @@ pub(super) enum SettleError {
 /// scenario's own faults apply to the new host.
 pub(super) fn play_with_faults(
     guest: &GuestRuntime,
-    scenario: &Scenario,
+    template: &Template<'_>,
     injected: &[InjectedFault],
     recorder: &Arc<Recorder>,
     with_repeat_pass: bool,
 ) -> Result<ScenarioResult, SimulatorError> {
+    let scenario = template.scenario;
     let setup = |message: String| SimulatorError::Setup {
         scenario: scenario.file.display().to_string(),
         message,
@@ -102,7 +102,7 @@ pub(super) fn play_with_faults(
         .build()
         .map_err(|error| setup(error.to_string()))?;
     let played = runtime.block_on(async {
-        let world = World::new(guest, scenario, injected, recorder.clone()).await?;
+        let world = World::new(guest, template, injected, recorder.clone()).await?;
         let limit: Duration = scenario.limit.into();
         let end = tokio::select! {
             end = tokio::time::timeout(limit, world.play(with_repeat_pass)) => {
@@ -121,25 +121,6 @@ pub(super) fn play_with_faults(
         })
     });
     played.map_err(|error| setup(error.to_string()))
-}
-
-/// Returns the options for an embedded API in virtual time, whose uids and generated names are derived from a seed.
-pub fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
-    let now =
-        move || jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default();
-    seeded(ApiServerOptions::new(now), seed)
-}
-
-/// Derives the uids and generated names of an API from a seed.
-pub fn seeded(options: ApiServerOptions, seed: u64) -> ApiServerOptions {
-    let rng = Mutex::new(seed);
-    options.with_random(move |buffer| {
-        let mut rng = rng.lock().unwrap_or_else(PoisonError::into_inner);
-        for byte in buffer {
-            *rng = mix(*rng);
-            *byte = rng.to_be_bytes()[0];
-        }
-    })
 }
 
 struct World<'a> {
@@ -209,19 +190,17 @@ impl<'a> World<'a> {
 
     async fn new(
         guest: &'a GuestRuntime,
-        scenario: &'a Scenario,
+        template: &Template<'a>,
         injected: &[InjectedFault],
         recorder: Arc<Recorder>,
     ) -> Result<Self, BoxError> {
+        let scenario = template.scenario;
         let start: Timestamp = scenario
             .start
             .parse()
             .map_err(|error| format!("start: {:?} is not a valid time: {error}", scenario.start))?;
         let clock = VirtualClock::starting_at(start);
-        let mut options = api_options(clock, scenario.seed);
-        options.namespace_defaults = scenario.workloads;
-        let server = ApiServer::open(Store::memory(), options).await?;
-        let client = Client::new(server, "default");
+        let client = Client::new(template.fork(clock).await?, "default");
         let (file, configurator) = match &scenario.configurator {
             ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
             ConfiguratorSource::File(file) => {

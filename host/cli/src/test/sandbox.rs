@@ -26,7 +26,7 @@ use configurator_host::sinks::http::{HttpOptions, HttpSink};
 use configurator_host::sinks::response_budget::RESPONSE_MEMORY;
 use configurator_host::testplane::RequestClass;
 use configurator_host::workloads;
-use configurator_simulator::play::seeded;
+use configurator_simulator::api::seeded;
 use serde_json::Value;
 use tokio::runtime::Handle;
 

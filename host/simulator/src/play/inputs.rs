@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_host::objects::{self, ObjectError, text};
-use configurator_host::resource::definitions;
 use configurator_host::resource::flow::resource_of;
 use configurator_host::sinks::configstore::ConfigStore as _;
 use configurator_host::sinks::secretstore::SecretStore as _;
@@ -18,14 +17,11 @@ use super::{BoxError, World};
 use crate::scenario::{ObjectName, Step};
 
 /// The field manager for the objects that a scenario applies.
-const MANAGER: &str = "scenario";
+pub(super) const MANAGER: &str = "scenario";
 
 impl World<'_> {
     /// Creates the initial state.
     pub(super) async fn create_initial_state(&self) -> Result<(), BoxError> {
-        for definition in definitions() {
-            self.apply(&definition).await?;
-        }
         if self.scenario.workloads {
             workloads::install(&self.client).await?;
         }

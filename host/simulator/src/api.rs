@@ -1,0 +1,46 @@
+//! Options that make an embedded API deterministic.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use configurator_apiserver::ApiServerOptions;
+use configurator_core::backoff::mix;
+use configurator_host::clock::{Clock as _, VirtualClock};
+
+/// Returns the options for an embedded API in virtual time, whose uids and generated names are derived from a seed.
+pub fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
+    options_with(clock, Random::new(seed))
+}
+
+/// Derives the uids and generated names of an API from a seed.
+pub fn seeded(options: ApiServerOptions, seed: u64) -> ApiServerOptions {
+    let random = Random::new(seed);
+    options.with_random(move |buffer| random.fill(buffer))
+}
+
+pub(crate) fn options_with(clock: VirtualClock, random: Arc<Random>) -> ApiServerOptions {
+    let now =
+        move || jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default();
+    ApiServerOptions::new(now).with_random(move |buffer| random.fill(buffer))
+}
+
+/// A seeded generator of bytes.
+pub(crate) struct Random(Mutex<u64>);
+
+impl Random {
+    pub(crate) fn new(seed: u64) -> Arc<Self> {
+        Arc::new(Self(Mutex::new(seed)))
+    }
+
+    /// Returns an independent generator that continues the same sequence.
+    pub(crate) fn fork(&self) -> Arc<Self> {
+        Self::new(*self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    fn fill(&self, buffer: &mut [u8]) {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        for byte in buffer {
+            *state = mix(*state);
+            *byte = state.to_be_bytes()[0];
+        }
+    }
+}
