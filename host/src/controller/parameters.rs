@@ -9,11 +9,9 @@ use futures::StreamExt as _;
 use futures::stream::{BoxStream, SelectAll};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::Client;
-use kube::api::{Api, PartialObjectMeta, Resource};
-use kube::core::NamespaceResourceScope;
+use kube::api::{Api, ApiResource, PartialObjectMeta};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use super::status::Refusal;
@@ -81,23 +79,13 @@ impl Source {
 
     /// Watches the resource version. Yields `None` if the object does not exist.
     fn watch(self, client: &Client, seed: u64) -> BoxStream<'static, (Self, Option<String>)> {
-        match self.is_secret {
-            true => self.watch_as::<Secret>(client, seed),
-            false => self.watch_as::<ConfigMap>(client, seed),
-        }
-    }
-
-    fn watch_as<K>(self, client: &Client, seed: u64) -> BoxStream<'static, (Self, Option<String>)>
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + DeserializeOwned
-            + std::fmt::Debug
-            + Send
-            + 'static,
-    {
+        let resource = match self.is_secret {
+            true => ApiResource::erase::<Secret>(&()),
+            false => ApiResource::erase::<ConfigMap>(&()),
+        };
         let ObjectRef { namespace, name } = &self.key;
-        let api: Api<PartialObjectMeta<K>> = Api::namespaced(client.clone(), namespace);
+        let api: Api<PartialObjectMeta> =
+            Api::namespaced_with(client.clone(), namespace, &resource);
         let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
         let events = watch_kind(api, config).backoff(WatchBackoff::new(seed));
         let mut exists = false;

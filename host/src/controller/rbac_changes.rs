@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use futures::StreamExt as _;
-use futures::stream::{BoxStream, SelectAll};
+use futures::stream::{BoxStream, select_all};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kube::Client;
-use kube::api::{Api, PartialObjectMeta, Resource};
+use kube::api::{Api, ApiResource, PartialObjectMeta};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
-use serde::de::DeserializeOwned;
 
 use super::host_context::HostContext;
 use crate::cluster::WatchBackoff;
@@ -17,12 +16,14 @@ use crate::objects;
 
 /// Watches roles and their bindings.
 pub(crate) async fn run(host: Arc<HostContext>) {
-    let (client, seed) = (&host.client, host.seed);
-    let mut changes = SelectAll::new();
-    changes.push(watch_changes::<Role>(client, seed));
-    changes.push(watch_changes::<RoleBinding>(client, seed));
-    changes.push(watch_changes::<ClusterRole>(client, seed));
-    changes.push(watch_changes::<ClusterRoleBinding>(client, seed));
+    let resources = [
+        ApiResource::erase::<Role>(&()),
+        ApiResource::erase::<RoleBinding>(&()),
+        ApiResource::erase::<ClusterRole>(&()),
+        ApiResource::erase::<ClusterRoleBinding>(&()),
+    ];
+    let mut changes =
+        select_all(resources.map(|resource| watch_changes(&host.client, resource, host.seed)));
     while let Some(namespace) = changes.next().await {
         host.rbac_changes.notify(&namespace);
     }
@@ -30,20 +31,24 @@ pub(crate) async fn run(host: Arc<HostContext>) {
 
 /// Yields the namespace of each change. Yields an empty namespace for a cluster-scoped object, and after each listing, because the watch
 /// may have missed changes.
-fn watch_changes<K>(client: &Client, seed: u64) -> BoxStream<'static, Arc<str>>
-where
-    K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug + Send + 'static,
-{
-    let api: Api<PartialObjectMeta<K>> = Api::all(client.clone());
+fn watch_changes(
+    client: &Client,
+    resource: ApiResource,
+    seed: u64,
+) -> BoxStream<'static, Arc<str>> {
+    let api: Api<PartialObjectMeta> = Api::all_with(client.clone(), &resource);
     let mut has_warned = false;
     watch_kind(api, watcher::Config::default())
         .backoff(WatchBackoff::new(seed))
-        .filter_map(move |event| std::future::ready(changed_namespace(event, &mut has_warned)))
+        .filter_map(move |event| {
+            std::future::ready(changed_namespace(&resource.kind, event, &mut has_warned))
+        })
         .boxed()
 }
 
-fn changed_namespace<K: Resource<DynamicType = ()>>(
-    event: Result<Event<PartialObjectMeta<K>>, watcher::Error>,
+fn changed_namespace(
+    kind: &str,
+    event: Result<Event<PartialObjectMeta>, watcher::Error>,
     has_warned: &mut bool,
 ) -> Option<Arc<str>> {
     match event {
@@ -55,7 +60,7 @@ fn changed_namespace<K: Resource<DynamicType = ()>>(
         Err(error) => {
             if !std::mem::replace(has_warned, true) {
                 tracing::warn!(
-                    kind = %K::kind(&()),
+                    %kind,
                     error = objects::describe_error(&error),
                     "RBAC changes cannot be watched, so the host may notice a revoked permission only minutes later; the host retries"
                 );
