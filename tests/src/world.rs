@@ -1,7 +1,7 @@
 //! An embedded API, embedded stores and a host, in memory or in a folder.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -82,25 +82,24 @@ pub struct Servers {
 }
 
 impl StoreLocation {
-    /// Opens the embedded API and stores at this location.
+    /// Opens the embedded API and stores at this location. An API in memory already has the host's CustomResourceDefinitions.
     ///
     /// # Errors
     /// Fails if the API or a store cannot be opened.
     pub async fn open(&self) -> Result<Servers> {
         let key = SealingKey::from_text(SECRET_KEY, "the test")?;
-        let (store, config, secrets) = match &self.folder {
+        let (server, config, secrets) = match &self.folder {
             None => (
-                Store::memory(),
+                template().await?.fork(api_options()).await?,
                 EmbeddedConfigStore::memory(),
                 EmbeddedSecretStore::memory(&key),
             ),
             Some(folder) => (
-                open_when_released(&folder.join("cluster.redb")).await?,
+                open_api(&folder.join("cluster.redb")).await?,
                 EmbeddedConfigStore::open(&folder.join("config.redb"))?,
                 EmbeddedSecretStore::open(&folder.join("secrets.redb"), &key).await?,
             ),
         };
-        let server = ApiServer::open(store, ApiServerOptions::new(jiff::Timestamp::now)).await?;
         Ok(Servers {
             cluster: Client::new(server.clone(), "default").into(),
             server: Some(server),
@@ -359,6 +358,26 @@ impl World {
         self.stop.cancel();
         Ok(self.running.await?)
     }
+}
+
+fn api_options() -> ApiServerOptions {
+    ApiServerOptions::new(jiff::Timestamp::now)
+}
+
+async fn open_api(file: &Path) -> Result<ApiServer> {
+    Ok(ApiServer::open(open_when_released(file).await?, api_options()).await?)
+}
+
+/// Returns the API that all in-memory APIs of this process are forked from.
+async fn template() -> Result<&'static ApiServer> {
+    static TEMPLATE: OnceLock<ApiServer> = OnceLock::new();
+    if let Some(template) = TEMPLATE.get() {
+        return Ok(template);
+    }
+    // Concurrent tests each prepare an API. If a test awaited another thread instead, its paused clock would jump to its next timeout.
+    let server = ApiServer::open(Store::memory(), api_options()).await?;
+    define_resources(&Client::new(server.clone(), "default")).await?;
+    Ok(TEMPLATE.get_or_init(|| server))
 }
 
 /// Applies the host's CustomResourceDefinitions, unless the API has them. They are large, so applying them again is expensive.
