@@ -1,6 +1,6 @@
 //! Turns a database Cluster into Components, Services, accounts and backup policies.
 //!
-//! The handlers in [`steps`] form one pipeline. They share their work through the arguments in `context`.
+//! The handlers in [`steps`] form one pipeline. They share data through the pass-through arguments in `context`.
 
 pub mod phase;
 pub mod steps;

@@ -66,7 +66,7 @@ impl Component {
         given.unwrap_or_else(|| self.child(&format!("account-{account}")))
     }
 
-    /// Returns the labels of its members and Pods.
+    /// Returns the labels of the Component's members and Pods.
     pub fn labels(&self) -> BTreeMap<&str, &String> {
         let inherited = INHERITED
             .into_iter()

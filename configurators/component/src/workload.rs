@@ -10,7 +10,8 @@ use twox_hash::XxHash3_128;
 use crate::component::{Component, NAME_LABEL};
 use crate::definition::{DEFINITION, Definition, PodSpec};
 
-/// The annotation of the Pod template with a hash of everything that the Pods get. It is also the key of a pass-through argument.
+/// The annotation of the Pod template with a hash of the Pod spec, configs, version and volume claims. This name is also the key of a
+/// pass-through argument.
 pub const HASH: &str = "clusters.configurator.dev/template-hash";
 const RESTORE_TARGET: &str = "clusters.configurator.dev/restore-target";
 

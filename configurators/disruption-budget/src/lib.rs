@@ -1,4 +1,4 @@
-//! Gives each Deployment a PodDisruptionBudget, so that the maintenance of Nodes evicts its Pods one at a time.
+//! Gives each Deployment a PodDisruptionBudget, so that draining a Node evicts the Deployment's Pods one at a time.
 
 use configurator_sdk::kubernetes::POD_DISRUPTION_BUDGET;
 use configurator_sdk::{Handler, HandlerError, Input, Output, Request};

@@ -58,7 +58,7 @@ impl Round {
             None if !spec.expectations.is_empty() => ready!(self.expect(spec, context)),
             failure => failure,
         };
-        let idle_fault = ready!(context.clear_faults());
+        let unused_fault = ready!(context.clear_faults());
         if let Some(failure) = &failure {
             if !self.has_artifacts {
                 let step = spec
@@ -80,7 +80,7 @@ impl Round {
             self.teardown
                 .advance(&spec.teardown, failure.is_none(), context)
         );
-        Poll::Ready(failure.or(teardown).or(idle_fault))
+        Poll::Ready(failure.or(teardown).or(unused_fault))
     }
 
     /// Checks the final expectations.

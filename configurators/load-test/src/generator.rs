@@ -1,6 +1,6 @@
 //! Writes objects on a schedule, and measures the time until each is ready.
 //!
-//! The load is open-loop: the schedule does not wait for the system under test. The host watches the objects, and notes when each becomes
+//! The load is open-loop: the schedule does not wait for the system under test. The host watches the objects, and records when each becomes
 //! ready.
 
 use std::collections::{BTreeMap, VecDeque};

@@ -21,7 +21,7 @@ const NUMBERS: [&str; 5] = [
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LoadSpec {
-    /// The template of the objects. Their names start with its name.
+    /// The template of the objects. Each object's name starts with the template's name.
     pub manifest: Value,
     pub ready_when: Option<String>,
     /// The Configurators whose requests and queues are measured.
@@ -54,8 +54,8 @@ impl LoadSpec {
     }
 
     pub fn check(&self) -> Result<(), String> {
-        let is_named = |field| self.manifest.get(field).is_some_and(Value::is_string);
-        if !is_named("apiVersion") || !is_named("kind") || self.prefix().is_empty() {
+        let has_string = |field| self.manifest.get(field).is_some_and(Value::is_string);
+        if !has_string("apiVersion") || !has_string("kind") || self.prefix().is_empty() {
             return Err("the manifest needs apiVersion, kind and metadata.name".to_owned());
         }
         let updates = self.schedule.writes() > self.objects as f64 && self.churn_percent < 100;

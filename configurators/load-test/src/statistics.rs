@@ -1,4 +1,4 @@
-//! The measurements of a load. Their size does not grow with its duration.
+//! The measurements of a load. Their size does not grow with the duration of the load.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use testplane::{Measurement, Millis, RequestClass};
 
 use crate::histogram::Histogram;
 
-/// The length of a window of throughput.
+/// The length of each window in which throughput is measured.
 pub const WINDOW: Millis = 5_000;
 /// The maximum number of points in the series. Beyond it, adjacent points are merged.
 const MAX_POINTS: usize = 64;
@@ -200,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_soak_of_a_week_keeps_a_short_series_and_loses_no_sample() {
+    fn a_week_long_load_keeps_a_short_series_and_loses_no_sample() {
         let (mut statistics, week) = (Statistics::default(), 7 * 24 * 3_600_000);
         for time in (0..week).step_by(WINDOW as usize) {
             statistics.record_ready(time, 10, 12);

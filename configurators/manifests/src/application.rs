@@ -50,14 +50,14 @@ pub struct ObjectOptions {
 /// The environment variables that contain addresses of Services.
 #[derive(Debug, Deserialize)]
 pub struct Addresses {
-    /// Patterns of their names.
+    /// The patterns for the names of the variables.
     pub variables: Vec<String>,
     /// External hosts, which the manifests do not define.
     #[serde(default)]
     pub external: Vec<String>,
 }
 
-/// The options of some objects. An absent field means the default of the contract.
+/// The options for the objects that match a selector. An absent field takes its default from the module contract.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Rule {

@@ -3,10 +3,10 @@
 //! | handler | does |
 //! |---|---|
 //! | [`root`](root::root) | requests the ConfigMaps of an Application |
-//! | [`apply`](root::apply) | returns the objects in them as one set |
+//! | [`apply`](root::apply) | returns the objects in those ConfigMaps as one set |
 //! | [`parameters`](root::parameters) | returns the objects in the parameter `manifests` as one set, for any owner |
 //!
-//! Manifests do not state dependencies. [`dependencies`] reads them from the objects.
+//! Manifests do not state dependencies. [`dependencies`] derives them from the objects.
 
 pub mod application;
 pub mod dependencies;

@@ -10,7 +10,7 @@ pub struct Object {
     pub group: String,
     /// The kind.
     pub kind: String,
-    /// The namespace in its metadata. Default: the owner's.
+    /// The namespace in the object's metadata. Defaults to the owner's namespace.
     pub namespace: String,
     /// True if the object's metadata specifies the namespace.
     pub has_explicit_namespace: bool,
@@ -18,7 +18,7 @@ pub struct Object {
     pub name: String,
     /// The object.
     pub content: Value,
-    /// The place that it was read from, for messages.
+    /// The place that the object was read from, for messages.
     pub location: String,
 }
 
@@ -40,7 +40,7 @@ impl Object {
         Ok(objects)
     }
 
-    /// Returns the name of its entry, such as `Deployment.apps shop/web`.
+    /// Returns the name of the object's entry in the set, such as `Deployment.apps shop/web`.
     pub fn entry_name(&self) -> String {
         let Object {
             group,

@@ -86,7 +86,7 @@ fn the_config_maps_of_a_revision_are_requested() {
 }
 
 #[test]
-fn objects_of_all_files_are_one_set() {
+fn the_objects_of_all_files_form_one_set() {
     let compress = |text: &str| {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(text.as_bytes()).unwrap();
@@ -211,7 +211,7 @@ const CALLS: &str = r"
 ";
 
 #[test]
-fn addresses_are_dependencies() {
+fn a_workload_depends_on_the_services_that_its_variables_address() {
     check_order(
         CALLS,
         json!({"addresses": {"variables": ["*_ADDR"], "external": ["redis"]}}),
@@ -373,10 +373,10 @@ fn dependencies_are_derived_for_a_real_application() {
     let spec =
         json!({"addresses": {"variables": variables, "external": ["shoppingassistantservice"]}});
     let output = apply(spec, &[config_map]).unwrap();
-    let calls = |line: &&str| line.starts_with("Deployment");
+    let is_deployment = |line: &&str| line.starts_with("Deployment");
     let order: String = order(&output)
         .lines()
-        .filter(calls)
+        .filter(is_deployment)
         .map(|line| format!("{line}\n"))
         .collect();
     expect![[r#"

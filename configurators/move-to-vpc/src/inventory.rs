@@ -18,9 +18,9 @@ pub struct Account {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Vpc {
-    /// Its id.
+    /// The ID of the network.
     pub id: String,
-    /// The account that it belongs to.
+    /// The account that the network belongs to.
     pub app_id: String,
     /// The region of the network.
     pub region: String,
@@ -31,7 +31,7 @@ pub struct Vpc {
 /// A subnet of a private network.
 #[derive(Debug, Deserialize)]
 pub struct Subnet {
-    /// Its id.
+    /// The ID of the subnet.
     pub id: String,
     /// The address range of the subnet.
     pub cidr: String,
@@ -50,15 +50,15 @@ pub struct Instances {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Instance {
-    /// Its id.
+    /// The ID of the instance.
     pub id: String,
     /// The state, such as `RUNNING`.
     pub state: String,
-    /// The network that it is in.
+    /// The network that the instance is in.
     pub vpc_id: String,
-    /// The subnet of its primary interface.
+    /// The subnet of the instance's primary interface.
     pub subnet_id: String,
-    /// Its network interfaces.
+    /// The network interfaces of the instance.
     pub interfaces: Vec<Interface>,
 }
 
@@ -66,11 +66,11 @@ pub struct Instance {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Interface {
-    /// Its id.
+    /// The ID of the interface.
     pub id: String,
-    /// Its private address.
+    /// The private address of the interface.
     pub ip: String,
-    /// The subnet that it is in.
+    /// The subnet that the interface is in.
     pub subnet_id: String,
     /// True for the primary interface, which was created with the instance and moves with it.
     pub is_first: bool,

@@ -22,10 +22,10 @@ pub struct Move {
     pub instance: String,
     /// The target subnet.
     pub subnet: String,
-    /// The private address that it keeps.
+    /// The private address that the instance keeps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip: Option<String>,
-    /// The replacements for its secondary interfaces.
+    /// The replacements for the instance's secondary interfaces.
     pub interfaces: Vec<Replacement>,
 }
 
@@ -37,7 +37,7 @@ pub struct Replacement {
     pub old: String,
     /// The subnet of the new interface.
     pub subnet: String,
-    /// The private address that it keeps.
+    /// The private address that the new interface takes over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip: Option<String>,
     /// The ID of the new interface, once it has been created.

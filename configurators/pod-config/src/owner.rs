@@ -11,7 +11,7 @@ use crate::pod::Pod;
 pub struct Workload<'a> {
     /// The kind, such as `Deployment`.
     pub kind: &'a str,
-    /// Its name, in the Pod's namespace.
+    /// The name of the workload, which is in the Pod's namespace.
     pub name: &'a str,
     /// The API resource of the workload, or `None` for an unknown kind.
     pub resource: Option<Resource>,

@@ -1,4 +1,4 @@
-//! The parts of a Pod that matter here.
+//! The fields of a Pod that the handlers read.
 
 use configurator_sdk::Text;
 use serde::Deserialize;
@@ -8,7 +8,7 @@ use crate::layers::Layer;
 /// A Pod. Everything borrows from the input.
 #[derive(Debug, Deserialize)]
 pub struct Pod<'a> {
-    /// Its identity and annotations.
+    /// The Pod's identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,
     /// The Pod's placement. Absent if only the Pod's identity is known.
@@ -35,7 +35,7 @@ pub struct Metadata<'a> {
     /// The Pod's own layer.
     #[serde(borrow, default)]
     pub annotations: Option<Layer<'a>>,
-    /// Its owners, of which one may be the controller.
+    /// The Pod's owners. One of them may be the controller.
     #[serde(borrow, default)]
     pub owner_references: Option<Vec<OwnerReference<'a>>>,
 }

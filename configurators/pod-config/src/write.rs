@@ -16,8 +16,9 @@ const MAX_OPERATIONS: usize = 100;
 
 /// Writes the Pod's effective configuration.
 ///
-/// - One transaction in the config store with the Pod's entry, its app-conf, and its leaf in the index of its workload. New and changed
-///   keys are written, and removed keys are deleted. The transaction is omitted if the entry shows that nothing changed.
+/// - One transaction in the config store with the Pod's entry, its configuration keys (app-conf), and its leaf in the index of its
+///   workload. New and changed keys are written, and removed keys are deleted. The transaction is omitted if the entry shows that nothing
+///   changed.
 /// - The Pod's secret. An existing secret is kept.
 /// - The ConfigMap `<pod>-config`, owned by the Pod.
 ///

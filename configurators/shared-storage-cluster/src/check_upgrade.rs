@@ -4,7 +4,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// Completes if the cluster has a version that differs from the desired one.
+/// Completes if the cluster's version differs from the desired one. The cluster then moves to the phase Upgrading.
 ///
 /// # Errors
 /// Fails fatally if the object lacks a field.

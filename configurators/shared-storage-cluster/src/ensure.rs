@@ -1,5 +1,5 @@
 //! Applies objects and waits until they are ready, across several entries of a leaf. The wait keeps no state in memory. When an awaited
-//! object changes, all objects are applied again. That changes nothing, but returns their current state.
+//! object changes, the handler applies all objects again. That changes nothing, but returns their current state.
 
 use configurator_sdk::kubernetes::Resource;
 use configurator_sdk::{HandlerError, Input, Output, Request, Wake};
@@ -9,7 +9,7 @@ use crate::field::{list, text};
 
 /// An object that must exist.
 pub struct DesiredObject {
-    /// Its kind.
+    /// The API resource of the object.
     pub resource: Resource,
     /// The complete manifest, including name and namespace.
     pub object: Value,
@@ -104,8 +104,8 @@ pub fn step(
 /// Returns whether a Pod is ready.
 ///
 /// # Errors
-/// Fails with the code `POD_FAILED` if the Pod has failed. The remedy then deletes the Pod, and the step creates it again. Fails with
-/// `IMAGE_PULL_FAILED` if the image cannot be pulled.
+/// Fails with the code `POD_FAILED` if the Pod has failed. The remediation handler then deletes the Pod, and the step creates it again.
+/// Fails with `IMAGE_PULL_FAILED` if the image cannot be pulled.
 pub fn pod_is_ready(pod: &Value) -> Result<bool, HandlerError> {
     let name = text(pod, "/metadata/name");
     if text(pod, "/status/phase") == "Failed" {

@@ -1,6 +1,6 @@
 //! Runs database clusters on shared storage. A cluster has one read-write Pod, several read-only Pods, and a manager that tracks them all.
 //!
-//! The stable phases are *Init*, *Running* and *Interrupt*, in which no flow runs. A difference between the desired and the observed state
+//! The stable phases are *Init*, *Running* and *Interrupt*. No flow runs in them. A difference between the desired and the observed state
 //! leads to an unstable phase, whose flow brings the cluster back to *Running*:
 //!
 //! | phase | when | flow |
@@ -10,9 +10,9 @@
 //! | Upgrading | [`check_upgrade`](check_upgrade::check_upgrade) | [`check_version`](check_version::check_version), RebuildPods, `update_running_status` |
 //! | Expanding | the spec has more storage or another number of read-only Pods | [`plan`](plan::plan), [`expand_storage`](expand_storage::expand_storage), `create_ro_pods`, [`remove_ro_pods`](remove_ro_pods::remove_ro_pods), `add_to_cluster_manager`, `update_running_status` |
 //!
-//! RebuildPods is `plan`, [`rebuild_ro_pods`](rebuild_pods::rebuild_ro_pods), [`rebuild_rw_pod`](rebuild_pods::rebuild_rw_pod),
-//! `add_to_cluster_manager`. The first step of a flow pins its target state. If the object changes while a flow runs, the next flow applies
-//! that change.
+//! RebuildPods runs `plan`, [`rebuild_ro_pods`](rebuild_pods::rebuild_ro_pods), [`rebuild_rw_pod`](rebuild_pods::rebuild_rw_pod),
+//! `add_to_cluster_manager`. The first step of a flow records the flow's target state. If the object changes while a flow runs, the next
+//! flow applies that change.
 
 pub mod add_to_cluster_manager;
 pub mod check_install;

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Cluster, Parameters};
 
-/// The state that the cluster must have when the flow is done. The flow's first step pins it, so that all steps work toward the same state.
+/// The state that the cluster must have when the flow is done. The flow's first step records it, so that all steps work toward the same
+/// state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {

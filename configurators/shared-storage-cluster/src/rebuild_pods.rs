@@ -40,7 +40,7 @@ fn rebuild(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, Han
             .data(serde_json::json!(done))
     };
     let desired = pods.pod(name)?;
-    // The previous entry applied the Pod, so this is the new Pod.
+    // The previous call of this handler applied the Pod, so this is the new Pod.
     if input.answer(&desired.request_name()).is_some() {
         return match ensure(input, &[desired], pod_is_ready)? {
             EnsureOutcome::Pending(output) => Ok(with_progress(*output)),

@@ -1,4 +1,4 @@
-//! The remedy for a failed Pod.
+//! The remediation handler for a failed Pod.
 
 use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};

@@ -1,4 +1,4 @@
-//! The parts of a Deployment that matter here.
+//! The fields of a Deployment that the handlers read.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// The metadata of an object, which is available even if only its identity is known.
 #[derive(Debug, Deserialize)]
 pub struct PartialObject<'a> {
-    /// Its identity and annotations.
+    /// The object's identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,
 }
@@ -17,7 +17,7 @@ pub struct PartialObject<'a> {
 /// A Deployment. Everything borrows from the input.
 #[derive(Debug, Deserialize)]
 pub struct Deployment<'a> {
-    /// Its identity and annotations.
+    /// The Deployment's identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,
     /// The desired workload.
@@ -82,10 +82,10 @@ pub struct Container<'a> {
     /// The image.
     #[serde(borrow, default)]
     pub image: Option<Text<'a>>,
-    /// The ports that it declares.
+    /// The ports that the container declares.
     #[serde(default)]
     pub ports: Option<Vec<Port>>,
-    /// Its environment. Values are not read: they may be secrets.
+    /// The environment variables. The handlers do not read the values, which may be secrets.
     #[serde(borrow, default)]
     pub env: Option<Vec<Variable<'a>>>,
 }

@@ -15,7 +15,7 @@ pub mod groups {
     pub const ENTRIES: &str = "entries";
 }
 
-/// The name of the request for a Namespace.
+/// Returns the name of the request for a Namespace.
 pub fn namespace_request(name: &str) -> String {
     ["namespace/", name].concat()
 }

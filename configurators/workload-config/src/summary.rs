@@ -31,9 +31,9 @@ pub struct ContainerSummary<'a> {
     pub name: &'a str,
     /// The image. Empty if the template specifies no image.
     pub image: &'a str,
-    /// The ports that it declares.
+    /// The ports that the container declares.
     pub ports: Vec<u16>,
-    /// The names of its environment variables.
+    /// The names of the container's environment variables.
     pub env: Vec<&'a str>,
 }
 

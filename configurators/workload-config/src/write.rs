@@ -12,8 +12,8 @@ use crate::summary::Summary;
 /// Writes the entry of each Deployment in the batch whose summary differs from the stored one.
 ///
 /// # Errors
-/// Fails if a Namespace could not be read, because a Deployment would otherwise lose a layer. A retry may fix that. Fails fatally if an
-/// object in the batch is not a valid Deployment.
+/// Fails if a Namespace could not be read, because a Deployment would otherwise lose its Namespace's configuration. A retry may succeed.
+/// Fails fatally if an object in the batch is not a valid Deployment.
 pub fn write(input: &Input) -> Result<Output, HandlerError> {
     let namespaces = by_name(input.group_opt(groups::NAMESPACES));
     let entries = by_name(input.group_opt(groups::ENTRIES));

@@ -59,7 +59,7 @@ impl Cluster {
         conditions
     }
 
-    /// Returns a condition. It has no timestamp, so an unchanged run returns an unchanged status.
+    /// Returns a condition. It has no timestamp, so a run with the same input returns the same status.
     fn condition(&self, name: &str, is_true: bool, reason: &str, message: &str) -> Value {
         let status = if is_true { "True" } else { "False" };
         let generation = self.metadata.generation;
@@ -137,7 +137,7 @@ pub struct ClusterStatus {
 pub struct GroupStatus {
     #[serde(skip_serializing_if = "is_default")]
     pub phase: Option<Phase>,
-    /// The latest generation of the Cluster that all its Components have observed.
+    /// The latest generation of the Cluster that all Components of this group have observed.
     pub observed_generation: i64,
     pub component_def: String,
     #[serde(skip_serializing_if = "is_default")]

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::api::cluster::Cluster;
 use crate::api::{CLUSTER_UID, INSTANCE};
 
-/// Replaces each object in the plan with a labeled copy. Only selectors use the labels. The host's inventory proves ownership.
+/// Replaces each object in the plan with a labeled copy. The labels are only for selectors, because the host's inventory records ownership.
 ///
 /// # Errors
 /// Fails if the input cannot be parsed.

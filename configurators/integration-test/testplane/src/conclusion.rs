@@ -57,7 +57,7 @@ impl Conclusion {
 /// The reason why an operation has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Stall {
-    /// The response to a request is missing. The next call has it.
+    /// The response to a request has not arrived yet. The next call receives it.
     Pending,
     /// A condition does not hold yet. The conclusion applies if time runs out.
     Unmet(Conclusion),
@@ -73,7 +73,7 @@ impl Stall {
         Self::Final(Conclusion::invalid(message))
     }
 
-    /// Creates the stall for an unmet condition. The test fails if it is still unmet when time runs out.
+    /// Creates the stall for an unmet condition. The test fails if the condition is still unmet when time runs out.
     pub(crate) fn unmet(message: impl AsRef<str>) -> Self {
         Self::Unmet(Conclusion::new(Verdict::Failed, "Timeout", message))
     }

@@ -237,7 +237,7 @@ impl Context<'_> {
         }
     }
 
-    /// Returns the subjects of steps that have passed. Omits deleted objects, and skips steps that expect an error.
+    /// Returns the selectors of the objects that these steps wrote or read. Omits deleted objects, and skips steps that expect an error.
     #[must_use]
     pub fn remaining_subjects(&self, steps: &[Step]) -> Vec<Selector> {
         let accepted = steps.iter().filter(|step| step.expect_error.is_none());

@@ -1,8 +1,8 @@
 //! Steps and expectations, shared by the IntegrationTest and the LoadTest.
 //!
-//! A handler cannot wait for a response. So each phase of a test is a state machine, a [`Phase`], whose state is in the handler's notes.
-//! [`enter`] advances it until it needs a response or has to wait, and returns the requests.
-//! The next call repeats the same decisions, now with the responses.
+//! A handler cannot wait for a response. So each phase of a test is a state machine, a [`Phase`], whose state is in the handler's notes
+//! (the data that the host stores between calls). [`enter`] advances the phase until it needs a response or has to wait, and returns the
+//! requests. The next call repeats the same decisions, now with the responses.
 
 #![expect(
     clippy::indexing_slicing,

@@ -128,7 +128,7 @@ impl Context<'_> {
         self.client.call_extension(name, request)
     }
 
-    /// Returns the measurement that `scope` counts requests from. The first call takes it.
+    /// Returns the measurement that `scope` counts requests from. The first call takes this measurement.
     pub(crate) fn baseline(
         &mut self,
         scope: &str,

@@ -42,7 +42,7 @@ pub struct Step {
     pub timeout_seconds: Option<u32>,
     /// The number of further attempts after a failure.
     pub retries: u32,
-    /// The objects that expectations look at in place of those of the resource.
+    /// The objects that the expectations check. If empty, they check the objects of `resource`.
     #[serde(skip)]
     pub subjects: Vec<Selector>,
 }
@@ -72,7 +72,7 @@ impl Step {
         self.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT)
     }
 
-    /// Returns the objects that the step's expectations look at by default.
+    /// Returns the objects that the step's expectations check by default.
     pub(crate) fn default_subjects(&self) -> Vec<Selector> {
         match &self.resource {
             Some(resource) if self.subjects.is_empty() => resource.subjects(),

@@ -30,10 +30,10 @@ impl<'a> Workload<'a> {
         })
     }
 
-    /// Returns whether its Pods have all these labels. An empty selector matches no Pod.
+    /// Returns whether the workload's Pods have all these labels. An empty selector matches no Pod.
     pub(super) fn has_labels(&self, labels: &Map<String, Value>) -> bool {
-        let has_labels =
+        let has_label =
             |(name, value)| self.labels.and_then(|labels| labels.get(name)) == Some(value);
-        !labels.is_empty() && labels.iter().all(has_labels)
+        !labels.is_empty() && labels.iter().all(has_label)
     }
 }

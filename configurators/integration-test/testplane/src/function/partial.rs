@@ -48,7 +48,7 @@ fn differences(path: &str, expected: &Value, actual: &Value) -> Vec<String> {
     }
 }
 
-/// Returns the differences of the item that matches best. An item with the same `name` or `type` matches best.
+/// Returns the differences of the item that matches best. Skips items whose `name` or `type` differs from the expected one.
 fn closest(path: &str, expected: &Value, items: &[Value]) -> Vec<String> {
     let has_other_key = |item: &Value| {
         let differs = |key| expected.get(key).is_some_and(|value| item[key] != *value);
