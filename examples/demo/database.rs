@@ -1,4 +1,4 @@
-//! A database Cluster: its creation, a planned change, and a deletion that spares a retained Backup.
+//! A database Cluster: its creation, a planned change, and a deletion that keeps a retained Backup.
 
 use std::path::Path;
 use std::sync::Arc;

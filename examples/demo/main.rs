@@ -1,8 +1,8 @@
 //! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
-//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies a small shop, shows each run and its results, and
-//! then makes a change and a deletion. Next it shows a desired set, which comes up in order, has its drift corrected, changes, and is
-//! deleted. Finally, it shows a database Cluster, and previews each change with a plan.
+//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
+//! and its results, and then makes a change and a deletion. Next it shows a desired set, which comes up in order, has its drift corrected,
+//! changes, and is deleted. Finally, it shows a database Cluster, and previews each change with a plan.
 
 mod database;
 
@@ -192,7 +192,7 @@ impl Demo {
         let report = host.report();
         let stop = CancellationToken::new();
         let demo = Self {
-            // The objects of a kind that was just defined cannot be listed at once.
+            // The objects of a kind that was just defined cannot be listed immediately, so the client retries.
             client: cluster::with_retries(&client),
             has_controllers,
             config,

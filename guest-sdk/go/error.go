@@ -22,7 +22,7 @@ func (e *HandlerError) Error() string { return e.Message }
 //	return nil, configurator.Retry("the account has no quota yet").After(30 * time.Second).WithCode("QUOTA")
 func Retry(message string) *HandlerError { return &HandlerError{Message: message} }
 
-// Fatal returns an error that a retry cannot fix. The host stops retrying the object until it changes.
+// Fatal returns an error that a retry cannot fix. The host stops retrying the object until its next change or resync.
 func Fatal(message string) *HandlerError { return &HandlerError{Message: message, Fatal: true} }
 
 // After sets the delay before the retry, which replaces the Configurator's backoff. Zero keeps the backoff.

@@ -42,7 +42,8 @@ impl fmt::Debug for ChargedCalls {
 }
 
 impl ChargedCalls {
-    /// Creates a queue with `parallel_calls` short turns and as many long turns. `duration` declares how long each call takes.
+    /// Creates a queue with `parallel_calls` turns for short calls, and the same number for long calls. `duration` declares how long each
+    /// call takes.
     #[must_use]
     pub fn new(
         parallel_calls: u32,

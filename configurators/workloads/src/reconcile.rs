@@ -43,7 +43,7 @@ pub fn read(input: &Input, reads: impl IntoIterator<Item = Request>) -> Option<O
         .then(|| reads.into_iter().fold(Output::new(), Output::read))
 }
 
-/// Returns the objects of a kind that were read. Empty if there was no such read.
+/// Returns the objects of a kind that were read. The list is empty if the handler did not read this kind.
 pub fn items<T: DeserializeOwned>(
     input: &Input,
     resource: Resource,
@@ -61,7 +61,7 @@ pub fn now(input: &Input) -> Result<Timestamp, HandlerError> {
         .map_err(|error| HandlerError::fatal(format!("invalid time from the host: {error}")))
 }
 
-/// Returns a reference to an object as the controller of another.
+/// Returns an owner reference that names `owner` as the controller.
 pub fn controller_reference(resource: Resource, owner: &Metadata) -> OwnerReference {
     OwnerReference {
         api_version: resource.api_version(),
@@ -164,7 +164,7 @@ impl<'a> Reconcile<'a> {
     /// Returns a request that creates a controlled Pod with a generated name.
     pub fn new_pod(&self, prefix: &str, template: &Template) -> Request {
         let (context, number) = (&self.input.context, self.requests.len());
-        // In virtual time, two reconciles may have the same seed and time.
+        // In virtual time, two reconciles may have the same seed and time, so the name also depends on the observed state.
         let pods = self
             .input
             .answer(POD.plural)

@@ -30,7 +30,7 @@ export class Entry {
 }
 
 /**
- * One key of the application configuration that belongs to a Pod and is deleted with its entry.
+ * One key of a Pod's application configuration. Deleting the Pod's entry also deletes the key.
  *
  * The Pod's namespace defaults to the namespace of the object being handled.
  */
@@ -59,7 +59,7 @@ export class Basic {
   content(value: string, options?: Partition): Content;
 }
 
-/** A leaf under two levels of path. The host creates and removes the levels. */
+/** A leaf key with the path `two/{second}/{third}`. The host creates and removes its parent key. */
 export class TwoLayers {
   constructor(second: string, third: string);
   /** Reads the leaf: `{"key", "value"}`. */

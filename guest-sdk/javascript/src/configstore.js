@@ -1,6 +1,6 @@
 // Requests to the config store, and its keys as entries of a set.
 //
-// A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
+// Keys form a tree. A request names only a leaf key, and the host manages its parent keys. Deleting an absent key succeeds.
 
 /** The methods that `Entry` and `TwoLayers` share. */
 class Leaf {
@@ -72,7 +72,7 @@ export class Entry extends Leaf {
 }
 
 /**
- * One key of the application configuration that belongs to a Pod and is deleted with its entry.
+ * One key of a Pod's application configuration. Deleting the Pod's entry also deletes the key.
  *
  * The Pod's namespace defaults to the namespace of the object being handled.
  */
@@ -141,7 +141,7 @@ export class Basic {
   }
 }
 
-/** A leaf under two levels of path. The host creates and removes the levels. */
+/** A leaf key with the path `two/{second}/{third}`. The host creates and removes its parent key. */
 export class TwoLayers extends Leaf {
   constructor(second, third) {
     const fields = { secondPath: second, thirdPath: third };

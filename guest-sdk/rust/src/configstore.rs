@@ -1,6 +1,6 @@
 //! Requests to the config store.
 //!
-//! A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
+//! Keys form a tree. A request names only a leaf key, and the host manages its parent keys. Deleting an absent key succeeds.
 //!
 //! ```
 //! use configurator_sdk::Request;
@@ -130,7 +130,7 @@ impl Entry {
     }
 }
 
-/// One key of the application configuration that belongs to a Pod and is deleted with its entry.
+/// One key of a Pod's application configuration. Deleting the Pod's [`Entry`] also deletes the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct AppConf {
@@ -233,7 +233,7 @@ impl Basic {
     }
 }
 
-/// A leaf under two levels of path. The host creates and removes the levels.
+/// A leaf key with the path `two/{second}/{third}`. The host creates and removes its parent key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct TwoLayers {

@@ -1,4 +1,4 @@
-//! The error of a handler. `Display` and `std::error::Error` come with the bindings.
+//! The error of a handler. The generated bindings implement `Display` and `std::error::Error` for it.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ impl HandlerError {
     }
 
     /// Creates a fatal error, for a failure that the same input always causes. The phase fails immediately, and the host stops retrying the
-    /// object until it changes.
+    /// object until its next change or resync.
     pub fn fatal(message: impl Into<String>) -> HandlerError {
         HandlerError {
             message: message.into(),

@@ -190,7 +190,7 @@ impl Resource {
 /// The location of an object: `"name"` if it is cluster-scoped, otherwise `("namespace", "name")`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Location {
-    /// Empty for a cluster-scoped object.
+    /// The object's namespace. Empty for a cluster-scoped object.
     pub namespace: String,
     /// The object's name.
     pub name: String,

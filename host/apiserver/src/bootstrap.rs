@@ -78,7 +78,7 @@ pub(crate) async fn create_namespaces(server: &Arc<Inner>) -> Result<()> {
     Ok(())
 }
 
-/// Completes an object that the server creates itself, for `target`.
+/// Prepares an object that the server itself creates. `target` provides its name and namespace.
 pub(crate) fn system_object(server: &Inner, target: &Target, mut object: Value) -> Result<Value> {
     let namespace = (!target.namespace.is_empty()).then_some(&target.namespace);
     let metadata = json!({

@@ -109,7 +109,7 @@ impl ApiServer {
     }
 }
 
-/// Serves another API like [`ApiServer::serve`] does, with a new certificate authority. Every request needs the token.
+/// Serves `api` in the same way as [`ApiServer::serve`], with a new certificate authority. Every request needs the token.
 ///
 /// # Errors
 /// Fails with a [`ServeError`] whose message explains what to do.
@@ -123,7 +123,7 @@ pub async fn serve_proxy<A: Servable, S: Future<Output = ()> + Send + 'static>(
     listen(api, &[], identity, bound, options.token, shutdown)
 }
 
-/// A service that can be served.
+/// An HTTP service that the TLS server can expose.
 pub trait Servable:
     Service<Request<Incoming>, Response = Response<Self::Body>, Error: Into<BoxError>, Future: Send>
     + Clone

@@ -35,7 +35,7 @@ pub(crate) enum WriteAction {
 /// The result of a write.
 #[derive(Debug)]
 pub(crate) struct Outcome {
-    /// The stored form.
+    /// The object in its stored form.
     pub(crate) object: Bytes,
     pub(crate) created: bool,
     pub(crate) removed: bool,
@@ -239,7 +239,7 @@ struct StoredChange {
     has_tasks: bool,
 }
 
-/// The actions that follow a change once it is durable. They run in revision order.
+/// Publishes a change once it is durable. The store runs publishers in revision order.
 struct Publisher {
     server: Arc<Inner>,
     /// The CRD as it was written, if the change wrote one.

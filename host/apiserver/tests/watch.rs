@@ -1,4 +1,4 @@
-//! Watches, line by line.
+//! Tests of watches, which read the event stream line by line.
 
 use configurator_apiserver::ApiServer;
 use configurator_store::Store;
@@ -61,7 +61,7 @@ async fn a_watch_resumes_from_a_revision() {
 }
 
 #[tokio::test]
-async fn a_watch_without_a_revision_begins_with_the_state() {
+async fn a_watch_without_a_revision_begins_with_the_existing_objects() {
     let api = Api::new().await;
     api.post(MAPS, config_map("a", json!({}))).await.ok();
     check(

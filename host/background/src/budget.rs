@@ -17,7 +17,7 @@ const MAX_OVERTAKES: u32 = 32;
 /// - All reservations together never exceed the budget.
 /// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, no more are
 ///   allowed until the larger one is granted.
-/// - A dropped wait leaves the queue, and a dropped reservation returns its bytes.
+/// - A dropped [`Wait`] leaves the queue, and a dropped reservation returns its bytes.
 #[derive(Debug, Clone)]
 pub struct MemoryBudget {
     shared: Arc<Shared>,

@@ -77,7 +77,7 @@ impl FairQueue {
         }
     }
 
-    /// Waits for a turn for work with this expected CPU time.
+    /// Waits for a turn. `expected` is the estimated CPU time of the job.
     pub async fn take(self: &Arc<Self>, owner: impl Into<Owner>, expected: Duration) -> Turn {
         let owner = owner.into();
         loop {

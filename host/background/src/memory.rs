@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn the_smallest_limit_counts() {
+    fn the_smallest_limit_applies() {
         let machine = (
             "/proc/meminfo",
             "MemTotal:       8388608 kB\nMemFree: 1 kB\n",

@@ -1,4 +1,4 @@
-//! Decides the order of turns.
+//! Decides the order of turns. A turn is the opportunity to run one job.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -15,7 +15,7 @@ const MIN_CHARGE: Duration = Duration::from_micros(10);
 pub struct Owner {
     /// Identifies the owner.
     pub id: u128,
-    /// Identifies the group that shares its time, such as the Configurators of a namespace.
+    /// Identifies the owner's group, such as the Configurators of a namespace. The owners in a group share its CPU time.
     pub group: u128,
     /// The share of the group relative to other waiting groups. At least 1.
     pub weight: u32,
@@ -53,12 +53,12 @@ pub struct Owners {
     last_turns: HashMap<u128, u64>,
     /// The time that each group has used, in nanoseconds divided by its weight.
     used: HashMap<u128, u64>,
-    /// The time that the group of the last turn had used when that turn started. Every group counts as having used at least this much.
+    /// The used time of the most recently scheduled group, at the start of its turn. Every group counts as having used at least this much.
     virtual_time: u64,
 }
 
 impl Owners {
-    /// Returns the rank of an owner: the lowest is next.
+    /// Returns the rank of an owner. The owner with the lowest rank gets the next turn.
     #[must_use]
     pub fn rank(&self, owner: Owner) -> (u64, u64) {
         let last_turn = self.last_turns.get(&owner.id).copied().unwrap_or(0);

@@ -12,7 +12,7 @@ use rustix::process::nice;
 pub enum CpuShare {
     /// About a quarter, for work with a deadline.
     Quarter,
-    /// About a tenth, for work without a deadline. At the lowest priority it would get a sixtieth.
+    /// About a tenth, for work without a deadline. At the lowest priority, the thread would get a sixtieth.
     Tenth,
 }
 
@@ -40,7 +40,7 @@ pub fn lower_priority(share: CpuShare) {
 
 /// Permanently restricts this thread to idle processors, as far as the system allows. Every other thread preempts it immediately. If all
 /// processors are busy, it makes almost no progress, so its work must be able to continue elsewhere. On systems other than Linux, this
-/// calls [`lower_priority`] with a tenth.
+/// calls [`lower_priority`] with [`CpuShare::Tenth`].
 pub fn run_when_idle() {
     #[cfg(target_os = "linux")]
     linux::set_policy(linux::Policy::Idle, 0, Duration::ZERO);

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn small_work_is_done_where_it_is_awaited() {
+    async fn a_small_document_is_processed_on_the_calling_thread() {
         let caller = std::thread::current().id();
         for (background, size, is_inline) in [
             (Background::new(1), LARGE_DOCUMENT_BYTES - 1, true),

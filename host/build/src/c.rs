@@ -49,7 +49,7 @@ const COMPILED: [&str; 10] = [
     "configurator.c",
     "configurator_component_type.o",
 ];
-/// The module that a core module imports WASI from.
+/// The import name under which a core module finds the WASI functions.
 const WASI: &[u8] = b"wasi_snapshot_preview1";
 
 /// The file `module.toml` of a module in C.

@@ -21,7 +21,7 @@ const ADAPTER: &str = "wasi_snapshot_preview1";
 /// The imports that are allowed besides logging.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Imports {
-    /// Nothing.
+    /// No other imports.
     Nothing,
     /// The WASI interfaces that the language's runtime needs.
     Wasi,

@@ -1,7 +1,7 @@
 //! Pre-initializes a module. The module runs at build time up to the point of the host's first call, and a snapshot of its memory is kept.
 //!
 //! The runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments, environment
-//! variables or files, a clock at the start of 1970, and deterministic random bytes.
+//! variables or files. Its clock reads the start of 1970, and its random bytes are deterministic.
 
 use std::pin::pin;
 use std::sync::mpsc;

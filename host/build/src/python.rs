@@ -43,7 +43,7 @@ struct Tools {
     configurator: Settings,
 }
 
-/// `[tool.configurator]`.
+/// The table `[tool.configurator]` of `pyproject.toml`.
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 struct Settings {
@@ -89,7 +89,8 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     for path in &paths {
         command.arg("--python-path").arg(path);
     }
-    // Fix the hash seed, because the order of sets is part of the pre-initialized memory. If Python fails, its own traceback is sufficient.
+    // Fix the hash seed, because the order of sets is part of the pre-initialized memory. Disable the Rust backtrace, because Python prints
+    // its own traceback.
     command
         .current_dir(&folder)
         .env("PYTHONHASHSEED", "0")

@@ -49,9 +49,9 @@ const COMPILER_SETTINGS: [&str; 2] = ["compile_flags.txt", "tsconfig.json"];
 /// A module to create.
 #[derive(Debug, Clone)]
 pub struct Scaffold {
-    /// Its language.
+    /// The language of the module.
     pub language: Language,
-    /// Its template.
+    /// The template to copy.
     pub template: Template,
     /// The name: lower-case letters, digits and hyphens, starting with a letter.
     pub name: String,
@@ -268,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crate_declares_inherited_settings_itself() {
+    fn a_standalone_manifest_inherits_nothing_from_the_workspace() {
         let sdk = Sdks::get("rust/Cargo.toml").unwrap();
         let text = standalone(&sdk.data);
         assert!(!text.contains("workspace"), "{text}");

@@ -5,7 +5,8 @@
 use wasm_encoder::{ConstExpr, DataCountSection, DataSection, Module, RawSection};
 use wasmparser::{DataKind, Operator, Parser, Payload};
 
-/// The longest run of zeros that is written out to save a segment, for engines that initialize memory segment by segment.
+/// The largest gap between two segments that a merge fills with zeros, in bytes. Merging helps engines that initialize memory segment by
+/// segment.
 const GAP: usize = 4096;
 
 /// Bytes at an address in memory.

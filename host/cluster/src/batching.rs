@@ -21,10 +21,11 @@ use tower::{BoxError, Service};
 use super::in_flight::InFlight;
 use super::socket::{Deregister, Socket};
 
-/// The pause after a small batch of responses, for each apply in flight. A server needs longer for a larger wave (a group of concurrent
-/// applies).
+/// The pause after a small batch of responses, per apply request in flight. A *wave* is a group of concurrent applies. A server takes
+/// longer to respond to a larger wave.
 const RESPONSE_PAUSE: Duration = Duration::from_millis(1);
-/// The pause after a small batch of events, for each apply in flight. It is longer, because a wave rarely waits for events.
+/// The pause after a small batch of events, per apply request in flight. It is longer than [`RESPONSE_PAUSE`], because a wave rarely waits
+/// for events.
 const EVENT_PAUSE: Duration = Duration::from_millis(3);
 /// The minimum number of applies in flight for batching responses.
 const MIN_WAVE: u32 = 5;

@@ -121,7 +121,7 @@ pub fn is_mismatch(request: &KubernetesRequest, status: StatusCode, body: &Statu
 }
 
 /// The message prefixes of etcd errors and etcd connection errors. A Kubernetes API passes them on in a 500 without a reason. Only the
-/// prefix distinguishes them from its response to an apply with wrongly typed fields.
+/// prefix distinguishes them from the API's response to an apply with wrongly typed fields.
 const STORAGE_ERROR_PREFIXES: [&str; 3] =
     ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 
@@ -243,7 +243,8 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     }
 }
 
-/// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so the message decides.
+/// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so this function inspects
+/// the message.
 pub fn is_immutable(fault: &Fault) -> bool {
     const PHRASES: [&str; 5] = [
         // The leading space prevents a match in a field path.

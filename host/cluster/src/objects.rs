@@ -152,7 +152,7 @@ pub fn api_for(client: Client, resource: &ApiResource, namespace: &str) -> Api<D
     }
 }
 
-/// Reads an object as any type. Returns `None` if it does not exist.
+/// Reads an object and deserializes it into `T`. Returns `None` if it does not exist.
 pub async fn get_json<T: DeserializeOwned>(
     api: &Api<DynamicObject>,
     name: &str,

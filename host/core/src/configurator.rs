@@ -126,7 +126,7 @@ pub struct BatchOptions {
 pub struct SetOptions {
     /// The largest share of the members, in percent, that one change of a set may prune.
     pub max_prune_percent: u8,
-    /// The percentage limit applies only if at least this many members would be pruned. Pruning fewer is always allowed.
+    /// The minimum number of pruned members for `max_prune_percent` to apply. Pruning fewer is always allowed.
     pub prune_limit_threshold: usize,
     /// The maximum number of entries in a set.
     pub max_entries: usize,
@@ -187,7 +187,7 @@ pub enum StateLocation {
         phase: Vec<String>,
         /// The field path to the state of the nodes.
         state: Vec<String>,
-        /// The field path to the memento, which only the engine reads.
+        /// The field path to the memento, which only the host reads.
         memento: Vec<String>,
     },
     /// A ConfigMap next to the object. The ConfigMap is deleted with the object.

@@ -23,7 +23,7 @@ pub struct Commit {
     /// The number of operations, counted as for [`MAX_TXN_OPS`].
     operations: usize,
     bytes: usize,
-    /// Hashes of the keys that the commit writes, and of the layers that contain them.
+    /// Hashes of the keys that the commit writes, and of their layers. A layer is a key prefix that ends in `/`.
     writes: Vec<u64>,
     /// Hashes of the keys and layers that the commit depends on, and of the keys that it writes.
     depends_on: Vec<u64>,

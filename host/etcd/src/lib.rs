@@ -1,8 +1,8 @@
 //! The config store on etcd.
 //! A transaction reads its keys at one revision, plans its writes, and commits them in one etcd transaction. The commit succeeds only if
-//! the data that the plan depends on is unchanged (see etcd's "API guarantees": transactions are atomic and serializable). Layers, cascades
-//! and uid rules therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads share one request, and
-//! so do concurrent writes.
+//! the data that the plan depends on is unchanged (see etcd's "API guarantees": transactions are atomic and serializable). Parent keys,
+//! cascading deletions and uid checks therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads
+//! share one request, and so do concurrent writes.
 
 mod batcher;
 mod commit;

@@ -96,8 +96,8 @@ impl Snapshot {
 
     /// Returns the conditions that must still hold for these writes to be valid.
     ///
-    /// For a layer, all that matters is whether any key remains in it. One existing key that these writes do not delete proves this,
-    /// whatever happens to the other keys. Without such a key, the condition is that no key has been added.
+    /// For a layer (a key prefix), the writes depend only on whether the layer is empty. If the layer has a key that the writes do not
+    /// delete, the condition is that this key still exists. Otherwise, the condition is that no key has been added.
     pub fn conditions(&self, prefix: &str, writes: &[Write]) -> Vec<Compare> {
         self.reads
             .iter()

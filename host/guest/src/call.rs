@@ -1,8 +1,8 @@
 //! Runs one call of a guest under its limits. The call uses a fresh instance, or an instance that has served calls before.
 //!
 //! A call starts with as much memory as earlier calls of its module have used, and takes more from the process's budget as it grows. If the
-//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much as its limit allows, and runs again. A call
-//! therefore holds no memory while it waits, and a call is repeated for lack of memory at most once.
+//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much memory as its limit allows, and runs again. A
+//! call therefore holds no memory while it waits, and a call is repeated for lack of memory at most once.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -36,8 +36,8 @@ pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Eng
         .wasm_relaxed_simd(false)
         .concurrency_support(false)
         .epoch_interruption(true)
-        // Traps only name functions, and nothing else walks these stacks. Without this data, a precompiled module is an eighth smaller and
-        // starts faster.
+        // Trap messages need only function names, and nothing else walks guest stacks. Without address maps and unwind information, a
+        // precompiled module is an eighth smaller and starts faster.
         .generate_address_map(false)
         .native_unwind_info(false)
         .max_wasm_stack(options.stack)

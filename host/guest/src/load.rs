@@ -228,7 +228,7 @@ impl Loader {
         module
     }
 
-    /// Checks a component and remembers it. If another thread was faster, returns its module.
+    /// Checks a component and records it as loaded. If another thread loaded it first, returns that thread's module.
     fn finish(
         &self,
         caller: &Caller,

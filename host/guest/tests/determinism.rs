@@ -39,7 +39,7 @@ fn nans_are_canonical() {
 
 #[test]
 fn each_call_has_memory_of_its_own() {
-    // Counts its calls in memory and in a global; both must be fresh each time.
+    // The guest records each call in memory and in a global. It traps if either shows an earlier call.
     let guest = Guest::new()
         .items("(global $calls (mut i32) (i32.const 0))")
         .body(

@@ -416,7 +416,7 @@ async fn long_calls_move_off_the_calling_thread() {
                 .await
         })
     });
-    // The test's thread is the only thread of this runtime.
+    // The test's thread is the only thread of the Tokio runtime.
     tokio::task::yield_now().await;
     assert!(!endless.iter().any(tokio::task::JoinHandle::is_finished));
     for call in endless {

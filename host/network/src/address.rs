@@ -12,7 +12,7 @@ pub enum AddressClass {
     Public,
     /// Private networks (RFC 1918) and unique local addresses (RFC 4193).
     Private,
-    /// Shared by the customers of a carrier (RFC 6598), and used by some clusters for Pods.
+    /// The shared address space for carrier-grade NAT (RFC 6598). Some clusters use it for Pods.
     Shared,
     /// Reserved for documentation, benchmarks, protocols or future use.
     Reserved,

@@ -19,8 +19,8 @@ pub use self::names::{NameResolver, SystemResolver};
 pub const DEFAULT_SERVERS: usize = 16;
 /// The default number of idle connections kept per server.
 pub const DEFAULT_IDLE_CONNECTIONS: usize = 8;
-/// The default idle timeout of a connection. Servers also close idle connections, commonly after 5 s. If a request races with that close,
-/// it is unknown whether the server received it, so the client closes first.
+/// The default idle timeout of a connection. Servers also close idle connections, commonly after 5 s. If a server does so while a request
+/// is in transit, the client cannot know whether the request arrived. The client therefore closes first.
 pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The addresses that clients may connect to.

@@ -96,7 +96,7 @@ pub fn is_configurator(object: &Value) -> bool {
     ) && field::text(object, "/apiVersion").starts_with("configurator.dev/")
 }
 
-/// Reads a Configurator or a ClusterConfigurator from a file. As with kubectl, a Configurator without a namespace is in `default`.
+/// Parses the manifest of a Configurator or a ClusterConfigurator. As with kubectl, a Configurator without a namespace is in `default`.
 ///
 /// # Errors
 /// Fails if the object does not have the structure of a Configurator.

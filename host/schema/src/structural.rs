@@ -1,4 +1,4 @@
-//! Converts the schema of a CustomResourceDefinition to nodes, and enforces the rules of structural schemas.
+//! Converts the schema of a CustomResourceDefinition to a tree of schema nodes, and enforces the rules of structural schemas.
 
 use std::collections::HashMap;
 use std::sync::Arc;

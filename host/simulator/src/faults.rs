@@ -27,7 +27,7 @@ pub(super) const TOUCHED_ANNOTATION: &str = "simulator.configurator.dev/touched"
 /// The remaining faults of a scenario.
 pub(super) struct FaultScript {
     faults: Mutex<Vec<InjectedFault>>,
-    /// The faults that an exploration adds. They are cleared when the repeat pass starts.
+    /// The faults that an exploration adds. They are cleared when the [repeat pass](Self::start_repeat_pass) starts.
     exploration_faults: Mutex<Vec<InjectedFault>>,
     /// The observed requests, in order of first occurrence.
     requests: Mutex<Vec<SeenRequest>>,
@@ -72,7 +72,8 @@ impl FaultScript {
         lock(&self.requests).clone()
     }
 
-    /// Starts the repeat pass. From now on, nothing should change and only the scenario's own faults apply.
+    /// Starts the repeat pass, in which a restarted host processes the objects again. From now on, nothing should change and only the
+    /// scenario's own faults apply.
     pub(super) fn start_repeat_pass(&self) {
         lock(&self.exploration_faults).clear();
         self.is_repeat_pass.store(true, Ordering::Relaxed);

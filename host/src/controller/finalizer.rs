@@ -97,7 +97,7 @@ impl Finalizer {
         }
     }
 
-    /// Marks the finalizer for [release](Self::release). [`place`](Self::place) cancels this.
+    /// Marks the finalizer for [release](Self::release). A later call to [`place`](Self::place) removes the mark.
     pub fn mark_for_release(&self, uid: &str) {
         let mut state = self.state();
         state.placed.remove(uid);

@@ -2,8 +2,8 @@
 //!
 //! A [`supervisor`] watches the Configurators and starts a reconciler ([`reconciler`]) for each. The reconciler loads the module, keeps one
 //! [`worker`] running, and writes the status through its status reporter ([`status_reporter`]). The worker watches the objects and takes
-//! each object to run from the queue of `configurator-core`. The [`driver`] takes each run through its phases. In a machine, a run is a
-//! turn of one object's machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
+//! the next object from the queue of `configurator-core`. The [`driver`] takes each run through its phases. In a machine, a run is a turn
+//! of one object's machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
 
 mod awaited;
 pub mod canary;

@@ -5,7 +5,7 @@ use configurator_core::run::SetRequest;
 
 use crate::seal::StateKey;
 
-/// The digests of a set. They are keyed, because entries may contain secrets.
+/// The digests of a set. They are keyed hashes, because entries may contain secrets.
 pub(super) struct Digests {
     /// The digest of everything that the set's validation depends on.
     pub(super) all: String,

@@ -30,7 +30,7 @@ pub(super) struct Revisions {
     pub(super) held: Option<u64>,
 }
 
-/// Returns the status of the set of an owner that is not being deleted. `change` names the change that the set makes.
+/// Returns the status of a set whose owner is not being deleted. `change` is the annotation value that confirms a large prune.
 pub(super) fn of_plan(
     plan: &Plan,
     graph: &Graph,
@@ -79,7 +79,7 @@ pub(super) fn of_plan(
     )
 }
 
-/// Returns the status of the set of an owner that is being deleted. `blocked_reason` is the reason why no member may be deleted yet.
+/// Returns the status of a set whose owner is being deleted. `blocked_reason` is the reason why no member may be deleted yet.
 pub(super) fn of_deletion(
     deletion: &Deletion,
     blocked_reason: Option<&str>,

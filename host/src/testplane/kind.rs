@@ -47,7 +47,7 @@ pub enum InstallError {
 }
 
 impl TestKind {
-    /// Returns the kind of a test. `None` for any other object.
+    /// Returns the kind of a test, or `None` for any other object.
     #[must_use]
     pub fn of(object: &Value) -> Option<Self> {
         let is_kind = |candidate: &Self| candidate.kind == text(object, "/kind");
@@ -63,7 +63,8 @@ impl TestKind {
         parse(self.definition)
     }
 
-    /// Returns a ClusterConfigurator that may do anything in Kubernetes and over HTTP, read both stores, inject faults and measure.
+    /// Returns a ClusterConfigurator that may do anything in Kubernetes and over HTTP, read both stores, inject faults and take
+    /// measurements.
     ///
     /// # Errors
     /// Fails if the built-in manifest is malformed.

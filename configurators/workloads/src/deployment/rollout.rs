@@ -20,7 +20,7 @@ impl Rollout<'_> {
         self.sets().map(field).sum()
     }
 
-    /// Takes one step. `create` returns an empty ReplicaSet with the current template.
+    /// Advances the rollout by one step. `create` returns an empty ReplicaSet with the current template.
     pub fn advance(&mut self, create: impl FnOnce() -> ReplicaSet) {
         let was_scaled = self.sets().any(|set| {
             set.spec.replicas > 0
@@ -56,7 +56,7 @@ impl Rollout<'_> {
         if size != new.spec.replicas || new.metadata.uid.is_empty() {
             return resize(spec, new, size);
         }
-        // Unavailable old Pods go first, because their deletion costs no availability.
+        // Delete unavailable old Pods first, because that does not reduce availability.
         let mut removable = total - spec.min_available() - (size - available(new));
         for set in &mut self.old {
             removable -= shrink(spec, set, removable.min(set.spec.replicas - available(set)));
@@ -118,7 +118,7 @@ fn available(set: &ReplicaSet) -> i64 {
     set.status.available_replicas.min(set.spec.replicas)
 }
 
-/// Removes up to `max_removed` replicas, and returns their number.
+/// Removes up to `max_removed` replicas, and returns the number removed.
 fn shrink(spec: &Spec, set: &mut ReplicaSet, max_removed: i64) -> i64 {
     let removed = max_removed.min(set.spec.replicas).max(0);
     if removed > 0 {

@@ -1,7 +1,7 @@
 //! The status of a Job.
 //!
 //! A finished Pod counts once, even if the host is killed or the Pod is deleted later. That takes three writes: the status lists the Pod as
-//! uncounted, the Pod gets an annotation, and the status moves it to a counter.
+//! uncounted, the Pod gets an annotation, and the status moves the Pod to a counter.
 
 use configurator_sdk::kubernetes::POD;
 use jiff::Timestamp;

@@ -68,7 +68,7 @@ pub fn text_of(value: &Value) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Returns the string at a JSON pointer, or an empty one.
+/// Returns the string at a JSON pointer, or an empty string if the pointer finds no string.
 pub fn field<'a>(object: &'a Value, pointer: &str) -> &'a str {
     object
         .pointer(pointer)

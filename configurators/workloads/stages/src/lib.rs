@@ -1,6 +1,7 @@
 //! Runs the Stage resources of KWOK: "when an object matches this selector, wait, and then change it like this".
 //!
-//! This is a separate module, because jq, CEL and Go templates make it large. A host loads it only when a Stage exists.
+//! This is a separate module, because jq, CEL and Go templates make it large. A host loads it only when a Stage exists. Its handler, the
+//! *player*, chooses and runs the next Stage for an object.
 
 mod action;
 mod expression;

@@ -1,4 +1,4 @@
-//! Chooses the next Stage for an object, waits for its delay, and turns its actions into requests.
+//! Chooses the next Stage for an object, waits for the Stage's delay, and turns the Stage's actions into requests.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -108,7 +108,7 @@ impl Player {
         })
     }
 
-    /// Chooses at random by weight. If no Stage has a weight, all are equally likely.
+    /// Chooses a Stage at random, by weight. If no Stage has a weight, all are equally likely.
     fn choose<'a>(&self, stages: &'a [(&'a str, u64, Stage)]) -> Option<&'a (&'a str, u64, Stage)> {
         let base_weight = u64::from(stages.iter().all(|(_, weight, _)| *weight == 0));
         let ticket = self.random.checked_rem(

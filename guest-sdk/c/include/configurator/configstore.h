@@ -1,7 +1,7 @@
 /*
  * Requests to the config store.
  *
- * A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
+ * Keys form a tree. A request names only a leaf key, and the host manages its parent keys. Deleting an absent key succeeds.
  *
  *     cfgr_entry pod = cfgr_pod_entry("shop", "web-1", .uid = "6e2d");
  *     cfgr_output_request(output, "write", CFGR_TRANSACTION(
@@ -47,7 +47,7 @@ typedef struct cfgr_entry {
     ((cfgr_entry){.type = CFGR_ENTRY_WORKLOAD, .namespace = (in_namespace), .workload_kind = (kind), .name = (named)__VA_OPT__(, ) \
                       __VA_ARGS__})
 
-/* One key of the application configuration that belongs to a Pod and is deleted with its entry. */
+/* One key of a Pod's application configuration. Deleting the Pod's entry also deletes the key. */
 typedef struct cfgr_app_conf {
     const char *pod;
     const char *key;
@@ -58,7 +58,7 @@ typedef struct cfgr_app_conf {
 /* A key of this Pod. Options: `.namespace`. */
 #define cfgr_app_conf_key(of_pod, named, ...) ((cfgr_app_conf){.pod = (of_pod), .key = (named)__VA_OPT__(, ) __VA_ARGS__})
 
-/* A leaf under two levels of path. The host creates and removes the levels. */
+/* A leaf key with the path `two/{second}/{third}`. The host creates and removes its parent key. */
 typedef struct cfgr_two_layers {
     const char *second;
     const char *third;

@@ -23,7 +23,7 @@ typedef struct cfgr_error {
 
 /*
  * Creates a fatal error, for a failure that the same input always causes. The phase fails immediately, and the host stops retrying the
- * object until it changes.
+ * object until its next change or resync.
  */
 #define cfgr_fatal(text, ...) cfgr_error_of((cfgr_error){.message = (text), .fatal = true __VA_OPT__(, ) __VA_ARGS__})
 

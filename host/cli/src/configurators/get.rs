@@ -26,7 +26,8 @@ pub struct GetArgs {
     cluster: NamespaceArgs,
 }
 
-/// Lists the ClusterConfigurators, and the Configurators of a namespace. Only warns if the user may not list ClusterConfigurators.
+/// Lists the ClusterConfigurators, and the Configurators of a namespace. If the user may not list ClusterConfigurators, prints a warning
+/// and continues.
 ///
 /// # Errors
 /// Fails if a request fails.

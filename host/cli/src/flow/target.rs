@@ -31,8 +31,8 @@ pub(super) struct Target {
 }
 
 impl Target {
-    /// Returns the named Configurator. Without a name, returns every ClusterConfigurator, and every Configurator in `namespace`, that has a
-    /// machine. An empty namespace selects all namespaces.
+    /// Returns the named Configurator. Without a name, returns the ClusterConfigurators and the Configurators in `namespace`, but only
+    /// those that have a machine. An empty namespace selects all namespaces.
     pub(super) async fn all(
         client: &Client,
         name: Option<&str>,
@@ -172,8 +172,8 @@ async fn flows(client: &Client, namespace: &str) -> anyhow::Result<FlowSet> {
     }
 }
 
-/// Lists the objects of the cluster-scoped kind `C`, and then the objects of kind `K` in `namespace`. An empty namespace selects all.
-/// Only warns if the user may not list `C`, because a tenant often has permissions in one namespace only.
+/// Lists the objects of the cluster-scoped kind `C`, and then the objects of kind `K` in `namespace`. An empty namespace selects all
+/// namespaces. If the user may not list `C`, prints a warning and continues, because a tenant often has permissions in one namespace only.
 async fn list_cluster_and_namespaced<K, C>(client: &Client, namespace: &str) -> kube::Result<Vec<K>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>

@@ -135,7 +135,7 @@ impl Outcome {
         ))
     }
 
-    /// Returns the message, the diffs of unmet expectations, and the seed. Empty for a test that simply passed.
+    /// Returns the message, the diffs of unmet expectations, and the seed. The list is empty if the test passed and was not flaky.
     fn details(&self) -> Vec<String> {
         if self.verdict == Verdict::Passed && self.status.get("flaky") != Some(&Value::Bool(true)) {
             return Vec::new();

@@ -43,7 +43,7 @@ use crate::guest::default_module_cache;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
-/// The seed for the uids in a template. It must differ from a test's seed, or the test would generate duplicate uids.
+/// The seed for the uids in a [`Template`]. It must differ from a test's seed, or the test would generate duplicate uids.
 const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
 
 /// The configuration and resources that all test sandboxes share.

@@ -90,14 +90,14 @@ impl Action {
 /// The state of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EntryState {
-    /// The host has not read its member yet.
+    /// The host has not read the entry's member yet.
     Unknown,
     /// The member cannot be written until another entry is ready.
     Blocked {
         /// The index of the first blocking entry.
         by: usize,
     },
-    /// Its member is being written, or is about to be.
+    /// The member is being written, or is about to be.
     Writing,
     /// The member may become ready without another action. The text describes what is missing.
     Waiting(String),

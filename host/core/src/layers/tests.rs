@@ -306,7 +306,7 @@ proptest! {
     }
 
     #[test]
-    fn a_transaction_without_get_writes_nothing_the_second_time(
+    fn a_mutating_operation_writes_nothing_the_second_time(
         operations in prop::collection::vec(any_operation(), 1..2)
     ) {
         prop_assume!(operations[0].is_mutating());

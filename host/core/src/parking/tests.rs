@@ -113,7 +113,7 @@ fn a_successful_probe_parks_no_run_and_is_not_repeated_within_its_period() {
 }
 
 #[test]
-fn equal_refusals_of_three_objects_in_two_namespaces_park_the_server() {
+fn equal_refusals_of_three_objects_in_two_namespaces_make_the_server_unavailable() {
     let busy = |namespace, name| Refused(namespace, name, Some(429), Some(1));
     check(
         &api(),
@@ -174,7 +174,7 @@ fn unrelated_refusals_park_no_run() {
 }
 
 #[test]
-fn an_http_endpoint_is_parked_separately_for_a_probe_period() {
+fn a_refusing_http_endpoint_is_unavailable_for_a_probe_period() {
     let operation = Operation::Http(HttpRequest {
         method: "GET".into(),
         url: "https://hooks.example.com:8443/a".into(),

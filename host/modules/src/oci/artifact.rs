@@ -13,7 +13,7 @@ use super::client::RegistryError;
 const CONFIG: &str = "application/vnd.wasm.config.v0+json";
 /// The media type of a Wasm artifact's layer.
 const LAYER: &str = "application/wasm";
-/// The layer's media type from before the common format existed.
+/// The legacy media type of the layer, which predates the CNCF's Wasm artifact format.
 const OLD_LAYER: &str = "application/vnd.wasm.content.layer.v1+wasm";
 
 /// A module's metadata, for people who browse the registry. Every field may be empty.

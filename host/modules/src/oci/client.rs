@@ -267,8 +267,8 @@ impl Registry {
         Ok(bytes)
     }
 
-    /// Fetches the signatures that cosign stores next to the module, until each group of signers has one. Tagged signatures come before
-    /// bundles. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
+    /// Fetches the signatures that cosign stores next to the module, until it has one from each group of signers. Tagged signatures come
+    /// before bundles. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
     ///
     /// # Errors
     /// Fails with a [`RegistryError`] only if a fetch failed and a group still lacks a signature. A module without signatures yields an

@@ -13,7 +13,7 @@ fn round_trip(value: &Value) -> Value {
     decode(&encoded.expect("a known kind"), 100).unwrap()
 }
 
-/// Fills a message of the table with random values. Each choice consumes one byte.
+/// Fills the named protobuf message with random values. Each random choice consumes one byte of `rng`.
 fn random_message(
     name: &str,
     levels: usize,

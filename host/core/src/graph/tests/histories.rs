@@ -218,7 +218,7 @@ impl History {
         (deletion.actions, deletion.state)
     }
 
-    /// Executes the planned inventory writes. Returns the plan if it has no such write, because it is then still current.
+    /// Executes the planned inventory writes. If the plan has no inventory writes, it is still current, and this method returns it.
     fn update_inventory(&mut self) -> Option<Vec<Action>> {
         let actions = self.plan();
         if !actions.iter().any(Action::is_inventory_write) {

@@ -1,4 +1,4 @@
-//! Tests of requests that the capabilities or the ceiling forbid.
+//! Tests of requests that the capabilities or the ceiling forbid. The ceiling is the limit that policies place on the capabilities.
 
 use super::*;
 
