@@ -77,7 +77,7 @@ cases:
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {managedFields: [{manager: x, operation: Apply, apiVersion: v1, fieldsType: FieldsV1, fieldsV1: {}}]}}}]
 - name: An apply with a uid to a missing object is a conflict
   steps: [{APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}]
-- name: An apply with a different uid is a conflict
+- name: An apply with a different uid is refused as Invalid
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}"}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
@@ -92,7 +92,7 @@ cases:
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", as: x}
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: w}, metadata: {resourceVersion: "{x.metadata.resourceVersion}"}}}
-- name: An apply of a wrong type is refused
+- name: An apply with a value of the wrong type is refused
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", body: "{cm}", with: {data: {k: 1}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: many}}}
@@ -147,10 +147,10 @@ cases:
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", args: [a, b]}]}}}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: main, args: [a, c]}]}}}}}
-- name: An item without its key is refused
+- name: An apply of a list item without its key is refused
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{image: "nginx:1"}]}}}}}
-- name: A duplicate item is refused
+- name: An apply of a duplicate list item is refused
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1"}, {name: main, image: "nginx:2"}]}}}}}
 - name: Finalizers are applied as a set
@@ -172,7 +172,7 @@ cases:
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: null}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}}
-- name: An apply of an equivalent quantity changes nothing
+- name: An apply of an equal quantity in a different notation is a conflict
   steps:
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {template: {spec: {containers: [{name: main, image: "nginx:1", resources: {requests: {cpu: "1"}}}]}}}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {spec: {containers: [{name: main, resources: {requests: {cpu: 1000m}}}]}}}}}
@@ -190,7 +190,7 @@ cases:
 - name: An apply to the status of a missing object is refused
   steps:
   - {APPLY: "{deps}/a/status?fieldManager=s", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, status: {replicas: 3}}}
-- name: Nulls in an apply count as absent
+- name: A null value in an applied string map becomes an empty string
   steps:
   - {APPLY: "{cms}/a?fieldManager=m", raw: '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","labels":null},"data":{"k":"v","l":null}}'}
 - name: An apply of an empty map owns it
@@ -214,7 +214,7 @@ cases:
   steps:
   - {APPLY: "{svcs}/a?fieldManager=m", body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: None, ports: [{name: http, port: 80}]}}}
   - {APPLY: "{svcs}/a?fieldManager=n", body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: [{name: other, port: 81, protocol: TCP}]}}}
-- name: The last of two YAML keys wins, unless validation is strict
+- name: The last value of a duplicate YAML key wins, unless validation is strict
   steps:
   - {APPLY: "/api/v1/namespaces/{ns}/configmaps/a?fieldManager=m&fieldValidation=Strict", raw: &twice "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: a\n  k: b\n"}
   - {APPLY: "/api/v1/namespaces/{ns}/configmaps/a?fieldManager=m&fieldValidation=Ignore", raw: *twice, show: [/data]}

@@ -62,7 +62,7 @@ cases:
 - name: A new object with a resource version is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {resourceVersion: "5"}}}
-- name: Server-set fields in a new object are ignored
+- name: Server-set fields in a new ConfigMap are ignored, except for the generation
   steps:
   - POST: "{cms}"
     body: "{cm}"
@@ -87,7 +87,7 @@ cases:
   steps:
   - {GET: "{cms}/a"}
   - GET: /apis/apps/v1/namespaces/{ns}/deployments/a
-- name: A group that does not exist is not found
+- name: An unknown group, version or resource is not found
   steps:
   - {GET: /apis/nothing.example.com/v1/things}
   - {GET: /apis/apps/v9/deployments}
@@ -140,7 +140,7 @@ cases:
   - {POST: "{cms}", body: "{cm}"}
   - {GET: "{cms}/a", accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"}
   - {GET: "{cms}?fieldSelector=metadata.name%3Da", accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"}
-- name: An immutable ConfigMap cannot change
+- name: The data of an immutable ConfigMap cannot change, but its labels can
   steps:
   - {POST: "{cms}", body: "{cm}", with: {immutable: true}}
   - {PUT: "{cms}/a", body: "{cm}", with: {immutable: true, data: {k: w}}}
@@ -216,7 +216,7 @@ cases:
   steps:
   - POST: /api/v1/namespaces/{ns}/events
     body: {apiVersion: v1, kind: Event, metadata: {name: a}, involvedObject: {kind: ConfigMap, namespace: other, name: x, apiVersion: v1}, reason: Tested, message: hello, type: Normal}
-- name: An Event in events.k8s.io needs a time, a controller and an action
+- name: An Event in events.k8s.io needs an eventTime
   steps:
   - POST: /apis/events.k8s.io/v1/namespaces/{ns}/events
     body: {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: ConfigMap, namespace: "{ns}", name: x}, reason: Tested, type: Normal}
@@ -264,7 +264,7 @@ cases:
         - {name: sec, secret: {secretName: z}}
         - {name: tmp, emptyDir: {}}
         - {name: all, projected: {sources: [{serviceAccountToken: {path: token}}, {downwardAPI: {items: [{path: labels, fieldRef: {fieldPath: metadata.labels}}]}}]}}
-- name: A Service without an address is created with its defaults
+- name: A headless Service is created with its defaults
   steps:
   - POST: /api/v1/namespaces/{ns}/services
     body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: None, selector: {app: a}, ports: [{port: 80}]}}
@@ -331,7 +331,7 @@ cases:
 - name: A numeric label in a body is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {a: 1}}}}
-- name: Nulls in a body count as absent
+- name: A null map in a body is dropped, and a null value in a string map becomes an empty string
   steps:
   - {POST: "{cms}", raw: '{"metadata":{"name":"a","labels":null,"annotations":{"x":null}},"data":{"k":null,"l":"m"}}'}
 - name: Empty maps and lists in a body are dropped

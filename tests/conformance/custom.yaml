@@ -152,11 +152,11 @@ cases:
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {nested: {}}}}
   - {POST: "{ws}", body: "{w}", with: {metadata: {name: b}, spec: {nested: {deep: {}}}}}
-- name: A null is kept in a nullable field, and defaulted elsewhere
+- name: A null is kept in a nullable field, and counts as absent elsewhere
   steps:
   - {POST: "{ws}", raw: '{"apiVersion":"custom.example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":1,"nullish":null,"mode":null}}'}
   - {POST: "{ws}", raw: '{"apiVersion":"custom.example.com/v1","kind":"Widget","metadata":{"name":"b"},"spec":{"size":null}}'}
-- name: Empty lists and maps of a custom resource are kept
+- name: Empty lists and maps in the spec of a custom resource are kept
   steps:
   - {POST: "{ws}", body: "{w}", with: {metadata: {labels: {}, annotations: {}}, spec: {tags: [], map: {}, nested: {deep: {}}}}}
 - name: An int-or-string field accepts both types
@@ -173,7 +173,7 @@ cases:
 - name: Too many or too few items are refused
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {parts: [{name: a}, {name: b}, {name: c}, {name: d}, {name: e}], steps: [], map: {a: 1, b: 2, c: 3}}}}
-- name: One of two alternatives is required
+- name: A value must match exactly one alternative of oneOf
   left_out: both refuse, but the embedded API does not list the errors of each alternative
   steps:
   - {POST: "{ws}", body: "{w}", with: {spec: {choice: {}}}}
@@ -255,7 +255,7 @@ cases:
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {raw: {x: {a: 1}, l: [1, 2]}}}}
   - {APPLY: "{ws}/a?fieldManager=n", body: "{w}", with: {spec: {raw: {x: {b: 2}}}}}
   - {APPLY: "{ws}/a?fieldManager=n", body: "{w}", with: {spec: {raw: {l: [1]}}}}
-- name: An apply of a wrong type to a custom resource is refused
+- name: An apply to a custom resource with a wrong type, a missing list key or a duplicate item is refused
   steps:
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {size: text}}}
   - {APPLY: "{ws}/a?fieldManager=m", body: "{w}", with: {spec: {parts: {a: b}}}}
@@ -280,11 +280,11 @@ cases:
   - {GET: "{ws}?labelSelector=a%3Db", show: [/items/0/metadata/name, /items/1]}
   - {GET: "{ws}?fieldSelector=spec.mode%3Dfast", show: [/items/0/metadata/name, /items/1]}
   - {GET: "{ws}?fieldSelector=spec.size%3D1"}
-- name: A table of custom resources has their columns
+- name: A table of custom resources has the printer columns of their definition
   steps:
   - {POST: "{ws}", body: "{w}", show: [/kind]}
   - {GET: "{ws}?includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/columnDefinitions/1, /columnDefinitions/2, /kind, /rows/0/cells]}
-- name: A custom resource without a schema accepts anything
+- name: A custom resource that preserves unknown fields at its root accepts any field
   steps:
   - {POST: "{free}", body: {apiVersion: custom.example.com/v1, kind: Free, metadata: {name: "{id}"}, any: {thing: [1, 2.5, null, "x"]}, status: {a: b}}}
   - {MERGE: "{free}/{id}", body: {any: {other: 1}, status: {a: c}}}

@@ -104,7 +104,7 @@ cases:
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {conversion: {strategy: Magic}}}}]
 - name: A selectable field that is missing from the schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, selectableFields: [{jsonPath: .spec.none}, {jsonPath: spec}], schema: {openAPIV3Schema: "{object}"}}]}}}]
-- name: The scope, group and plural of a definition cannot change
+- name: The scope, group and kind of a definition cannot change
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}
   - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}

@@ -129,11 +129,11 @@ cases:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Sideways}}
   - {DELETE: "{cms}/a?propagationPolicy=Sideways"}
-- name: The legacy and current orphan options conflict
+- name: A deletion with both orphanDependents and propagationPolicy is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {propagationPolicy: Orphan, orphanDependents: true}}
-- name: The legacy option orphans dependents
+- name: The legacy option orphanDependents adds the orphan finalizer
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {orphanDependents: true}}
@@ -147,7 +147,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {DELETE: "{cms}/a", body: {apiVersion: v1, kind: Pod}}
-- name: A negative grace period counts as one second
+- name: Deleting a ConfigMap ignores a negative grace period
   steps:
   - {POST: "{cms}", body: "{held}"}
   - {DELETE: "{cms}/a", body: {gracePeriodSeconds: -1}}

@@ -18,7 +18,7 @@ cases:
 - name: An access review allows the caller everything
   steps:
   - {POST: /apis/authorization.k8s.io/v1/selfsubjectaccessreviews, body: {apiVersion: authorization.k8s.io/v1, kind: SelfSubjectAccessReview, spec: {resourceAttributes: {verb: get, resource: pods, namespace: default}}}, show: [/kind, /apiVersion, /spec, /status/allowed]}
-- name: An unknown token is not authenticated, and a review has no table
+- name: A TokenReview does not authenticate an unknown token, and cannot be returned as a table
   steps:
   - {POST: /apis/authentication.k8s.io/v1/tokenreviews, body: &review {apiVersion: authentication.k8s.io/v1, kind: TokenReview, spec: {token: x}}, show: [/kind, /status/authenticated]}
   - {POST: /apis/authentication.k8s.io/v1/tokenreviews, body: *review, accept: "application/json;as=Table;v=v1;g=meta.k8s.io", show: [/code, /reason]}

@@ -70,7 +70,7 @@ cases:
   - {GET: "{secrets}/b", until: {metadata: {ownerReferences: [{name: other}]}}, show: [/metadata/name]}
   - {DELETE: "{cms}/other"}
   - {GET: "{secrets}/b", until: gone}
-- name: A missing owner is removed from a dependent that has another owner
+- name: A dependent with one existing owner and one missing owner is accepted
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}", {apiVersion: v1, kind: ConfigMap, name: other, uid: 00000000-0000-0000-0000-000000000001}]}}, show: [/kind]}

@@ -20,7 +20,7 @@ cases:
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=two", body: {metadata: {name: a}, data: {k: v}}}
-- name: A manager without fields is no longer listed
+- name: A manager that loses all keys of a map still owns the map
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}"}
   - {PUT: "{cms}/a?fieldManager=two", body: {metadata: {name: a}, data: {q: r}}}
@@ -28,10 +28,10 @@ cases:
   steps:
   - {POST: "{deps}?fieldManager=one", body: "{dep}"}
   - {MERGE: "{deps}/a/status?fieldManager=one", body: {status: {replicas: 2}}}
-- name: Managed fields that a client sends are kept
+- name: The creator of an object takes ownership of fields that the body assigns to another manager
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}", with: {metadata: {managedFields: [{manager: other, operation: Update, apiVersion: v1, time: "2020-01-01T00:00:00Z", fieldsType: FieldsV1, fieldsV1: {"f:data": {"f:k": {}}}}]}}}
-- name: An empty list does not reset managed fields
+- name: A replacement with an empty managedFields list resets the managed fields
   steps:
   - {POST: "{cms}?fieldManager=one", body: "{cm}", as: x}
   - {PUT: "{cms}/a?fieldManager=two", body: "{x}", with: {metadata: {managedFields: []}, data: {k: z}}}
@@ -47,7 +47,7 @@ cases:
 - name: The creator of an object owns its defaults
   steps:
   - {POST: "{deps}?fieldManager=one", body: "{dep}"}
-- name: More than ten updating managers are merged
+- name: Update entries are merged so that at most ten remain
   steps:
   - {POST: "{cms}?fieldManager=m0", body: "{cm}"}
   - {MERGE: "{cms}/a?fieldManager=m1", body: {data: {k1: x}}}

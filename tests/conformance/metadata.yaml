@@ -16,7 +16,7 @@ cases:
 - name: A label whose key is too long is refused
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {"a123456789012345678901234567890123456789012345678901234567890123": ""}}}}
-- name: Several malformed labels are refused with all their causes
+- name: A label with a malformed key and value is refused with both causes
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {"a b": "c d"}}}}
 - name: An annotation whose key is not a qualified name is refused
@@ -68,7 +68,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {a: b}, annotations: {c: d}}}}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {labels: {e: f}}}}
-- name: The creation time and generateName cannot change
+- name: A replacement can set generateName, but not selfLink
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{x}", with: {metadata: {creationTimestamp: "2020-01-01T00:00:00Z", generateName: x-, selfLink: /y}}}

@@ -92,14 +92,14 @@ cases:
   - {GET: "{list}?resourceVersionMatch=Exact"}
   - {GET: "{list}?resourceVersion=5&resourceVersionMatch=Nearly"}
   - {GET: "{list}?resourceVersion=0&resourceVersionMatch=Exact"}
-- name: An object is read at any resource version, or at a minimum one
+- name: An object is read with resource version 0 or with a minimum resource version
   steps:
   - {POST: "{secrets}", body: {metadata: {name: a}}, as: x}
   - {GET: "{secrets}/a?resourceVersion=0"}
   - {GET: "{secrets}/a?resourceVersion={x.metadata.resourceVersion}"}
 - name: A non-numeric resource version is refused for a single object
   steps: [{GET: "{list}/a?resourceVersion=x"}]
-- name: Initial events of a list are refused without a watch
+- name: sendInitialEvents is refused without a watch
   steps: [{GET: "{list}?sendInitialEvents=true&resourceVersionMatch=NotOlderThan"}]
 - name: Metadata-only lists and tables support paging
   steps:

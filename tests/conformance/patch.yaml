@@ -36,7 +36,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", raw: "", type: application/merge-patch+json}
-- name: A merge patch with a wrong type is refused
+- name: A merge patch with a value of the wrong type is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {data: text}}
@@ -49,7 +49,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {MERGE: "{cms}/a", body: {metadata: {resourceVersion: "{x.metadata.resourceVersion}"}, data: {k: q}}}
-- name: A merge patch with a different uid is a conflict
+- name: A merge patch with a different uid is refused as Invalid
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {MERGE: "{cms}/a", body: {metadata: {uid: 00000000-0000-0000-0000-000000000001}}}
@@ -81,11 +81,11 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a", type: application/json, body: {data: {k: z}}}
-- name: A JSON patch adds, replaces and removes
+- name: A JSON patch adds, replaces and removes fields
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: add, path: /data/m, value: new}, {op: replace, path: /data/k, value: z}, {op: remove, path: /data/l}]}
-- name: A JSON patch copies and moves
+- name: A JSON patch copies and moves fields
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: copy, from: /data/k, path: /data/m}, {op: move, from: /data/l, path: /data/z}]}
@@ -115,7 +115,7 @@ cases:
   - {JSON: "{cms}/a", body: [{op: add, path: /metadata/finalizers/-, value: example.com/c}, {op: add, path: /metadata/finalizers/1, value: example.com/b}]}
   - {JSON: "{cms}/a", body: [{op: remove, path: /metadata/finalizers/0}]}
   - {JSON: "{cms}/a", body: [{op: remove, path: /metadata/finalizers/7}]}
-- name: A JSON patch reaches keys with slashes and tildes
+- name: A JSON patch path escapes a slash in a key as ~1
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {annotations: {example.com/x: z}}}}
   - {JSON: "{cms}/a", body: [{op: replace, path: /metadata/annotations/example.com~1x, value: other}]}
@@ -127,7 +127,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: invent, path: /data/k}]}
-- name: A JSON patch without a path or value is refused
+- name: A JSON patch add operation needs a path, but not a value
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {JSON: "{cms}/a", body: [{op: add, value: x}]}

@@ -23,10 +23,10 @@ cases:
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, ports: [{containerPort: 70000}, {containerPort: 0, protocol: ODD, name: Bad_Name}]}]}}}]
 - name: A mount without its volume is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, volumeMounts: [{name: none, mountPath: /x}]}]}}}]
-- name: A duplicate volume or a volume with two sources is refused
+- name: A volume with two sources is refused
   left_out: both refuse, but the embedded API reports the volume instead of its second source, and also reports the duplicate
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {volumes: [{name: v, emptyDir: {}, configMap: {name: x}}, {name: v, emptyDir: {}}]}}}]
-- name: A request above its limit is refused
+- name: A resource request above its limit is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, resources: {requests: {cpu: "2"}, limits: {cpu: "1"}}}]}}}]
 - name: A malformed quantity is refused
   steps: [{POST: "{pods}", body: "{pod}", with: {spec: {containers: [{name: a, image: x, resources: {requests: {cpu: lots}}}]}}}]
@@ -89,13 +89,13 @@ cases:
 - name: A RoleBinding without a role or with malformed subjects is refused
   steps:
   - {POST: "/apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings", body: {metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Odd, name: ""}, subjects: [{kind: ServiceAccount, name: x}, {kind: Odd, name: x}]}}
-- name: An Ingress without rules or with a malformed path is refused
+- name: An Ingress without rules or without a pathType is refused
   steps:
   - {POST: "/apis/networking.k8s.io/v1/namespaces/{ns}/ingresses", body: {metadata: {name: a}, spec: {}}}
   - {POST: "/apis/networking.k8s.io/v1/namespaces/{ns}/ingresses", body: {metadata: {name: a}, spec: {rules: [{http: {paths: [{path: x, backend: {service: {name: a, port: {number: 80}}}}]}}]}}}
 - name: A PersistentVolumeClaim without access modes or size is refused
   steps: [{POST: "/api/v1/namespaces/{ns}/persistentvolumeclaims", body: {metadata: {name: a}, spec: {}}}]
-- name: A PodDisruptionBudget with both limits is refused
+- name: A PodDisruptionBudget with both minAvailable and maxUnavailable is refused
   left_out: both refuse. The embedded API shows the budget with its JSON field names. A real server uses the Go field names
   steps: [{POST: "/apis/policy/v1/namespaces/{ns}/poddisruptionbudgets", body: {metadata: {name: a}, spec: {minAvailable: 1, maxUnavailable: 1, selector: {matchLabels: {app: a}}}}}]
 - name: A HorizontalPodAutoscaler with invalid numbers is refused

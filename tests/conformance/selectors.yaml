@@ -91,9 +91,9 @@ cases:
   - {GET: "/api/v1/configmaps?labelSelector=which%3D{id}"}
 - name: One object is selected across namespaces
   steps: [{GET: "/api/v1/secrets?fieldSelector=metadata.name%3Dc,metadata.namespace%3Dselectors"}]
-- name: A list as a table has its columns
+- name: A table of Secrets has the columns Name, Type, Data and Age
   steps: [{GET: "/api/v1/namespaces/selectors/secrets?labelSelector=app", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}]
-- name: A table is returned with metadata or with whole objects
+- name: Table rows omit the object or include the whole object on request
   steps:
   - {GET: "/api/v1/namespaces/selectors/secrets?labelSelector=tier&includeObject=None", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}
   - {GET: "/api/v1/namespaces/selectors/secrets?labelSelector=tier&includeObject=Object", accept: "application/json;as=Table;g=meta.k8s.io;v=v1", show: [/kind, /apiVersion, /rows, /columnDefinitions/0/name, /columnDefinitions/0/format, /columnDefinitions/1/name, /columnDefinitions/1/type, /columnDefinitions/2/name, /columnDefinitions/2/type, /columnDefinitions/3/name, /columnDefinitions/3/priority]}

@@ -21,7 +21,7 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: main, image: "nginx:2"}]}}}}}
-- name: A strategic patch adds a container in front
+- name: A strategic patch adds a container at the start of the list
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {template: {spec: {containers: [{name: new, image: "new:1"}]}}}}}
@@ -65,7 +65,7 @@ cases:
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, finalizers: [example.com/a, example.com/b]}}}
   - {STRATEGIC: "{cms}/a", body: {metadata: {"$setElementOrder/finalizers": [example.com/c, example.com/b, example.com/a], finalizers: [example.com/c]}}}
-- name: A strategic patch keeps only some fields
+- name: A strategic patch keeps only the fields that retainKeys lists
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {strategy: {$retainKeys: [type], type: Recreate}}}}
@@ -101,7 +101,7 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {STRATEGIC: "{deps}/a", body: {spec: {$patch: invent}}}
-- name: A strategic patch of a wrong type is refused
+- name: A strategic patch with a value of the wrong type is refused
   left_out: both refuse, but describe the wrong type differently
   steps:
   - {POST: "{deps}", body: "{dep}"}

@@ -16,13 +16,13 @@ cases:
   steps:
   - {POST: "{deps}", body: "{dep}", with: {status: {replicas: 5}}, as: x}
   - {PUT: "{deps}/a", body: "{x}", with: {status: {replicas: 6}, spec: {replicas: 2}}}
-- name: A status is patched by every kind of patch
+- name: A status accepts merge patches, JSON patches and strategic patches
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a/status", body: {status: {replicas: 1}}}
   - {JSON: "{deps}/a/status", body: [{op: replace, path: /status/replicas, value: 2}]}
   - {STRATEGIC: "{deps}/a/status", body: {status: {readyReplicas: 1}}}
-- name: A patch of a status changes nothing else
+- name: A patch of the status subresource ignores the spec
   steps:
   - {POST: "{deps}", body: "{dep}"}
   - {MERGE: "{deps}/a/status", body: {spec: {replicas: 7}}}
@@ -90,7 +90,7 @@ cases:
   steps:
   - {GET: "{deps}/a/scale"}
   - {MERGE: "{deps}/a/scale", body: {spec: {replicas: 1}}}
-- name: A scale of a StatefulSet and a ReplicaSet is read
+- name: StatefulSets and ReplicaSets have a scale subresource
   steps:
   - {POST: "/apis/apps/v1/namespaces/{ns}/replicasets", body: {metadata: {name: a}, spec: {replicas: 2, selector: {matchLabels: {app: a}, matchExpressions: [{key: tier, operator: In, values: [x, z]}]}, template: {metadata: {labels: {app: a, tier: x}}, spec: {containers: [{name: main, image: nginx}]}}}}}
   - {GET: "/apis/apps/v1/namespaces/{ns}/replicasets/a/scale"}
@@ -113,7 +113,7 @@ cases:
   - {MERGE: "{deps}/a", body: {metadata: {labels: {a: b}}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {metadata: {annotations: {a: b}}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a/status", body: {status: {replicas: 1}}, show: [/metadata/generation]}
-- name: A client cannot set the generation
+- name: A client cannot set the generation of a Deployment
   steps:
   - {POST: "{deps}", body: "{dep}", with: {metadata: {generation: 7}}, show: [/metadata/generation]}
   - {MERGE: "{deps}/a", body: {metadata: {generation: 9}}, show: [/metadata/generation]}
@@ -140,13 +140,13 @@ cases:
   - {POST: "{pods}", body: "{pod}"}
   - {POST: "{pods}/a/eviction", body: {apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}}
   - {GET: "{pods}/a"}
-- name: The image of a Pod may change, but little else
+- name: The image of a Pod can change, but its restart policy cannot
   left_out: both refuse, but the embedded API does not show a line-by-line diff
   steps:
   - {POST: "{pods}", body: "{pod}"}
   - {STRATEGIC: "{pods}/a", body: {spec: {containers: [{name: main, image: "nginx:2"}]}}, show: [/spec/containers/0/image]}
   - {MERGE: "{pods}/a", body: {spec: {restartPolicy: Never}}, show: [/reason, /details]}
-- name: A namespace is finalized through its subresource
+- name: The finalizers and status of a namespace are written through its subresources
   steps:
   - {POST: /api/v1/namespaces, body: {metadata: {name: "{id}x"}}, as: x}
   - {PUT: "/api/v1/namespaces/{id}x/finalize", body: "{x}", with: {spec: {finalizers: [example.com/f]}}}

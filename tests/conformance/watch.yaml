@@ -125,7 +125,7 @@ cases:
   - WATCH: "{secrets}?watch=true&sendInitialEvents=false&resourceVersionMatch=NotOlderThan&resourceVersion={x.metadata.resourceVersion}"
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}]
-- name: A watch from an expired version ends with 410
+- name: A watch of an empty namespace from resource version 1 stays open without events
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=1&timeoutSeconds=60"}]
 - name: A watch from a non-numeric version is refused
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=x"}]
