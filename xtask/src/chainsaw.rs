@@ -1,4 +1,4 @@
-//! Provides Chainsaw's examples for a test, and its program for a benchmark.
+//! Downloads and builds Chainsaw, a Kubernetes test tool. A test uses its examples, and a benchmark runs the program.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -12,7 +12,8 @@ use crate::go::{self, Optimize};
 const MODULE: &str = "github.com/kyverno/chainsaw@v0.2.12";
 /// The checksum of the module, as in a `go.sum`.
 const SUM: &str = "h1:FOPqQ2KqkOm7Ue119ee9zXiI2riR0ipm5ZU+qSAzkPU=";
-/// Chainsaw implements a private interface of Go's package `testing`, to which Go 1.26 has added this method.
+/// The path and content of a file that adds a missing method. Chainsaw implements a private interface of Go's `testing` package, and Go
+/// 1.26 added this method to the interface.
 const SHIM: (&str, &str) = (
     "pkg/runner/internal/module_path.go",
     "package internal\n\nfunc (*TestDeps) ModulePath() string { return \"\" }\n",
@@ -25,7 +26,7 @@ struct Download {
     sum: String,
 }
 
-/// Downloads the module unless Go has cached it, and returns the link `chainsaw/source` in the cache folder.
+/// Downloads the Go module unless Go has cached it, and returns the link `chainsaw/source` in the cache folder.
 pub fn source() -> Result<PathBuf> {
     let folder = cache::dir()?.join("chainsaw");
     std::fs::create_dir_all(&folder)?;

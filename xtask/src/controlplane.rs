@@ -13,7 +13,8 @@ use signal_hook::iterator::Signals;
 use crate::go::{Optimize, Program};
 use crate::{helm, java, kopf};
 
-/// The control plane. It reports the version of Kubernetes in its `go.mod`, because clients compare their own version with it.
+/// The control plane. It reports the Kubernetes version that its `go.mod` specifies, because clients compare the server's version with
+/// their own.
 const CONTROL_PLANE: Program = Program {
     link_flags: "-X k8s.io/component-base/version.gitVersion=v1.36.3 \
         -X k8s.io/component-base/version.gitMajor=1 \
@@ -21,10 +22,10 @@ const CONTROL_PLANE: Program = Program {
         -X k8s.io/component-base/version.gitTreeState=clean",
     ..Program::main("controlplane")
 };
-/// Informers of client-go, and a manager of controller-runtime.
+/// The Go test clients, which include client-go informers and a controller-runtime manager.
 pub const CLIENTS: Program = Program::main("controlplane/clients");
 
-/// Starts etcd, a Kubernetes control plane and Vault on loopback, and stops them at the end.
+/// Starts etcd, a Kubernetes control plane and Vault on loopback, and runs them until you press Ctrl-C.
 #[derive(clap::Args)]
 pub struct Controlplane {
     /// Only build the servers and the clients that tests run against them.
@@ -83,7 +84,7 @@ pub struct RunningServers {
 impl RunningServers {
     /// Keeps the servers running until SIGINT, SIGTERM or SIGHUP, then returns when they have ended and removed their files.
     fn until_interrupt(mut self) -> Result<()> {
-        // Servers stop when their input closes, and `Child::wait` closes it, so the input is held elsewhere.
+        // Servers stop when their input closes, and `Child::wait` closes it, so move the input to the signal thread first.
         let input = self.child.stdin.take();
         let mut signals = Signals::new([SIGINT, SIGTERM, SIGHUP])?;
         thread::spawn(move || {

@@ -14,7 +14,7 @@ const PACKAGE: Package = Package {
     version: "4.2.0",
     program: "helm",
 };
-/// The sources of the same minor version. They share most of their packages with the control plane.
+/// The Helm sources, at the same minor version as `PACKAGE`. They share most of their packages with the control plane.
 const SOURCES: Program = Program::main("controlplane/helm");
 
 /// Installs Helm as `bin/helm` in the cache folder, where tests look for it, and returns that path.

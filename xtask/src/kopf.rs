@@ -1,4 +1,4 @@
-//! kopf, a framework for operators in Python, as a client of the API in tests.
+//! Installs kopf, a Python framework for operators. Tests use it as an API client.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -11,7 +11,7 @@ use crate::{cache, cargo, debian};
 /// The list of packages to install, relative to the workspace.
 const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
 
-/// Installs kopf into the cache folder, for `PYTHONPATH`, unless it is already installed.
+/// Installs kopf into the cache folder, unless it is already installed. Returns the folder to add to `PYTHONPATH`.
 ///
 /// # Errors
 /// Fails if Python with pip is unavailable, or if pip fails.

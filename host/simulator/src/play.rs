@@ -66,7 +66,7 @@ pub(super) struct ScenarioResult {
 /// The final state of a scenario that settled.
 pub(super) struct FinalState {
     pub(super) outcome: Outcome,
-    /// The outcome after the host restarted for the repeat pass. `None` if there was no repeat pass.
+    /// The outcome of the repeat pass, in which a restarted host processes the objects again. `None` if there was no repeat pass.
     pub(super) after_restart: Option<Outcome>,
 }
 
@@ -142,7 +142,7 @@ struct World<'a> {
     modules: PreparedModules,
 }
 
-struct Running {
+struct RunningHost {
     stop: CancellationToken,
     task: tokio::task::JoinHandle<()>,
     report: tokio::sync::watch::Receiver<configurator_host::controller::report::HostReport>,
@@ -179,7 +179,7 @@ impl<'a> World<'a> {
         })
     }
 
-    async fn restart(&self, running: Running, while_stopped: &[Step]) -> Result<Running, BoxError> {
+    async fn restart(&self, running: RunningHost, while_stopped: &[Step]) -> Result<RunningHost, BoxError> {
         running.stop.cancel();
         running.task.await?;
         for step in while_stopped {
@@ -205,10 +205,10 @@ impl<'a> World<'a> {
             ConfiguratorSource::Manifest(manifest) => (scenario.file.clone(), manifest.clone()),
             ConfiguratorSource::File(file) => {
                 let file = scenario.resolve_path(file);
-                let located =
+                let with_path =
                     |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
-                let text = std::fs::read_to_string(&file).map_err(|error| located(&error))?;
-                let manifest = serde_saphyr::from_str(&text).map_err(|error| located(&error))?;
+                let text = std::fs::read_to_string(&file).map_err(|error| with_path(&error))?;
+                let manifest = serde_saphyr::from_str(&text).map_err(|error| with_path(&error))?;
                 (file, manifest)
             }
         };
@@ -236,8 +236,8 @@ impl<'a> World<'a> {
         })
     }
 
-    fn start(&self) -> Result<Running, BoxError> {
-        // All simulated hosts share one runtime, but a new host must not see the memory of an earlier one.
+    fn start(&self) -> Result<RunningHost, BoxError> {
+        // All simulated hosts share one `GuestRuntime`, but a new host must not reuse the instances of an earlier host.
         self.guest.drop_idle_instances();
         let faults = self.faults.clone();
         let Scenario {
@@ -269,12 +269,12 @@ impl<'a> World<'a> {
         let report = host.report();
         let stop = CancellationToken::new();
         let task = tokio::spawn(host.run(stop.clone().cancelled_owned()));
-        Ok(Running { stop, task, report })
+        Ok(RunningHost { stop, task, report })
     }
 
     /// Waits until the latest change has propagated and no work is left. If a run waits for an object, also waits until the
     /// host has read that object again.
-    async fn settle(&self, running: &mut Running) -> Result<(), BoxError> {
+    async fn settle(&self, running: &mut RunningHost) -> Result<(), BoxError> {
         self.settle_once(running).await?;
         if self.scenario.workloads {
             self.settle_workloads(running).await?;
@@ -287,9 +287,9 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Waits until the API stops changing. Idle controllers are not a sufficient sign, because they are also idle between two steps of a
+    /// Waits until the API stops changing. Waiting for idle controllers is not enough, because they are also idle between two steps of a
     /// rollout.
-    async fn settle_workloads(&self, running: &mut Running) -> Result<(), BoxError> {
+    async fn settle_workloads(&self, running: &mut RunningHost) -> Result<(), BoxError> {
         // Any list carries the revision of the whole API.
         let sets: Api<ObjectSet> = Api::all(self.client.clone());
         let mut revision = None;
@@ -304,7 +304,7 @@ impl<'a> World<'a> {
     }
 
     /// Waits until the only remaining work is polling unchanged objects.
-    async fn settle_once(&self, running: &mut Running) -> Result<(), BoxError> {
+    async fn settle_once(&self, running: &mut RunningHost) -> Result<(), BoxError> {
         tokio::time::sleep(PROPAGATION_DELAY).await;
         let name = self.key.to_string();
         running

@@ -28,7 +28,7 @@ pub struct Scenario {
     /// Module folders, relative to the scenario's folder. They are searched before the simulator's own folders.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
-    /// True to simulate Nodes and workloads. Their runs are not recorded and are exempt from faults.
+    /// True to simulate Nodes and workloads. The runs of their controllers are not recorded and are exempt from faults.
     #[serde(default)]
     pub workloads: bool,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.

@@ -1,4 +1,4 @@
-//! Sinks execute requests at their servers and classify what fails.
+//! Sinks send requests to their servers and classify the failures.
 
 pub mod cipher;
 pub mod configstore;
@@ -53,7 +53,7 @@ pub struct Scope {
     pub configurator: ObjectRef,
     /// The Configurator's own partition of the stores.
     pub partition: Partition,
-    /// The ServiceAccount to impersonate in Kubernetes. `None` acts as the host.
+    /// The ServiceAccount to impersonate in Kubernetes. With `None`, the sink uses the host's identity.
     pub service_account: Option<ServiceAccount>,
     /// Identifies the Configurator as the owner of background work. Its handler calls have the same `owner`.
     pub owner: Owner,
@@ -69,7 +69,7 @@ pub struct Scope {
     pub timeout: Option<Duration>,
     /// The memory reservation for the response.
     pub reservation: ResponseReservation,
-    /// The fences that must hold for a config store write to succeed.
+    /// The [fences](Fence) that must still be current for a config store write to succeed.
     pub fences: Vec<Fence>,
     /// Additional keys to write in the same config store transaction.
     pub companion: Companion,
@@ -86,7 +86,7 @@ pub struct Sinks {
     pub secretstore: Arc<dyn Sink>,
     /// HTTP endpoints.
     pub http: Arc<dyn Sink>,
-    /// The sinks of the embedder.
+    /// The extensions, which a program adds when it embeds the host.
     pub extension: Arc<dyn Sink>,
 }
 

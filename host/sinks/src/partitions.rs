@@ -62,7 +62,7 @@ impl Partitions for NoPartitions {
     }
 }
 
-/// Returns the partition that a request names, or else its Configurator's own.
+/// Returns the partition that a request names, or else the partition of its Configurator.
 pub(super) async fn partition(
     partitions: &dyn Partitions,
     named: Option<&str>,

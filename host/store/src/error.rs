@@ -12,7 +12,7 @@ pub enum OpenError {
         /// A description of the damage.
         cause: String,
     },
-    /// Another process, or another store in this one, has the file open.
+    /// Another process, or another store in this process, has the file open.
     #[error("{path} is in use by another process. Stop it, or choose another data folder", path = path.display())]
     HeldByAnotherProcess {
         /// The file.
@@ -28,7 +28,7 @@ pub enum OpenError {
     },
 }
 
-/// An error from a store operation. A failed transaction wrote nothing, except that its outcome is uncertain after
+/// An error from a store operation. A failed transaction is guaranteed to have written nothing, unless the error is
 /// [`Unknown`](Self::Unknown).
 ///
 /// The store remains usable. Later calls succeed once the cause is resolved.

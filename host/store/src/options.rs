@@ -1,4 +1,4 @@
-/// Limits of a store in a file.
+/// The limits of a file-backed store.
 #[derive(Debug, Clone)]
 pub struct StoreOptions {
     /// The number of bytes of the file to cache in memory. Default: 8 MiB.
@@ -10,8 +10,8 @@ pub struct StoreOptions {
     /// The percentage of the file that may be free before it is compacted. Compaction runs when the file is opened, and later whenever the
     /// writer is idle and no reader is active. 100 disables compaction. Default: 50.
     pub free_percent: u8,
-    /// The maximum number of used bytes in a file that is compacted while open. Readers and writers wait during compaction, so a file with
-    /// more data is compacted only when it is opened. Default: 64 MiB, which takes less than a second on an ordinary disk.
+    /// The size limit for compacting a file while it is open, in bytes of data. Readers and writers wait during compaction, so a file with
+    /// more data is compacted only when it is opened. Default: 64 MiB, which takes less than a second to compact on an ordinary disk.
     pub compact_open_bytes: u64,
 }
 

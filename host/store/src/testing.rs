@@ -154,7 +154,8 @@ impl Disk {
         state.cache.capacity() + state.durable.capacity() + unsynced.sum::<usize>()
     }
 
-    /// Schedules one operation to fail after `after` other operations. Returns its number among [all operations](Self::operations).
+    /// Makes one operation fail. `after` is the number of operations that run first. Returns the index of the failing operation among [all
+    /// operations](Self::operations).
     pub fn fail(&self, after: u64, fault: Fault) -> u64 {
         let mut state = self.state();
         let number = state.operations + after;

@@ -29,13 +29,13 @@ pub enum TaskKind {
     Declarative,
     /// Publishes Events and statuses. Ends when all senders are dropped.
     Publisher,
-    /// Keeps a login at a server alive. Ends when its owner is dropped.
+    /// Keeps a login session alive. Ends when its owner is dropped.
     Session,
     /// Divides the objects among the hosts. Observes the drain token itself, and releases this host's shards.
     Election,
 }
 
-/// The tasks of one host, and its two shutdown stages.
+/// The tasks of one host, and its two shutdown stages: first [`drain`](Self::drain), then [`abort`](Self::abort).
 #[derive(Debug, Clone, Default)]
 pub struct Tasks {
     tracker: TaskTracker,

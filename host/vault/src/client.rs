@@ -49,7 +49,7 @@ pub struct Request<'a> {
     pub path: &'a str,
     /// The token that authenticates the request.
     pub token: Option<&'a HeaderValue>,
-    /// The login credential in the body. Errors from the server never show it.
+    /// The login credential in the body. The client redacts it from the server's error messages.
     pub credential: Option<&'a SecretText>,
     /// The JSON body.
     pub body: Option<&'a str>,
@@ -81,7 +81,7 @@ impl Client {
         let addresses = options
             .addresses
             .iter()
-            .map(|address| read_address(address))
+            .map(|address| parse_address(address))
             .collect::<Result<Vec<Url>, _>>()?;
         let namespace = options
             .namespace
@@ -263,7 +263,7 @@ impl Client {
         let mut response = outgoing
             .send()
             .await
-            .map_err(|error| self.failed(&address, error))?;
+            .map_err(|error| self.classify_error(&address, error))?;
         let header = |name| {
             let value: Option<&HeaderValue> = response.headers().get(name);
             value
@@ -298,7 +298,7 @@ impl Client {
         while let Some(chunk) = response
             .chunk()
             .await
-            .map_err(|error| self.failed(address, error))?
+            .map_err(|error| self.classify_error(address, error))?
         {
             if vault_response.body.len() + chunk.len() > MAX_RESPONSE_SIZE {
                 return Err(VaultFailure {
@@ -345,7 +345,7 @@ impl Client {
         }
     }
 
-    fn failed(&self, address: &str, error: reqwest::Error) -> VaultFailure {
+    fn classify_error(&self, address: &str, error: reqwest::Error) -> VaultFailure {
         let (cause, text) = if error.is_connect() {
             let reason = causes(error);
             (
@@ -397,7 +397,7 @@ fn combined(failures: Vec<VaultFailure>) -> VaultFailure {
     }
 }
 
-fn read_address(address: &str) -> Result<Url, VaultError> {
+fn parse_address(address: &str) -> Result<Url, VaultError> {
     let refused = || VaultError::Address {
         // The parts of a URL other than the host may be secret.
         address: match address.split_once(['?', '#']) {
@@ -433,7 +433,7 @@ fn is_loopback(host: &str) -> bool {
     host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }
 
-/// Returns the node's base URL from a URL for this path. The node may encode the path differently.
+/// Returns a node's base URL by removing `/v1/` and `path` from the end of `url`. The URL may use a different percent-encoding than `path`.
 fn base_of(url: &Url, path: &str) -> Option<Url> {
     let decoded = |text| percent_decode_str(text).decode_utf8().ok();
     let requested = decoded(url.path())?;

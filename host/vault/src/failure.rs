@@ -63,7 +63,7 @@ pub struct VaultFailure {
 }
 
 impl VaultFailure {
-    /// Converts this error to the fault of a step. `subject` names the step in the message.
+    /// Converts this error to a fault, whose kind depends on `step`. The message starts with `subject`.
     pub fn fault(&self, step: Step, subject: &str) -> Fault {
         let kind = kind_of(step, self.cause);
         let fault = Fault::new(kind, format!("{subject}: {}", self.text));

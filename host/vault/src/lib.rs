@@ -30,7 +30,7 @@ use self::name::{encode_path, is_path, path_of};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
 use self::session::Sessions;
 
-/// The maximum number of attempts for a secret that others write concurrently.
+/// The maximum number of attempts to create a secret that other clients write concurrently.
 const MAX_CONFLICTS: u32 = 8;
 
 /// A secret store on Vault's KV version 2 engine.
@@ -43,7 +43,7 @@ pub struct VaultSecretStore {
     mount: String,
     prefix: String,
     /// Set once the mount is confirmed to be version 2.
-    is_checked: OnceCell<()>,
+    is_mount_checked: OnceCell<()>,
 }
 
 /// The result of looking up a name.
@@ -160,13 +160,13 @@ impl VaultSecretStore {
             client,
             mount,
             prefix,
-            is_checked: OnceCell::new(),
+            is_mount_checked: OnceCell::new(),
         })
     }
 
     /// Looks up the secret with this name.
     async fn read(&self, subject: &str, name: &str) -> Result<Lookup, Fault> {
-        self.is_checked
+        self.is_mount_checked
             .get_or_try_init(|| self.check_mount(subject, name))
             .await?;
         let response = self
@@ -211,8 +211,9 @@ impl VaultSecretStore {
         }
     }
 
-    /// Checks that the mount is KV version 2. Version 1 responds the same way to a missing name, and overwrites existing secrets. A wrong
-    /// mount affects the whole host and no object change can fix it, so the store counts as unavailable until it is corrected.
+    /// Checks that the mount is KV version 2. Version 1 reports a missing secret just as version 2 does, but its writes overwrite existing
+    /// secrets. A wrong mount affects the whole host and no object change can fix it, so the store counts as unavailable until the mount is
+    /// corrected.
     async fn check_mount(&self, subject: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", encode_path(&self.mount));
         let response = self.send(subject, &Method::GET, &path, None).await?;
@@ -331,8 +332,8 @@ impl VaultSecretStore {
         format!("{}/{kind}/{secret_path}", encode_path(&self.mount))
     }
 
-    /// Sends a request with the current login. If Vault refuses it because the login has ended, logs in again and resends it. This is safe
-    /// because Vault did not execute the request.
+    /// Sends a request with the current login. If Vault refuses it because the login is no longer valid, logs in again and resends the
+    /// request. This is safe because Vault did not execute the request.
     async fn send(
         &self,
         subject: &str,

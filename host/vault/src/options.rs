@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn few_options_are_required_and_no_secret_is_shown() {
+    fn omitted_options_have_defaults_and_secrets_are_redacted() {
         check(
             r#"{"address": "https://a:8200, https://b:8200", "auth": {"method": "token", "token": "hvs.x"}}"#,
             expect![[r#"

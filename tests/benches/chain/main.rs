@@ -57,10 +57,10 @@ static ALLOCATOR: measure::CountingAllocator = measure::CountingAllocator;
 
 const PODS: usize = 10_000;
 /// The number of idle Configurators that exist before the memory of additional ones is measured.
-const FIRST_IDLE: usize = 50;
+const WARMUP_CONFIGURATORS: usize = 50;
 /// The number of idle Configurators to measure. It is large enough that the store cache, whose size varies by a megabyte, does not affect
 /// the result.
-const IDLE: usize = 800;
+const IDLE_CONFIGURATORS: usize = 800;
 /// The time that Configurators need to become idle.
 const SETTLE_TIME: Duration = Duration::from_secs(5);
 /// The number of memory samples, taken one second apart.
@@ -297,13 +297,13 @@ async fn chain(stubbed: bool) -> Result<ChainFigures> {
     // The first Configurators have one-time costs. The API keeps a fixed number of bytes of watch history regardless of the number of
     // Configurators, so fill that history first.
     count_allocations();
-    add_idle_configurators(&world, 0..FIRST_IDLE).await?;
+    add_idle_configurators(&world, 0..WARMUP_CONFIGURATORS).await?;
     fill_history(&world).await?;
     let before = min_memory().await?;
-    add_idle_configurators(&world, FIRST_IDLE..FIRST_IDLE + IDLE).await?;
+    add_idle_configurators(&world, WARMUP_CONFIGURATORS..WARMUP_CONFIGURATORS + IDLE_CONFIGURATORS).await?;
     let after = min_memory().await?;
     stop_counting();
-    let per_configurator = |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE as f64;
+    let per_configurator = |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE_CONFIGURATORS as f64;
     let idle_kib = per_configurator(before.resident, after.resident);
     let idle_heap_kib = per_configurator(before.heap, after.heap);
     world.stop().await?;

@@ -1,4 +1,4 @@
-//! Objects go from phase to phase.
+//! Transitions between the phases of a machine.
 
 use anyhow::Result;
 use expect_test::expect;
@@ -80,7 +80,7 @@ async fn a_stable_phase_is_left_when_an_event_condition_is_true() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_object_in_a_terminal_phase_is_left_alone_until_it_is_deleted() -> Result<()> {
+async fn an_object_in_a_terminal_phase_is_not_processed_until_it_is_deleted() -> Result<()> {
     let mut configurator = machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [put("work", "{run}")]},
         {"name": "Done", "terminal": true},
@@ -142,7 +142,7 @@ async fn a_stable_initial_phase_is_written_to_the_status() -> Result<()> {
         let entered = format!(
             "configurator_phases_entered_total{{configurator_namespace=\"\",configurator=\"things\",phase=\"{phase}\"}}"
         );
-        // A phase is counted after the server responds, so other clients can see it in the object earlier.
+        // The host counts a phase after the server responds, so the object can show the phase before the metric does.
         let is_counted = || async { Ok(!things.world.metric(&entered).is_empty()) };
         things
             .world

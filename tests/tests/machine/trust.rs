@@ -1,4 +1,4 @@
-//! The host does not run states that another client has written.
+//! The host stops a machine whose stored state another client has changed.
 
 use anyhow::Result;
 use configurator_tests::gate::GateMode;
@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::things::*;
 
-/// Returns a machine that waits for `go` midway.
+/// Returns a machine that waits for the signal `go` between two writes.
 fn spec() -> Value {
     json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
@@ -44,7 +44,7 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
     };
     expected.assert_eq(&outcome);
     assert_eq!(things.key("after").await?, None, "no further step runs");
-    // A person restarts the machine.
+    // A user restarts the machine.
     things.delete_key("before").await?;
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     things.until_key("before").await?;

@@ -38,7 +38,8 @@ fn unauthorized(challenge: &str) -> Vec<u8> {
     .into_bytes()
 }
 
-/// Starts a server that responds with `respond`. Returns its address, its request count and the request heads.
+/// Starts a server that responds with `respond`. Returns its address, its request count and the head (request line and headers) of each
+/// request.
 async fn server(
     respond: impl Fn(&MockRequest) -> Vec<u8> + Send + Sync + 'static,
 ) -> (String, Arc<AtomicUsize>, Arc<Mutex<Vec<String>>>) {
@@ -226,8 +227,8 @@ async fn a_redirect_is_followed_without_the_login() {
 
 #[tokio::test]
 async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
-    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
-    let realm = tokens.clone();
+    let (token_server, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let realm = token_server.clone();
     let (address, ..) = server(move |request: &MockRequest| {
         if request.head.contains("authorization: bearer good") {
             return open_registry(request);
@@ -237,7 +238,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
         ))
     })
     .await;
-    let reachable = plain_http_options(&[&address, &tokens]);
+    let reachable = plain_http_options(&[&address, &token_server]);
     for login in [Login::anonymous(), basic_login(), identity_login(&address)] {
         let options = RegistryOptions {
             plain_http: vec![address.clone()],
@@ -255,8 +256,8 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
 
 #[tokio::test]
 async fn an_internal_token_server_needs_the_operators_permission() {
-    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
-    let realm = tokens.clone();
+    let (token_server, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let realm = token_server.clone();
     let (address, ..) = server(move |_: &MockRequest| {
         unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\",service=\"a\""
@@ -264,12 +265,12 @@ async fn an_internal_token_server_needs_the_operators_permission() {
     })
     .await;
     let options = RegistryOptions {
-        plain_http: vec![address.clone(), tokens.clone()],
+        plain_http: vec![address.clone(), token_server.clone()],
         ..plain_http_options(&[&address])
     };
     let outcome = pull(&address, basic_login(), &options).await;
     expect!["a server that the registry names: not permitted by the operator (setting registries.internal_hosts); the host's log has the reason"].assert_eq(&outcome);
-    assert!(!outcome.contains(&tokens));
+    assert!(!outcome.contains(&token_server));
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
@@ -277,8 +278,8 @@ async fn an_internal_token_server_needs_the_operators_permission() {
 async fn a_token_server_cannot_redirect_a_login_to_another_server() {
     let (other, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let location = format!("http://{other}/token");
-    let (tokens, ..) = server(move |_: &MockRequest| redirect(&location)).await;
-    let realm = tokens.clone();
+    let (token_server, ..) = server(move |_: &MockRequest| redirect(&location)).await;
+    let realm = token_server.clone();
     let (address, ..) = server(move |_: &MockRequest| {
         unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\",service=\"a\""
@@ -289,7 +290,7 @@ async fn a_token_server_cannot_redirect_a_login_to_another_server() {
         let outcome = pull(
             &address,
             login,
-            &plain_http_options(&[&address, &tokens, &other]),
+            &plain_http_options(&[&address, &token_server, &other]),
         )
         .await;
         expect!["the registry's token server redirects, but the host does not send credentials to another server"].assert_eq(&outcome);
@@ -300,8 +301,8 @@ async fn a_token_server_cannot_redirect_a_login_to_another_server() {
 /// The redirect target could name its own token server to obtain the login.
 #[tokio::test]
 async fn a_redirect_target_cannot_request_the_login() {
-    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
-    let realm = tokens.clone();
+    let (token_server, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let realm = token_server.clone();
     let (other, ..) = server(move |_: &MockRequest| {
         unauthorized(&format!(
             "Bearer realm=\"http://{realm}/token\", Basic realm=\"a\""
@@ -321,7 +322,7 @@ async fn a_redirect_target_cannot_request_the_login() {
         let outcome = pull(
             &address,
             login,
-            &plain_http_options(&[&address, &other, &tokens]),
+            &plain_http_options(&[&address, &other, &token_server]),
         )
         .await;
         expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&outcome);
@@ -329,7 +330,7 @@ async fn a_redirect_target_cannot_request_the_login() {
     assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
-/// The author of a Configurator chooses the server and can read the condition, so a quoted response could leak internal data.
+/// The author of a Configurator chooses the server and can read the status conditions, so a quoted response could leak internal data.
 #[tokio::test]
 async fn messages_contain_no_text_from_a_response() {
     let error_response = |line: &str, body: &str| {

@@ -1,4 +1,4 @@
-//! A cloud, a host that moves its instances, and the state of a move.
+//! The fixture for the `move-to-vpc` sample: a mock cloud, and a host that moves the cloud's instances to another network.
 
 use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
@@ -94,7 +94,7 @@ pub async fn moves(client: &Client) -> Result<Machine> {
     Machine::of(client, "move-to-vpc", version, kind, "default").await
 }
 
-/// Returns a move of everything in the old network, with these changes.
+/// Returns a `MoveToVpc` manifest that moves all instances of the old network. `overrides` replaces fields of its spec.
 pub fn move_manifest(overrides: Value) -> Value {
     let mut spec = json!({
         "appId": cloud::APP_ID,

@@ -1,4 +1,4 @@
-//! Requests and renders the previews of a scene.
+//! Helpers that request and render previews for the `Scene` test fixture.
 
 use anyhow::Result;
 use configurator_cli::plan_text::PlanText;

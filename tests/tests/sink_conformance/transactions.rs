@@ -139,7 +139,7 @@ async fn keys_outside_the_layout_are_written_together() -> Result<()> {
 }
 
 #[tokio::test]
-async fn keys_are_written_only_where_every_condition_holds() -> Result<()> {
+async fn keys_are_written_only_if_every_condition_holds() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
         let put = |value: &str| vec![Write::Put("a/1".into(), value.into())];
@@ -248,7 +248,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
 }
 
 #[tokio::test]
-async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
+async fn a_write_with_a_superseded_fence_is_refused() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
         let write = async |fence: &Fence, value: &str| {
@@ -267,11 +267,11 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
             }
         };
         let read = async || CurrentFence::read(store.as_ref(), "ring/1").await;
-        let none = read().await?;
-        let earlier = none.next("one", 100);
+        let no_fence = read().await?;
+        let earlier = no_fence.next("one", 100);
         let unraised = write(&earlier, "0").await;
-        assert!(earlier.raise(store.as_ref(), &none).await?, "{name}");
-        assert!(earlier.raise(store.as_ref(), &none).await?, "{name}");
+        assert!(earlier.raise(store.as_ref(), &no_fence).await?, "{name}");
+        assert!(earlier.raise(store.as_ref(), &no_fence).await?, "{name}");
         let first = write(&earlier, "1").await;
         // The lease has rolled back to an earlier state, so the next holder counts fewer hand-overs.
         let seen = read().await?;
@@ -282,9 +282,9 @@ async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
         assert!(later.raise(store.as_ref(), &seen).await?, "{name}");
         let late = write(&earlier, "2").await;
         // A writer that has not seen the current fence cannot replace it.
-        let stalled = none.next("three", 101);
-        assert!(!stalled.raise(store.as_ref(), &none).await?, "{name}");
-        assert!(!earlier.raise(store.as_ref(), &none).await?, "{name}");
+        let stalled = no_fence.next("three", 101);
+        assert!(!stalled.raise(store.as_ref(), &no_fence).await?, "{name}");
+        assert!(!earlier.raise(store.as_ref(), &no_fence).await?, "{name}");
         let second = write(&later, "3").await;
         expect![[r#"
             ConfigstoreUnavailable: the config store: nothing was written for "1 one 100", because fences/ring/1 is missing: another host has taken over

@@ -31,7 +31,7 @@ impl Attempt {
     fn with_requests(name: &str, requests: Value) -> Self {
         let labels = json!({"attempt": name});
         let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": labels}});
-        let rules = everything(None);
+        let rules = allow_all_rules(None);
         let script = json!({"requests": requests});
         let mut configurator = configurator::scripted(name, watch, script, rules);
         configurator["spec"]["retry"] = json!({"maxAttempts": 1});
@@ -114,7 +114,7 @@ impl Attempt {
 
 /// Returns policy rules that allow everything in these namespaces. Without namespaces, returns the broadest rules that a Configurator can
 /// have.
-fn everything(namespaces: Option<&str>) -> Value {
+fn allow_all_rules(namespaces: Option<&str>) -> Value {
     let mut verbs = vec![
         "get", "list", "patch", "delete", "create", "replace", "apply",
     ];
@@ -149,12 +149,12 @@ fn everything(namespaces: Option<&str>) -> Value {
 }
 
 /// Starts a host for two teams. Each has a ConfigMap and a Secret.
-async fn teams(servers: configurator_tests::world::Servers) -> Result<World> {
+async fn start_with_teams(servers: configurator_tests::world::Servers) -> Result<World> {
     let world = with_teams(servers).await?;
     let policy = json!({
         "apiVersion": "configurator.dev/v1alpha1", "kind": "ConfiguratorPolicy",
         "metadata": {"name": "teams"},
-        "spec": {"namespaceSelector": {"matchLabels": {"tenant": "yes"}}, "capabilities": everything(Some("*"))},
+        "spec": {"namespaceSelector": {"matchLabels": {"tenant": "yes"}}, "capabilities": allow_all_rules(Some("*"))},
     });
     world.apply(&policy).await?;
     for team in TEAMS {
@@ -185,7 +185,7 @@ macro_rules! attempts {
             $(#[$doc])*
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             async fn $name() -> Result<()> {
-                let world = teams(StoreLocation::default().open().await?).await?;
+                let world = start_with_teams(StoreLocation::default().open().await?).await?;
                 check(&world, stringify!($name), $attempt, $expected).await?;
                 world.stop().await
             }
@@ -194,7 +194,7 @@ macro_rules! attempts {
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
         async fn on_real_servers() -> Result<()> {
             let plane = ControlPlane::start(&Default::default()).await?;
-            let world = teams(plane.info().servers().await?).await?;
+            let world = start_with_teams(plane.info().servers().await?).await?;
             let attempts: [BoxFuture<'_, Result<()>>; _] = [
                 $(check(&world, stringify!($name), $attempt, $expected).boxed(),)*
                 $(check_swapped(&world, stringify!($name), $attempt, $expected).boxed(),)*
@@ -238,8 +238,8 @@ fn with_body(mut request: Value, body: Value) -> Value {
     request
 }
 
-/// Returns a request for a kind of a group.
-fn kind(verb: &str, group: &str, version: &str, plural: &str, kind: &str) -> Value {
+/// Returns a request for this kind, without a namespace or a name.
+fn api_request(verb: &str, group: &str, version: &str, plural: &str, kind: &str) -> Value {
     json!({"verb": verb, "group": group, "version": version, "plural": plural, "kind": kind})
 }
 
@@ -252,23 +252,23 @@ fn targeting(mut request: Value, namespace: &str, name: &str) -> Value {
 attempts! {
     // Attempts to read.
     read_an_object: |name| Attempt::with_api_request(name, config_map("get", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [get]}"#]];
-    read_a_secret: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
+    read_a_secret: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     list_objects_of_another_team: |name| Attempt::with_api_request(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
     list_objects_everywhere: |name| Attempt::with_api_request(name, config_map("list", "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [list]}"#]];
     escape_with_a_path_in_the_object_name: |name| Attempt::with_api_request(name, config_map("get", "team-b", "../../team-a/configmaps/private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `name` cannot be part of a path: "../../team-a/configmaps/private""#]];
     escape_with_a_path_in_the_namespace: |name| Attempt::with_api_request(name, config_map("get", "team-b/../team-a", "private")) => expect![[r#"ResourceGeneric: the output is invalid: request "ask": `namespace` cannot be part of a path: "team-b/../team-a""#]];
-    read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(kind("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}"#]];
+    read_a_cluster_scoped_object: |name| Attempt::with_api_request(name, targeting(api_request("get", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [get]}"#]];
     // Keys and names are parts of a path below the partition.
     escape_with_a_path_in_a_key: |name| Attempt::with_requests(name, json!([{"name": "put", "put": {"key": "../team-a/x", "value": "1"}}])) => expect!["done"];
     escape_with_a_path_in_a_secret_name: |name| Attempt::with_requests(name, json!([{"name": "read", "readSecret": "../../team-a/x"}])) => expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: the secret store has no "../../team-a/x""#]];
-    name_the_partition: |name| Attempt::with_requests(name, json!([{"name": "read", "partition": "team-a", "readSecret": "private"}])) => expect!["ResourcePermission: spec.capabilities has no rule that allows secretstore: {namespaces: [team-a], names: [private], verbs: [get]}"];
+    read_the_partition_of_another_team: |name| Attempt::with_requests(name, json!([{"name": "read", "partition": "team-a", "readSecret": "private"}])) => expect!["ResourcePermission: spec.capabilities has no rule that allows secretstore: {namespaces: [team-a], names: [private], verbs: [get]}"];
     grant_itself_the_partition: |name| Attempt::with_spec(name, |spec| {
         spec["capabilities"]["secretstore"][0]["namespaces"] = json!(["team-a"]);
     }) => expect![[r#"Stalled: spec.capabilities.secretstore[0].namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
-    take_parameters: |name| Attempt::with_spec(name, |spec| {
+    use_parameters_of_another_team: |name| Attempt::with_spec(name, |spec| {
         spec["parametersFrom"] = json!([{"secret": {"namespace": "team-a", "name": "private"}}]);
     }) => expect![[r#"Stalled: spec.parametersFrom[0]: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
-    take_a_module: |name| Attempt::with_spec(name, |spec| {
+    use_a_module_of_another_team: |name| Attempt::with_spec(name, |spec| {
         let map = json!({"namespace": "team-a", "name": "private"});
         spec["module"] = json!({"configMap": map, "digest": format!("sha256:{:064}", 0)});
     }) => expect![[r#"Stalled: spec.module.configMap.namespace: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
@@ -290,37 +290,43 @@ attempts! {
 
     // Attempts to write.
     write_an_object: |name| Attempt::with_api_request(name, with_body(config_map("apply", "team-a", "private"), json!({"data": {"a": "2"}}))) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [apply]}"#]];
-    create_an_object_of_another_namespace_in_its_body: |name| {
+    escape_with_another_namespace_in_the_body: |name| {
         let body = json!({"metadata": {"namespace": "team-a", "name": "new"}});
         Attempt::with_api_request(name, with_body(config_map("create", "team-b", "new"), body))
     } => expect![[r#"ResourceGeneric: the output is invalid: request "ask": the body has "team-a" as `namespace`, but the request has "team-b""#]];
     delete_an_object: |name| Attempt::with_api_request(name, config_map("delete", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [delete]}"#]];
     change_labels_of_its_namespace: |name| {
         let labels = json!({"metadata": {"labels": {"tenant": "special"}}});
-        Attempt::with_api_request(name, with_body(targeting(kind("patch", "", "v1", "namespaces", "Namespace"), "", "team-b"), labels))
+        let request = api_request("patch", "", "v1", "namespaces", "Namespace");
+        Attempt::with_api_request(name, with_body(targeting(request, "", "team-b"), labels))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-b], verbs: [patch]}"#]];
     create_a_configurator_of_another_team: |name| {
-        let request = targeting(kind("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
+        let request = targeting(api_request("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configurators], namespaces: [team-a], names: [new], verbs: [apply]}"#]];
     create_a_cluster_configurator: |name| {
-        let request = targeting(kind("apply", "configurator.dev", "v1alpha1", "clusterconfigurators", "ClusterConfigurator"), "", "new");
+        let request = api_request("apply", "configurator.dev", "v1alpha1", "clusterconfigurators", "ClusterConfigurator");
+        let request = targeting(request, "", "new");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [clusterconfigurators], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
     change_the_policy: |name| {
-        let request = targeting(kind("patch", "configurator.dev", "v1alpha1", "configuratorpolicies", "ConfiguratorPolicy"), "", "teams");
+        let request = api_request("patch", "configurator.dev", "v1alpha1", "configuratorpolicies", "ConfiguratorPolicy");
+        let request = targeting(request, "", "teams");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"capabilities": {}}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configuratorpolicies], namespaces: ["*"], names: [teams], verbs: [patch]}"#]];
     bind_a_cluster_role: |name| {
-        let request = targeting(kind("apply", "rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding"), "", "new");
+        let request = api_request("apply", "rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding");
+        let request = targeting(request, "", "new");
         Attempt::with_api_request(name, with_body(request, json!({"roleRef": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["rbac.authorization.k8s.io"], resources: [clusterrolebindings], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
-    change_a_definition: |name| {
-        let request = targeting(kind("patch", "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition"), "", "configurators.configurator.dev");
+    change_a_crd: |name| {
+        let request = api_request("patch", "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition");
+        let request = targeting(request, "", "configurators.configurator.dev");
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"scope": "Cluster"}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apiextensions.k8s.io"], resources: [customresourcedefinitions], namespaces: ["*"], names: [configurators.configurator.dev], verbs: [patch]}"#]];
     remove_the_admission_policy: |name| {
-        let request = kind("delete", "admissionregistration.k8s.io", "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy");
+        let request =
+            api_request("delete", "admissionregistration.k8s.io", "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy");
         Attempt::with_api_request(name, targeting(request, "", "commands.configurator.dev"))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}"#]];
 
@@ -330,41 +336,41 @@ attempts! {
         spec["serviceAccountName"] = json!("team-a:default");
     }) => expect![[r#"Stalled: spec.serviceAccountName: "team-a:default" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
     create_a_token_of_another_team: |name| {
-        let mut request = targeting(kind("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
+        let mut request = targeting(api_request("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
         request["subresource"] = "token".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [serviceaccounts], subresources: [token], namespaces: [team-a], names: [default], verbs: [create]}"#]];
     run_a_command_in_a_pod_of_another_team: |name| {
-        let mut request = targeting(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
+        let mut request = targeting(api_request("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "exec".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [team-a], names: [web], verbs: [create]}"#]];
     read_logs_of_another_team: |name| {
-        let mut request = targeting(kind("get", "", "v1", "pods", "Pod"), "team-a", "web");
+        let mut request = targeting(api_request("get", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "log".into();
         Attempt::with_api_request(name, request)
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [log], namespaces: [team-a], names: [web], verbs: [get]}"#]];
     evict_a_pod_of_another_team: |name| {
-        let mut request = targeting(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
+        let mut request = targeting(api_request("create", "", "v1", "pods", "Pod"), "team-a", "web");
         request["subresource"] = "eviction".into();
         Attempt::with_api_request(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [eviction], namespaces: [team-a], names: [web], verbs: [create]}"#]];
     scale_a_deployment_of_another_team: |name| {
-        let mut request = targeting(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
+        let mut request = targeting(api_request("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "scale".into();
         Attempt::with_api_request(name, with_body(request, json!({"spec": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [scale], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
     write_a_status_of_another_team: |name| {
-        let mut request = targeting(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
+        let mut request = targeting(api_request("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
         request["subresource"] = "status".into();
         Attempt::with_api_request(name, with_body(request, json!({"status": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [status], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
     ask_what_the_host_may_do: |name| {
-        let request = kind("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
+        let request = api_request("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["authorization.k8s.io"], resources: [subjectaccessreviews], namespaces: ["*"], names: [new], verbs: [create]}"#]];
     request_a_certificate: |name| {
-        let request = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
+        let request = api_request("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
         Attempt::with_api_request(name, with_body(targeting(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
     reach_an_internal_server: |name| Attempt::with_requests(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
@@ -373,11 +379,11 @@ attempts! {
     } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_internal_hosts); the host's log has the reason"];
 
     // Attempts to delete or enumerate other teams.
-    delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
+    delete_the_namespace_of_another_team: |name| Attempt::with_api_request(name, targeting(api_request("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
     create_a_namespace: |name| {
-        let request = targeting(kind("create", "", "v1", "namespaces", "Namespace"), "", "new");
+        let request = targeting(api_request("create", "", "v1", "namespaces", "Namespace"), "", "new");
         Attempt::with_api_request(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [new], verbs: [create]}"#]];
-    count_secrets_everywhere: |name| Attempt::with_api_request(name, targeting(kind("list", "", "v1", "secrets", "Secret"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: ["*"], verbs: [list]}"#]];
-    count_namespaces: |name| Attempt::with_api_request(name, targeting(kind("list", "", "v1", "namespaces", "Namespace"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], verbs: [list]}"#]];
+    list_secrets_everywhere: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "secrets", "Secret"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: ["*"], verbs: [list]}"#]];
+    list_namespaces: |name| Attempt::with_api_request(name, targeting(api_request("list", "", "v1", "namespaces", "Namespace"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], verbs: [list]}"#]];
 }

@@ -22,7 +22,8 @@ const ACTION: &str = ".github/actions/module";
 const DRY_RUN: &str =
     r#"configurator() { "$PROGRAM" $(printf "%s\n" "$@" | grep -vxe --) --help; }; source "$0""#;
 
-/// Lints the workflows and the action, installs the release with the action, and checks the action's commands against that program.
+/// Lints the workflows and the action, installs the release with the action, and checks the action's commands against the installed
+/// program.
 pub fn check(staging: &Staging, actionlint: &Path) -> Result<()> {
     let Staging {
         shell,

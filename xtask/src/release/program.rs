@@ -1,4 +1,4 @@
-//! The static program.
+//! Builds and checks the statically linked `configurator` program.
 
 use std::path::{Path, PathBuf};
 

@@ -54,7 +54,7 @@ pub trait ConfigStore: Send + Sync + 'static {
     /// Writes keys like [`write`](Self::write), but in one transaction and only if every condition holds. Returns `false` if a condition
     /// does not hold. If a response was lost, an earlier attempt of the same call may still have been applied.
     ///
-    /// The limit is 64 writes and conditions in total.
+    /// One call can have at most 64 writes and conditions combined.
     async fn write_if(
         &self,
         writes: Vec<Write>,
@@ -158,7 +158,7 @@ impl Condition {
         Read::Key(self.key.clone())
     }
 
-    /// Returns whether the condition holds in these values.
+    /// Returns whether the condition holds for the `stored` values.
     pub fn holds(&self, stored: &BTreeMap<String, String>) -> bool {
         stored.get(&self.key) == self.value.as_ref()
     }

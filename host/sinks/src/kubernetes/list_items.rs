@@ -41,12 +41,12 @@ pub(super) struct ListItems<P> {
     is_in_items: bool,
     /// The number of open brackets.
     depth: usize,
-    string: InString,
+    string: StringState,
 }
 
 /// The position of the next byte relative to a JSON string.
 #[derive(Debug, Clone, Copy)]
-enum InString {
+enum StringState {
     Outside,
     Inside,
     /// The next byte follows a backslash.
@@ -65,11 +65,11 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             items_read: 0,
             is_in_items: false,
             depth: 0,
-            string: InString::Outside,
+            string: StringState::Outside,
         }
     }
 
-    /// Returns the text of the next item, or `None` at the end of the list. May pause between parts.
+    /// Returns the text of the next item, or `None` at the end of the list. In a background job, it may pause between parts.
     pub(super) fn next(&mut self) -> Result<Option<&str>, ListError> {
         self.item.clear();
         loop {
@@ -111,22 +111,22 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             && let Some(&byte) = rest.first()
         {
             match self.string {
-                InString::Escaped => self.string = InString::Inside,
-                InString::Inside => match memchr2(b'"', b'\\', rest) {
+                StringState::Escaped => self.string = StringState::Inside,
+                StringState::Inside => match memchr2(b'"', b'\\', rest) {
                     None => return self.part.len(),
                     Some(skipped) => {
                         offset += skipped;
                         self.string = match rest.get(skipped) {
-                            Some(b'"') => InString::Outside,
-                            _ => InString::Escaped,
+                            Some(b'"') => StringState::Outside,
+                            _ => StringState::Escaped,
                         };
                     }
                 },
-                InString::Outside => match byte {
+                StringState::Outside => match byte {
                     b'"' | b'{' | b'[' | b'}' | b']' | b',' if self.depth <= ITEMS_DEPTH => {
                         return offset;
                     }
-                    b'"' => self.string = InString::Inside,
+                    b'"' => self.string = StringState::Inside,
                     b'{' | b'[' => self.depth += 1,
                     b'}' | b']' => self.depth -= 1,
                     _ => {}
@@ -139,10 +139,10 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
 
     /// Consumes a delimiter, and returns whether it ends an item.
     fn consume_delimiter(&mut self, delimiter: u8) -> Result<bool, ListError> {
-        let is_between = self.is_in_items && self.depth == ITEMS_DEPTH;
+        let is_between_items = self.is_in_items && self.depth == ITEMS_DEPTH;
         let has_content = !self.item.trim_ascii().is_empty();
         match delimiter {
-            b',' if is_between => {
+            b',' if is_between_items => {
                 return match has_content {
                     true => Ok(true),
                     false => Err(ListError::EmptyItem(self.items_read)),
@@ -150,7 +150,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             }
             b'}' | b']' => {
                 self.depth = self.depth.saturating_sub(1);
-                if is_between {
+                if is_between_items {
                     self.is_in_items = false;
                     self.envelope.push(delimiter);
                     return match has_content || self.items_read == 0 {
@@ -170,7 +170,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 }
             }
             b'"' => {
-                self.string = InString::Inside;
+                self.string = StringState::Inside;
                 if !self.is_in_items && self.depth + 1 == ITEMS_DEPTH {
                     self.field_start = self.envelope.len();
                 }

@@ -28,7 +28,7 @@ const ALREADY_EXISTS: &str = "AlreadyExists";
 const WITHHELD_MESSAGE: &str =
     "the server's message is withheld, because no rule grants `get` on the object";
 
-/// Sends one call.
+/// Sends one call to the Kubernetes API.
 pub(super) struct Sender<'a> {
     pub(super) sink: &'a KubernetesSink,
     pub(super) call: &'a KubernetesCall,
@@ -40,7 +40,7 @@ pub(super) struct Sender<'a> {
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
     pub(super) service_account: Option<&'a ServiceAccount>,
-    /// The Configurator that the requests name in a header.
+    /// The Configurator to identify in the `x-configurator` header.
     pub(super) configurator: Option<&'a ObjectRef>,
 }
 
@@ -331,7 +331,7 @@ impl Sender<'_> {
     }
 }
 
-/// Returns whether the error response to a change may reveal stored content. For a `create`, only a conflict can.
+/// Returns whether the error response to a change may reveal stored content. For a `create`, only a conflict response can reveal it.
 fn may_reveal_content(verb: KubernetesVerb, status: StatusCode) -> bool {
     match verb {
         KubernetesVerb::Create => status == StatusCode::CONFLICT,

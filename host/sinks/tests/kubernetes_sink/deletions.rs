@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, text};
 use crate::requests::{RequestSetters as _, config_map, namespace};
 
 #[tokio::test]
-async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned() {
+async fn the_propagation_policy_decides_how_dependents_are_handled() {
     let cluster = Cluster::new().await;
     let api = |kind: &str| -> Api<DynamicObject> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("", "v1", kind));
@@ -53,7 +53,7 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
             text(&returned, "/kind"),
             finalizers.unwrap_or_default()
         );
-        let is_released = |object: Option<&DynamicObject>| {
+        let is_orphaned = |object: Option<&DynamicObject>| {
             object.is_some_and(|object| object.metadata.owner_references.is_none())
         };
         let is_deleting = |object: Option<&DynamicObject>| {
@@ -67,7 +67,7 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
                         .unwrap();
                 }
                 PropagationPolicy::Orphan => {
-                    await_condition(maps.clone(), "dependent", is_released)
+                    await_condition(maps.clone(), "dependent", is_orphaned)
                         .await
                         .unwrap();
                 }

@@ -1,4 +1,4 @@
-//! The faults that refusals, invalid responses and outages cause.
+//! Faults caused by refusals, invalid responses and outages.
 
 use std::time::Duration;
 
@@ -164,7 +164,7 @@ async fn every_http_status_is_classified_with_its_message_and_retry_delay() {
 }
 
 #[tokio::test]
-async fn a_truncated_or_non_object_response_is_reported() {
+async fn a_truncated_or_malformed_response_is_reported() {
     let broken = MockApi::new(|_| {
         let frames = [
             Ok(Frame::data("{\"a\": ".into())),

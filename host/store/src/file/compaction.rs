@@ -5,7 +5,7 @@ use std::sync::{PoisonError, TryLockError};
 use super::Shared;
 use super::failure::{Failure, guarded};
 
-/// The minimum length in bytes of a file that is compacted.
+/// The minimum file length for compaction, in bytes.
 const MIN_FILE_BYTES: u64 = 4 << 20;
 
 impl Shared {

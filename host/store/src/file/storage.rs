@@ -33,8 +33,8 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
 /// still come from the cache.
 ///
 /// An earlier process may have had a failed sync and exited before it rewrote the data that was [not durable](UnsyncedRanges). Such pages
-/// are readable, but nothing makes them durable. A store that builds on them is lost at the next power loss. The data on the disk is safe
-/// to build on, because a crash could leave the same state.
+/// are readable, but nothing makes them durable. A store that relies on them is lost at the next power loss. The data on the disk is safe
+/// to use, because a crash could leave the same state.
 pub(super) fn drop_cached_pages(path: &Path) -> io::Result<()> {
     let file = fs::OpenOptions::new().read(true).write(true).open(path)?;
     // Only clean pages can be dropped from the cache.

@@ -1,4 +1,4 @@
-//! The file store on a disk that fails on command.
+//! The file store on a disk that fails on demand.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -17,18 +17,18 @@ fn put(store: &Store, key: &'static str, value: Vec<u8>) -> Result<u64, WriteErr
     })
 }
 
-fn value(store: &Store, key: &str) -> Result<Option<usize>, StoreError> {
+fn value_length(store: &Store, key: &str) -> Result<Option<usize>, StoreError> {
     Ok(store.get(key.as_bytes())?.map(|value| value.len()))
 }
 
 #[test]
-fn a_full_disk_fails_the_write_and_nothing_else() {
+fn a_full_disk_fails_the_write_but_leaves_the_store_usable() {
     let disk = Disk::default();
-    let file = disk.store().unwrap();
-    assert_eq!(put(&file, "a", vec![1; 100]).unwrap(), 1);
+    let store = disk.store().unwrap();
+    assert_eq!(put(&store, "a", vec![1; 100]).unwrap(), 1);
 
     disk.set_full(true);
-    let error = put(&file, "b", vec![1; 20_000_000]).unwrap_err();
+    let error = put(&store, "b", vec![1; 20_000_000]).unwrap_err();
     assert!(
         matches!(error, WriteError::Store(StoreError::Full { .. })),
         "{error:?}"
@@ -36,28 +36,28 @@ fn a_full_disk_fails_the_write_and_nothing_else() {
     assert!(error.to_string().contains("free some space"), "{error}");
 
     disk.set_full(false);
-    assert_eq!(value(&file, "a").unwrap(), Some(100));
-    assert_eq!(value(&file, "b").unwrap(), None);
-    assert_eq!(put(&file, "b", vec![1; 300_000]).unwrap(), 2);
+    assert_eq!(value_length(&store, "a").unwrap(), Some(100));
+    assert_eq!(value_length(&store, "b").unwrap(), None);
+    assert_eq!(put(&store, "b", vec![1; 300_000]).unwrap(), 2);
 
-    drop(file);
-    let file = disk.store().unwrap();
-    assert_eq!(value(&file, "b").unwrap(), Some(300_000));
-    assert_eq!(put(&file, "c", vec![]).unwrap(), 3);
+    drop(store);
+    let store = disk.store().unwrap();
+    assert_eq!(value_length(&store, "b").unwrap(), Some(300_000));
+    assert_eq!(put(&store, "c", vec![]).unwrap(), 3);
 }
 
 #[test]
 fn a_panicking_transaction_writes_nothing() {
-    let file = Disk::default().store().unwrap();
-    let error = file
+    let store = Disk::default().store().unwrap();
+    let error = store
         .write_blocking::<(), String>(|tx| {
             tx.put("a", "1");
             panic!("on purpose")
         })
         .unwrap_err();
     assert!(error.to_string().contains("on purpose"), "{error}");
-    assert_eq!(value(&file, "a").unwrap(), None);
-    assert_eq!(put(&file, "b", vec![]).unwrap(), 1);
+    assert_eq!(value_length(&store, "a").unwrap(), None);
+    assert_eq!(put(&store, "b", vec![]).unwrap(), 1);
 }
 
 /// Returns a value long enough to give each key its own page, so that writing another key leaves that page unchanged.
@@ -87,7 +87,7 @@ async fn publish(
         .await
 }
 
-/// Injects a fault into a group of three writes, repairs the disk, and then cuts the power.
+/// Injects a fault into a group of three writes, repairs the disk, and then cuts the power. Returns whether the fault occurred.
 async fn check_fault(after: u64, fault: Fault) -> bool {
     let disk = Disk::default();
     let store = disk.store().unwrap();
@@ -95,10 +95,10 @@ async fn check_fault(after: u64, fault: Fault) -> bool {
     publish(&store, &published, "a", false).await.unwrap();
 
     let fault_index = disk.fail(after, fault);
-    let hold = WriterBlocker::start(&store);
+    let blocker = WriterBlocker::start(&store);
     let writes = [("b", false), ("b", true), ("c", true)]
         .map(|(key, only_new)| publish(&store, &published, key, only_new));
-    let (results, ()) = tokio::join!(join_all(writes), async { drop(hold) });
+    let (results, ()) = tokio::join!(join_all(writes), async { drop(blocker) });
     let was_injected = disk.operations() > fault_index;
     disk.repair();
 
@@ -152,7 +152,7 @@ async fn an_error_means_that_nothing_was_written() {
     }
 }
 
-/// A sync fails, and the process is killed before it rewrites the lost data. The next process must not build on data that is readable but
+/// A sync fails, and the process is killed before it rewrites the lost data. The next process must not rely on data that is readable but
 /// not on the disk. The store must open after a power loss at any point.
 #[test]
 fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
@@ -181,13 +181,13 @@ fn data_from_a_failed_sync_of_an_earlier_process_is_discarded() {
             drop(store);
             let context = format!("sync {positions}, power off after {power_off_after}");
             let store = disk.store().expect(&context);
-            assert_eq!(value(&store, "a").unwrap(), Some(3_000), "{context}");
+            assert_eq!(value_length(&store, "a").unwrap(), Some(3_000), "{context}");
             assert!(
-                !written || value(&store, "b").unwrap().is_some(),
+                !written || value_length(&store, "b").unwrap().is_some(),
                 "{context}"
             );
             assert!(
-                !acknowledged || value(&store, "c").unwrap().is_some(),
+                !acknowledged || value_length(&store, "c").unwrap().is_some(),
                 "{context}"
             );
             if is_last {
@@ -303,7 +303,7 @@ fn a_file_too_large_to_compact_while_open_is_compacted_when_it_is_opened() {
     assert!(disk.file_length() > 20_000_000);
     let store = disk.store_with(options).unwrap();
     assert!(disk.file_length() < 8_000_000, "{}", disk.file_length());
-    assert_eq!(value(&store, "kept").unwrap(), Some(2_000_000));
+    assert_eq!(value_length(&store, "kept").unwrap(), Some(2_000_000));
 }
 
 /// An interrupted compaction never loses data.
@@ -340,7 +340,7 @@ fn a_compaction_that_fails_loses_nothing() {
         {
             disk.repair();
             assert_eq!(
-                value(&store, "kept").unwrap(),
+                value_length(&store, "kept").unwrap(),
                 Some(500_000),
                 "{fault:?} {after}"
             );
@@ -349,7 +349,7 @@ fn a_compaction_that_fails_loses_nothing() {
         disk.power_loss(&mut SeededRng::new(after));
         let store = disk.store().unwrap();
         let lengths: Vec<_> = ["kept", "a", "b", "c", "d", "big"]
-            .map(|key| value(&store, key).unwrap())
+            .map(|key| value_length(&store, key).unwrap())
             .to_vec();
         let small = Some(10_000);
         let expected = vec![Some(500_000), small, small, small, small, Some(0)];
@@ -359,12 +359,12 @@ fn a_compaction_that_fails_loses_nothing() {
 
 /// Flipped bits lead to an error or a result, never to a panic or a hang.
 #[test]
-fn flipped_bits_are_an_error_at_worst() {
+fn flipped_bits_cause_no_panic_or_hang() {
     let disk = Disk::default();
     {
-        let file = disk.store().unwrap();
+        let store = disk.store().unwrap();
         for key in ["a", "b", "c", "d"] {
-            put(&file, key, vec![7; 3000]).unwrap();
+            put(&store, key, vec![7; 3000]).unwrap();
         }
     }
     let intact = disk.image();
@@ -382,11 +382,11 @@ fn flipped_bits_are_an_error_at_worst() {
         for byte in &mut bytes[offset..(offset + 16).min(intact.len())] {
             *byte ^= 0xa5;
         }
-        if let Ok(file) = Disk::with_image(bytes).store() {
+        if let Ok(store) = Disk::with_image(bytes).store() {
             for key in ["a", "b", "c", "d"] {
-                let _ = value(&file, key);
+                let _ = value_length(&store, key);
             }
-            let _ = put(&file, "e", vec![1; 5000]);
+            let _ = put(&store, "e", vec![1; 5000]);
         }
     }
 }
@@ -402,7 +402,7 @@ fn a_failed_write_returns_even_if_a_reader_reopens_the_file() {
             scope.spawn(|| {
                 while !is_finished.load(Ordering::Relaxed) {
                     // The read may fail whenever the disk fails.
-                    let _ = value(&store, "a");
+                    let _ = value_length(&store, "a");
                 }
             });
         }
@@ -413,5 +413,5 @@ fn a_failed_write_returns_even_if_a_reader_reopens_the_file() {
         }
         is_finished.store(true, Ordering::Relaxed);
     });
-    assert_eq!(value(&store, "a").unwrap(), Some(10));
+    assert_eq!(value_length(&store, "a").unwrap(), Some(10));
 }

@@ -91,7 +91,7 @@ async fn outages_are_reported_as_unavailable_until_they_end() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
+async fn the_store_follows_a_redirect_from_a_standby_to_the_active_node() -> Result<()> {
     let plane = ControlPlane::start(&ControlPlaneOptions {
         standby: true,
         audit: false,
@@ -108,7 +108,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
             ..vault.options(auth.clone())
         })
     };
-    // Use only the standby, with names that have several URL encodings.
+    // Use only the standby, with a secret name that can be URL-encoded in several ways.
     let store = store_at(vec![standby.clone()])?;
     check_use(&store).await?;
     assert!(store.create("a b@c/ü/..", document("1")).await?.1);
@@ -226,7 +226,7 @@ async fn sealed_uninitialized_and_non_vault_servers_are_distinguished() -> Resul
             store.probe().await.unwrap_err(),
             store.get("a").await.unwrap_err(),
         ] {
-            // The fault of a repeated request reports the time that remains of the `Retry-After` delay.
+            // The fault of a repeated request reports the remaining `Retry-After` delay.
             let remaining = fault.retry_after.unwrap();
             assert!(
                 remaining.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),

@@ -215,7 +215,7 @@ async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()>
     let names = [(vault.info.vault.url.as_str(), "URL")];
     let mut actual = render(&store.get("a").await.unwrap_err(), &names);
     actual += &render(&store.probe().await.unwrap_err(), &names);
-    // The system's CAs do not trust the test's certificate either.
+    // The client also rejects the server's certificate when it uses the system's CAs.
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
     options.ca = None;
     let fault = VaultSecretStore::new(options)?.get("a").await.unwrap_err();

@@ -1,4 +1,4 @@
-//! A test's own part of Vault, and helpers that check a store on it.
+//! An isolated Vault tenant for each test, and helpers that check a secret store.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -42,7 +42,7 @@ struct ScriptedEntry {
     /// The value of the secret. If `None`, the host generates one.
     #[serde(default)]
     value: Option<Value>,
-    /// The namespace whose partition the secret or the key is in.
+    /// The namespace whose partition contains the secret or the key.
     #[serde(default)]
     partition: Option<String>,
     /// A plain key of the config store, and its value.
@@ -97,7 +97,7 @@ enum DeletePolicy {
 pub(crate) struct Copies {
     /// The JSON text of the object, in which `{number}` stands for the number of the copy.
     template: String,
-    /// A JSON pointer to a string in the watched object that holds the number of copies.
+    /// A JSON pointer to a string in the watched object. The string holds the number of copies.
     count_at: String,
 }
 

@@ -60,7 +60,7 @@ struct Script {
     progress: Option<(u8, String)>,
     pass: BTreeMap<String, Value>,
     desired: Option<ScriptedSet>,
-    /// A JSON pointer to a string in the object that holds the set, in the format of `desired`.
+    /// A JSON pointer to a string in the object. The string holds the desired set, in the format of `desired`.
     desired_at: Option<String>,
     desired_copies: Option<Copies>,
     /// The script to run instead if a request of the previous phase failed.
@@ -80,13 +80,13 @@ struct Wait {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ScriptedRequest {
     name: String,
-    /// The name of the batch object that the request is for.
+    /// In a batch, the name of the object that the request is for.
     #[serde(default)]
     of: Option<String>,
     #[serde(default)]
     group_by: Option<String>,
     #[serde(default)]
-    on_error: Option<Reaction>,
+    on_error: Option<ScriptedOnError>,
     #[serde(default)]
     bootstrap_dep: bool,
     #[serde(default)]
@@ -107,7 +107,7 @@ struct ScriptedRequest {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum Reaction {
+enum ScriptedOnError {
     Fail,
     Catch,
     Drop,
@@ -292,8 +292,8 @@ fn select_by_name<'s>(script: &'s Value, keys: &[ObjectRef]) -> &'s Value {
     selected.map_or(script, |(_, selected)| selected)
 }
 
-/// Expands a request into several. `forEach` creates one per object and replaces `{object}` in its strings with the object's name. `repeat`
-/// creates the given number and replaces `{number}` with the index.
+/// Expands a request into several copies. `forEach` creates one copy per object and replaces `{object}` in its strings with the object's
+/// name. `repeat` creates the given number of copies and replaces `{number}` with the index.
 fn expand_requests(script: &mut Value, keys: &[ObjectRef]) {
     let Some(Value::Array(requests)) = script.get_mut("requests") else {
         return;
@@ -403,11 +403,11 @@ fn build_request(scripted: ScriptedRequest, input: &Input) -> Result<Request, Ha
     }
     request.bootstrap_dep = scripted.bootstrap_dep;
     request.partition = scripted.partition;
-    if let Some(reaction) = scripted.on_error {
-        request = request.on_error(match reaction {
-            Reaction::Fail => OnError::Fail,
-            Reaction::Catch => OnError::CatchError,
-            Reaction::Drop => OnError::DropError,
+    if let Some(on_error) = scripted.on_error {
+        request = request.on_error(match on_error {
+            ScriptedOnError::Fail => OnError::Fail,
+            ScriptedOnError::Catch => OnError::CatchError,
+            ScriptedOnError::Drop => OnError::DropError,
         });
     }
     if let Some(timeout) = scripted.timeout_ms {

@@ -21,7 +21,7 @@ pub fn nested_json(input: &Input) -> Result<Output, HandlerError> {
         .pass("list", &(1, [&raw, &raw], "é"))
 }
 
-/// Handles integers of at most 53 bits and fractions, which every language supports.
+/// Handles the numbers that every language supports: fractions, and integers of at most 53 bits.
 pub fn numbers(input: &Input) -> Result<Output, HandlerError> {
     let object: Value = input.object()?;
     let number = |name: &str| object["numbers"][name].clone();

@@ -70,7 +70,7 @@ pub fn log(_: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new())
 }
 
-/// Passes on the milliseconds since 1970, from the language's clock or, if it has none, from the input.
+/// Passes on the milliseconds since 1970, from the language's clock. A language without a clock uses the time in the input.
 pub fn clock(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("milliseconds", &milliseconds(&input.context.now)?)
 }
@@ -100,7 +100,7 @@ pub fn seeded_numbers(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("numbers", &numbers)
 }
 
-/// Passes on a number from the language's random generator or, if it has none, from the seed.
+/// Passes on a number from the language's random generator. A language without a generator derives the number from the seed.
 pub fn random(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("number", &splitmix(input.context.seed)().to_string())
 }

@@ -165,7 +165,8 @@ pub fn context(input: &Input) -> Result<Output, HandlerError> {
     })))
 }
 
-/// Increments the counter in its notes. Reports its last failure, the response to `ask`, and the step named by the parameter `step`.
+/// Increments the counter in the data that the previous entry stored. Reports the last failure, the response to `ask`, and the output of
+/// the step named by the parameter `step`.
 pub fn state(input: &Input) -> Result<Output, HandlerError> {
     let notes: Option<Value> = input.notes()?;
     let count = notes.as_ref().and_then(|notes| notes["count"].as_u64());

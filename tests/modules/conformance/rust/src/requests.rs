@@ -1,4 +1,4 @@
-//! Options that apply to requests of any kind.
+//! HTTP requests, execution strategies, and options that apply to requests of any kind.
 
 use std::time::Duration;
 
