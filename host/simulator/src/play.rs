@@ -179,7 +179,11 @@ impl<'a> World<'a> {
         })
     }
 
-    async fn restart(&self, running: RunningHost, while_stopped: &[Step]) -> Result<RunningHost, BoxError> {
+    async fn restart(
+        &self,
+        running: RunningHost,
+        while_stopped: &[Step],
+    ) -> Result<RunningHost, BoxError> {
         running.stop.cancel();
         running.task.await?;
         for step in while_stopped {

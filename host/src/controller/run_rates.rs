@@ -65,7 +65,7 @@ pub(crate) struct NamespaceRateLimiter {
 
 impl fmt::Debug for NamespaceRateLimiter {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut formatter = formatter.debug_struct("NamespacePace");
+        let mut formatter = formatter.debug_struct("NamespaceRateLimiter");
         formatter.field("namespace", &self.namespace);
         formatter.finish_non_exhaustive()
     }

@@ -300,10 +300,15 @@ async fn chain(stubbed: bool) -> Result<ChainFigures> {
     add_idle_configurators(&world, 0..WARMUP_CONFIGURATORS).await?;
     fill_history(&world).await?;
     let before = min_memory().await?;
-    add_idle_configurators(&world, WARMUP_CONFIGURATORS..WARMUP_CONFIGURATORS + IDLE_CONFIGURATORS).await?;
+    add_idle_configurators(
+        &world,
+        WARMUP_CONFIGURATORS..WARMUP_CONFIGURATORS + IDLE_CONFIGURATORS,
+    )
+    .await?;
     let after = min_memory().await?;
     stop_counting();
-    let per_configurator = |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE_CONFIGURATORS as f64;
+    let per_configurator =
+        |before: i64, after: i64| (after - before) as f64 / 1024.0 / IDLE_CONFIGURATORS as f64;
     let idle_kib = per_configurator(before.resident, after.resident);
     let idle_heap_kib = per_configurator(before.heap, after.heap);
     world.stop().await?;
