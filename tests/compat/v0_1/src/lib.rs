@@ -1,7 +1,7 @@
-//! A module of `configurator:handler@0.1.0` as it was released: bindings of the contract beside this file, and no SDK.
+//! A module for `configurator:handler@0.1.0`. It uses no SDK, and generates its bindings from the copy of the contract in `wit/`.
 //!
-//! Its handlers use every type of the contract in both directions, so that a host that has changed one does not link it, or gives another
-//! transcript. Nothing in this folder changes once the version is released.
+//! Its handlers receive and return every type of the contract. If the host changes a type, the module fails to link, or its transcript
+//! changes. Nothing in this folder changes once the version is released.
 
 use std::cell::Cell;
 
@@ -111,7 +111,7 @@ thread_local! {
     static NUMBER: Cell<u32> = const { Cell::new(0) };
 }
 
-/// A request with nothing set that need not be.
+/// Returns a request with only its required fields.
 fn request(operation: wit::Operation) -> wit::ResourceRequest {
     let number = NUMBER.get() + 1;
     NUMBER.set(number);
@@ -153,7 +153,7 @@ fn kubernetes(verb: wit::KubernetesVerb) -> wit::KubernetesResourceRequest {
     }
 }
 
-/// Every operation, every verb, and every field of a request, at least once.
+/// Uses every operation, every verb and every field of a request at least once.
 fn every_request() -> wit::Requests {
     use wit::{
         ConfigAppConfVerb, ConfigBasicVerb, ConfigTwoLayersVerb, ConfigType, ConfigVerb,
@@ -385,7 +385,7 @@ fn every_request() -> wit::Requests {
     }
 }
 
-/// Every field of an output but its outcome, and the requests that only a graph has.
+/// Sets every field of an output except the outcome. The requests form a graph.
 fn every_field() -> HandlerOutput {
     let ready = [
         wit::Readiness::Exists,
@@ -440,7 +440,7 @@ fn every_field() -> HandlerOutput {
     }
 }
 
-/// A set with every content and every policy of an entry at least once.
+/// Returns a set whose entries use every kind of content and every policy.
 fn every_entry(ready: Vec<wit::Readiness>) -> set::DesiredSet {
     let entry = |name: &str, content| set::DesiredEntry {
         name: name.to_owned(),
@@ -546,7 +546,7 @@ fn every_entry(ready: Vec<wit::Readiness>) -> set::DesiredSet {
     }
 }
 
-/// Nothing but a termination policy.
+/// Returns a set that has only a termination policy.
 fn terminates(policy: set::TerminationPolicy) -> HandlerOutput {
     let mut output = output(nothing());
     output.desired = Some(set::DesiredSet {
@@ -559,7 +559,7 @@ fn terminates(policy: set::TerminationPolicy) -> HandlerOutput {
     output
 }
 
-/// All that it was given, as its own types show it; and a line of each level.
+/// Returns the debug representation of the input, and logs one line at each level.
 fn echo(input: &HandlerInput) -> HandlerOutput {
     for level in [
         Level::Trace,
@@ -575,7 +575,7 @@ fn echo(input: &HandlerInput) -> HandlerOutput {
     output
 }
 
-/// As a document.
+/// Encodes text as a JSON string.
 fn quoted(text: &str) -> String {
     let mut document = String::from("\"");
     for letter in text.chars() {
@@ -590,7 +590,7 @@ fn quoted(text: &str) -> String {
     document
 }
 
-/// The one that the parameters name.
+/// Returns the outcome that the parameters name.
 fn outcome(input: &HandlerInput) -> Result<HandlerOutput, HandlerError> {
     let mut output = output(nothing());
     output.outcome = match input.context.parameters.trim_matches('"') {
