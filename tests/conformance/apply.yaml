@@ -168,8 +168,8 @@ cases:
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {selector: {matchLabels: {app: b}}}}}
 - name: A shared field is removed when its last owner omits it
   steps:
-  - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}"}
-  - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 1}}}
+  - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: 3}}}
+  - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 3}}}
   - {APPLY: "{deps}/a?fieldManager=m", body: "{dep}", with: {spec: {replicas: null}}}
   - {APPLY: "{deps}/a?fieldManager=n", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}}
 - name: An apply of an equal quantity in a different notation is a conflict

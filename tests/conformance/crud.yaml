@@ -216,10 +216,12 @@ cases:
   steps:
   - POST: /api/v1/namespaces/{ns}/events
     body: {apiVersion: v1, kind: Event, metadata: {name: a}, involvedObject: {kind: ConfigMap, namespace: other, name: x, apiVersion: v1}, reason: Tested, message: hello, type: Normal}
-- name: An Event in events.k8s.io needs an eventTime
+- name: An Event in events.k8s.io needs an eventTime, a controller, an instance and an action
   steps:
   - POST: /apis/events.k8s.io/v1/namespaces/{ns}/events
     body: {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: ConfigMap, namespace: "{ns}", name: x}, reason: Tested, type: Normal}
+  - POST: /apis/events.k8s.io/v1/namespaces/{ns}/events
+    body: {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: ConfigMap, namespace: "{ns}", name: x}, eventTime: "2020-01-01T00:00:00.000000Z", reason: Tested, type: Normal}
 - name: A Deployment is created with its defaults
   steps:
   - POST: /apis/apps/v1/namespaces/{ns}/deployments

@@ -34,7 +34,7 @@ cases:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}}}
 - name: A definition with a duplicate version is refused
-  left_out: the embedded API reports the duplicate version. A real server reports only the errors that follow from it
+  left_out: both refuse, but with different messages
   steps:
   - {POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}, {name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}]}}}
 - name: A version with a malformed name is refused
@@ -104,13 +104,14 @@ cases:
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {conversion: {strategy: Magic}}}}]
 - name: A selectable field that is missing from the schema is refused
   steps: [{POST: "{crds}", body: "{crd}", with: {spec: {versions: [{name: v1, served: true, storage: true, selectableFields: [{jsonPath: .spec.none}, {jsonPath: spec}], schema: {openAPIV3Schema: "{object}"}}]}}}]
-- name: The scope, group and kind of a definition cannot change
+- name: The scope, group, kind and plural of a definition cannot change
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}
   - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}
   - {MERGE: "{crds}/things.{group}", body: {spec: {scope: Cluster}}}
   - {MERGE: "{crds}/things.{group}", body: {spec: {group: other.example.com}}}
   - {MERGE: "{crds}/things.{group}", body: {spec: {names: {kind: Other}}}}
+  - {MERGE: "{crds}/things.{group}", body: {spec: {names: {plural: others}}}}
 - name: A definition is deleted with its objects
   steps:
   - {POST: "{crds}", body: "{crd}", show: [/kind]}

@@ -70,11 +70,11 @@ cases:
   - {GET: "{secrets}/b", until: {metadata: {ownerReferences: [{name: other}]}}, show: [/metadata/name]}
   - {DELETE: "{cms}/other"}
   - {GET: "{secrets}/b", until: gone}
-- name: A dependent with one existing owner and one missing owner is accepted
+- name: A missing owner is removed from a dependent that has another owner
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
-  - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}", {apiVersion: v1, kind: ConfigMap, name: other, uid: 00000000-0000-0000-0000-000000000001}]}}, show: [/kind]}
-  - {GET: "{cms}/a", show: [/kind]}
+  - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: ["{owner}", {apiVersion: v1, kind: ConfigMap, name: other, uid: 00000000-0000-0000-0000-000000000001}]}}, as: b, show: [/kind]}
+  - {WATCH: "{secrets}?watch=true&resourceVersion={b.metadata.resourceVersion}", take: 1}
 - name: A dependent whose owner never existed is deleted
   steps:
   - {POST: "{secrets}", body: {metadata: {name: b, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: none, uid: 00000000-0000-0000-0000-000000000001}]}}, show: [/kind]}

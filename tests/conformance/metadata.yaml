@@ -68,11 +68,11 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {labels: {a: b}, annotations: {c: d}}}}
   - {PUT: "{cms}/a", body: "{cm}", with: {metadata: {labels: {e: f}}}}
-- name: A replacement can set generateName, but not selfLink
+- name: A replacement can set generateName, but not selfLink or the deletion fields
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}
   - {PUT: "{cms}/a", body: "{x}", with: {metadata: {creationTimestamp: "2020-01-01T00:00:00Z", generateName: x-, selfLink: /y}}}
-  - {PUT: "{cms}/a", body: "{x}", with: {metadata: {creationTimestamp: null, deletionTimestamp: "2020-01-01T00:00:00Z", deletionGracePeriodSeconds: 3}}}
+  - {PUT: "{cms}/a", body: "{x}", with: {metadata: {resourceVersion: null, creationTimestamp: null, deletionTimestamp: "2020-01-01T00:00:00Z", deletionGracePeriodSeconds: 3}}}
 - name: Finalizers are added and removed by replacement
   steps:
   - {POST: "{cms}", body: "{cm}", with: {metadata: {finalizers: [example.com/a]}}}

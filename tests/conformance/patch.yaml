@@ -61,9 +61,8 @@ cases:
   - {MERGE: "{cms}/a", body: {apiVersion: v2}}
 - name: A merge patch cannot change the kind
   steps:
-  - {POST: "{cms}", body: "{cm}"}
+  - {POST: "{cms}", body: {metadata: {name: a}}}
   - {MERGE: "{cms}/a", body: {kind: Secret}}
-  left_out: both refuse, but a real server tries to decode the object as a Secret and reports the decoding error
 - name: A merge patch cannot remove the name
   steps:
   - {POST: "{cms}", body: "{cm}"}
@@ -77,6 +76,7 @@ cases:
   steps:
   - {POST: "{cms}", body: "{cm}"}
   - {PATCH: "{cms}/a", type: application/yaml, raw: "data: {k: z}"}
+  - {MERGE: "{cms}/a", raw: "data: {k: z}", show: [/code, /reason]}
 - name: A patch with the content type application/json is refused
   steps:
   - {POST: "{cms}", body: "{cm}"}

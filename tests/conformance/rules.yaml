@@ -45,7 +45,7 @@ cases:
   steps:
   - {POST: "{deps}", body: {apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {}}}
   - {POST: "{deps}", body: "{dep}", with: {spec: {selector: null}}}
-  - {POST: "{deps}", body: "{dep}", with: {spec: {selector: {}}}}
+  - {POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: null}}}}
 - name: A Deployment whose selector does not match its template is refused
   steps: [{POST: "{deps}", body: "{dep}", with: {spec: {selector: {matchLabels: {app: b}}}}}]
 - name: A Deployment with a malformed selector is refused
@@ -89,10 +89,11 @@ cases:
 - name: A RoleBinding without a role or with malformed subjects is refused
   steps:
   - {POST: "/apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings", body: {metadata: {name: a}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Odd, name: ""}, subjects: [{kind: ServiceAccount, name: x}, {kind: Odd, name: x}]}}
-- name: An Ingress without rules or without a pathType is refused
+- name: An Ingress without rules, without a pathType or with a relative path is refused
   steps:
   - {POST: "/apis/networking.k8s.io/v1/namespaces/{ns}/ingresses", body: {metadata: {name: a}, spec: {}}}
   - {POST: "/apis/networking.k8s.io/v1/namespaces/{ns}/ingresses", body: {metadata: {name: a}, spec: {rules: [{http: {paths: [{path: x, backend: {service: {name: a, port: {number: 80}}}}]}}]}}}
+  - {POST: "/apis/networking.k8s.io/v1/namespaces/{ns}/ingresses", body: {metadata: {name: a}, spec: {rules: [{http: {paths: [{path: x, pathType: Prefix, backend: {service: {name: a, port: {number: 80}}}}]}}]}}}
 - name: A PersistentVolumeClaim without access modes or size is refused
   steps: [{POST: "/api/v1/namespaces/{ns}/persistentvolumeclaims", body: {metadata: {name: a}, spec: {}}}]
 - name: A PodDisruptionBudget with both minAvailable and maxUnavailable is refused
@@ -101,3 +102,5 @@ cases:
 - name: A HorizontalPodAutoscaler with invalid numbers is refused
   left_out: the embedded API does not refuse a target without a group
   steps: [{POST: "/apis/autoscaling/v2/namespaces/{ns}/horizontalpodautoscalers", body: {metadata: {name: a}, spec: {minReplicas: 5, maxReplicas: 3, scaleTargetRef: {kind: Deployment, name: a}}}}]
+- name: Two volumes with the same name are refused
+  steps: [{POST: "{pods}", body: "{pod}", with: {spec: {volumes: [{name: v, emptyDir: {}}, {name: v, emptyDir: {}}]}}}]

@@ -88,6 +88,8 @@ cases:
 - name: A list across namespaces returns the objects of all namespaces
   steps:
   - {POST: "{cms}", body: {metadata: {name: a, labels: {which: "{id}"}}}}
+  - {POST: /api/v1/namespaces, body: {metadata: {name: "{id}x"}}, show: [/kind]}
+  - {POST: "/api/v1/namespaces/{id}x/configmaps", body: {metadata: {name: a, labels: {which: "{id}"}}}}
   - {GET: "/api/v1/configmaps?labelSelector=which%3D{id}"}
 - name: One object is selected across namespaces
   steps: [{GET: "/api/v1/secrets?fieldSelector=metadata.name%3Dc,metadata.namespace%3Dselectors"}]

@@ -83,10 +83,13 @@ cases:
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}, {DELETE: "{secrets}/a"}]
 - name: A watch across namespaces reports events from all namespaces
   steps:
+  - {POST: /api/v1/namespaces, body: {metadata: {name: "{id}x"}}, show: [/kind]}
   - {GET: "{secrets}", as: l}
   - WATCH: "/api/v1/secrets?watch=true&resourceVersion={l.metadata.resourceVersion}&labelSelector=which%3D{id}"
-    take: 1
-    during: [{POST: "{secrets}", body: {metadata: {name: a, labels: {which: "{id}"}}}}]
+    take: 2
+    during:
+    - {POST: "{secrets}", body: {metadata: {name: a, labels: {which: "{id}"}}}}
+    - {POST: "/api/v1/namespaces/{id}x/secrets", body: {metadata: {name: a, labels: {which: "{id}"}}}}
 - name: A watch ends at its timeout
   steps:
   - {POST: "{secrets}", body: "{s}"}
@@ -125,8 +128,9 @@ cases:
   - WATCH: "{secrets}?watch=true&sendInitialEvents=false&resourceVersionMatch=NotOlderThan&resourceVersion={x.metadata.resourceVersion}"
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}]
-- name: A watch of an empty namespace from resource version 1 stays open without events
-  steps: [{WATCH: "{secrets}?watch=true&resourceVersion=1&timeoutSeconds=60"}]
+- name: A watch from a version older than its kind ends with 410
+  steps:
+  - {WATCH: "{ws}?watch=true&resourceVersion=1", take: 1, during: [{POST: "{ws}", body: "{w}", show: [/kind]}]}
 - name: A watch from a non-numeric version is refused
   steps: [{WATCH: "{secrets}?watch=true&resourceVersion=x"}]
 - name: A watch with a malformed selector is refused
@@ -160,8 +164,8 @@ cases:
   steps:
   - {POST: "{secrets}", body: "{s}"}
   - {POST: "{secrets}", body: {metadata: {name: b}}, as: x}
-  - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}&fieldSelector=metadata.name%3Da"
-    take: 1
+  - WATCH: "{secrets}?watch=true&resourceVersion={x.metadata.resourceVersion}"
+    take: 2
     during: [{DELETE: "{secrets}"}]
 - name: A custom resource is watched
   steps:

@@ -154,6 +154,10 @@ async fn compare_case(
     if std::env::var_os("CONFORMANCE_SHOW").is_some() {
         eprintln!("=== {id}: {}\n{real}", case.name);
     }
+    // If both servers time out, their transcripts are equal, but the case proves nothing.
+    if real.contains(server::TIMED_OUT) {
+        return Some(format!("=== {id}: {}\n{real}", case.name));
+    }
     match (real == embedded, &case.left_out) {
         (true, None) | (false, Some(_)) => None,
         (true, Some(_)) => Some(format!(

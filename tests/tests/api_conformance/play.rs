@@ -1,6 +1,7 @@
 //! Runs the steps of a case on one server.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -9,7 +10,7 @@ use kube::Client;
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::server::{RawRequest, RawResponse, TIMEOUT, Watch, execute};
+use crate::server::{RawRequest, RawResponse, TIMED_OUT, TIMEOUT, Watch, execute};
 use crate::suite::{Step, Topic};
 
 /// One request with its response.
@@ -116,7 +117,7 @@ impl<'a> Player<'a> {
             if started_at.elapsed() > TIMEOUT {
                 response
                     .warnings
-                    .push(format!("timed out waiting for: {until}"));
+                    .push(format!("{TIMED_OUT} waiting for: {until}"));
                 return response;
             }
             tokio::time::sleep(pause).await;
@@ -194,8 +195,10 @@ impl<'a> Player<'a> {
     }
 
     fn text(&self, text: &str) -> String {
-        let placeholder = Regex::new(r"\{([a-zA-Z][a-zA-Z0-9]*(?:\.[A-Za-z0-9_-]+)*)\}").unwrap();
-        placeholder
+        static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\{([a-zA-Z][a-zA-Z0-9]*(?:\.[A-Za-z0-9_-]+)*)\}").unwrap()
+        });
+        PLACEHOLDER
             .replace_all(text, |found: &regex::Captures<'_>| {
                 match self.lookup(&found[1]) {
                     Some(Value::String(text)) => text,

@@ -11,6 +11,8 @@ use serde_json::Value;
 
 /// The timeout for a response or an awaited state.
 pub const TIMEOUT: Duration = Duration::from_secs(40);
+/// The text that marks a timeout in a transcript.
+pub const TIMED_OUT: &str = "the test timed out";
 
 /// A request as it is sent.
 #[derive(Debug, Clone)]
@@ -38,7 +40,7 @@ async fn send(client: &Client, raw: &RawRequest) -> Response<Body> {
         .uri(&raw.path)
         .header("user-agent", &raw.agent)
         .header("accept", &raw.accept);
-    if !raw.body.is_empty() {
+    if !raw.body.is_empty() || raw.verb == "PATCH" {
         request = request.header("content-type", &raw.media);
     }
     let request = request.body(Body::from(raw.body.clone())).unwrap();
@@ -125,7 +127,7 @@ impl Watch {
             }
         };
         if tokio::time::timeout(TIMEOUT, read).await.is_err() {
-            events.push(Value::from("timed out waiting for the next event"));
+            events.push(format!("{TIMED_OUT} waiting for the next event").into());
         }
         events
     }
