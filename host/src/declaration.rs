@@ -70,7 +70,7 @@ pub fn namespace_selector(resource: &resource::Configurator) -> Option<Selector>
     (!selector.selects_all()).then_some(selector)
 }
 
-/// Validates everything in the resource except its module. `flows` holds the Flow and ClusterFlow resources.
+/// Validates the resource without loading its modules. `flows` holds the Flow and ClusterFlow resources.
 ///
 /// # Errors
 /// Returns the first validation error.
@@ -383,7 +383,7 @@ const UNITS: [(&str, u64); 3] = [("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 1
 /// Parses a byte size: digits with an optional `Ki`, `Mi` or `Gi` suffix.
 ///
 /// # Errors
-/// Returns a message for the author if the text is malformed or the size is too large.
+/// Returns a message for the author if the text is malformed or the size is zero or too large.
 pub fn parse_bytes(text: &str) -> Result<u64, String> {
     let (digits, factor) = UNITS
         .into_iter()

@@ -281,8 +281,8 @@ impl DeclarativeRequests {
     }
 }
 
-/// Returns a key for the resource that a request changes. The key includes the partition, so one team's request never supersedes another
-/// team's.
+/// Returns a key for the resource that a request changes. The key includes the partition, ServiceAccount, object or Configurator, depending
+/// on the sink, so one team's request never supersedes another team's.
 fn target_of(job: &DeclarativeJob) -> String {
     let operation = job.operation.operation();
     let prefix = job.scope.partition.prefix();

@@ -156,7 +156,7 @@ pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, dela
     }
 }
 
-/// Returns the next Event, with those that follow it within `delay`.
+/// Returns the next Event, with the Events that follow it within `delay`.
 async fn next_batch<T>(events: &mut mpsc::Receiver<T>, delay: Duration) -> Option<Vec<T>> {
     let mut batch = vec![events.recv().await?];
     if !delay.is_zero() {

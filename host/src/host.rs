@@ -1,4 +1,4 @@
-//! The host as a library: the builder for embedders, and the host that it runs.
+//! The host as a library: [`HostBuilder`] builds a [`Host`], which you run in your own program.
 
 mod builder;
 

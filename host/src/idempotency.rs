@@ -3,7 +3,7 @@
 //! The `Idempotency-Key` of a request identifies its effect. It is a MAC over the Configurator, the object, the cause of the run, the entry,
 //! and the request's name, method, URL and body. The host stores the cause of a run before it sends the first such request, and replaces the
 //! cause when the [trigger](configurator_core::trigger) changes. It also stores the request, sealed, and resends it unchanged until a
-//! response arrives. Both are in the config store:
+//! response arrives. The cause and the request are in the config store:
 //!
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}

@@ -1,7 +1,7 @@
 //! The ledger of handled objects. It lets the host detect deletions that happened while no host was watching.
 //!
-//! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "nonce"}`. The host
-//! writes it before the first effect for the object, and removes it when the deletion phases are done.
+//! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "nonce"}`. The host writes
+//! this key before the first side effect for the object, and removes the key when the deletion phases are done.
 //!
 //! An object can reappear with the same uid while its record is being removed, because a label selects it again. Each new record therefore
 //! gets a random number, its *nonce*. A removal applies only to the record with that nonce.

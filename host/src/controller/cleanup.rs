@@ -71,7 +71,7 @@ impl Cleanups {
     /// Waits for all queued and running cleanups.
     pub(super) async fn finish(self) {
         drop(self.queue);
-        // An error means that the task was dropped. The next start finds the remaining records.
+        // An error means that the task was dropped. The host finds the remaining records at its next start.
         let _ = self.task.await;
     }
 }

@@ -32,7 +32,7 @@ use crate::resource::machine::RecoverFromSpec;
 const MAX_CONCURRENT_TASKS: usize = 8;
 /// The number of queued tasks at which the worker stops accepting Commands.
 const MAX_QUEUED_TASKS: usize = 1024;
-/// The delay before the host retries checking whether an object exists.
+/// The delay before the host retries a failed read of a Command's target.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// A watch event for Commands, with the watched namespace (empty for all namespaces).

@@ -52,8 +52,8 @@ pub(crate) struct RunReport {
     pub(crate) awaited: Vec<AwaitedObject>,
 }
 
-/// The channel on which an entry asks, with its token, for permission to send at-most-once requests. The requests are sent when the reply
-/// arrives. They are not sent if the reply channel closes.
+/// The channel on which an entry asks for permission to send at-most-once requests. A message holds the entry's token and a reply channel.
+/// The entry sends the requests when the reply arrives. If the reply channel closes, the entry sends nothing.
 pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 
 /// The parts of a machine that a leaf uses.

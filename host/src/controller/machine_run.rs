@@ -55,7 +55,7 @@ use crate::watched::is_marked_cancelled;
 /// The maximum time that the config store may lag behind the newest state revision while steps run back to back.
 const RECORD_AFTER: Duration = Duration::from_secs(1);
 
-/// The suffix of the key under which a remedy's results are kept. It cannot occur in a node name.
+/// The suffix of the key under which a remedy's results are kept. The suffix separates them from the results of the leaf.
 const REMEDY: &str = "\0";
 
 type Results = Vec<(String, ResultEntry)>;
@@ -263,7 +263,7 @@ impl MachineRun {
                 _ => recover(handle, state),
             },
             LoadedState::Untrusted(handle, reason) => {
-                let is_restart = |wake: &InboxEvent| matches!(wake, InboxEvent::Command(_, command) if command.verb == Verb::Restart);
+                let is_restart = |event: &InboxEvent| matches!(event, InboxEvent::Command(_, command) if command.verb == Verb::Restart);
                 let restart = inbox.take_from(is_restart);
                 let Some(InboxEvent::Command(resource, command)) = restart else {
                     return Err((untrusted_failure(&start, &reason).into(), None));

@@ -32,7 +32,7 @@ impl<T> Mailbox<T> {
         std::mem::take(&mut *self.messages())
     }
 
-    /// Waits for messages. Dropping the future loses none.
+    /// Waits for messages. Dropping the future loses no messages.
     pub(super) async fn next(&self) -> Vec<T> {
         loop {
             let messages = self.take();

@@ -7,7 +7,7 @@ use configurator_core::run::RunMember;
 
 use crate::events::{HostEvent, Subject};
 
-/// Returns the Event for a notice, or `None` for routine notices that occur at every step.
+/// Returns the Event for a notice, or `None` for a routine notice, such as the start of a step.
 pub(crate) fn event_of(
     configurator: &Configurator,
     member: &RunMember,

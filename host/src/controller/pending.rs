@@ -131,7 +131,7 @@ impl PendingCommands {
         uids.iter().filter_map(|uid| self.remove(uid)).collect()
     }
 
-    /// Starts tracking a listing of the Commands in a namespace, or in all namespaces if it is empty.
+    /// Starts tracking a listing of the Commands in a namespace, or in all namespaces if `namespace` is empty.
     pub(crate) fn start_listing(&mut self, namespace: &str) {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }

@@ -164,7 +164,7 @@ pub struct PermissionReview {
     verdict: Option<PermissionVerdict>,
     /// The permissions that were denied in the last review that reached the cluster.
     refused: Vec<NeededPermission>,
-    /// The review in progress. The mutex is never locked. It only makes the future `Sync`, which the reconciler must be.
+    /// The review in progress. The mutex is never locked. It only makes the future `Sync`, because the reconciler must be `Sync`.
     in_flight: Option<Mutex<BoxFuture<'static, PermissionVerdict>>>,
     due: Option<Timestamp>,
     /// True if permissions have changed since the review in progress started.
@@ -335,7 +335,8 @@ fn is_refusal(failed: &FailureStatus) -> bool {
     failed.kind == FaultKind::ResourcePermission.name()
 }
 
-/// Returns the permissions to check, in order: the host's own, those for watching, and those from the capabilities.
+/// Returns the permissions to check, in order: the host's permissions, the permissions to watch, and the permissions that the capabilities
+/// require.
 fn needed_permissions(subject: &Subject) -> Vec<NeededPermission> {
     let Subject {
         configurator,

@@ -149,7 +149,7 @@ impl NamespacePolicy {
 enum ParsedPolicy {
     /// Selects these namespaces. If the policy has an error, it denies everything in them.
     Selecting(Selector, Result<Arc<Policy>, String>),
-    /// The selector has an error, so the policy denies everything in all namespaces.
+    /// The selector is invalid or the resource cannot be parsed, so the policy denies everything in all namespaces.
     InvalidSelector(String),
 }
 

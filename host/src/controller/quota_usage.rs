@@ -34,7 +34,7 @@ impl QuotaUsage {
         }
         let mut objects = self.objects();
         let in_namespace = objects.entry(key.namespace.clone()).or_default();
-        in_namespace.entry(age(metadata)).or_default();
+        in_namespace.entry(creation_order(metadata)).or_default();
         drop(objects);
         self.changes.notify(&key.namespace);
     }
@@ -45,7 +45,7 @@ impl QuotaUsage {
         let Some(in_namespace) = objects.get_mut(&key.namespace) else {
             return;
         };
-        in_namespace.remove(&age(metadata));
+        in_namespace.remove(&creation_order(metadata));
         if in_namespace.is_empty() {
             objects.remove(&key.namespace);
         }
@@ -57,7 +57,8 @@ impl QuotaUsage {
     pub(crate) fn set_objects(&self, key: &ObjectRef, metadata: &ObjectMeta, number: u64) {
         let mut objects = self.objects();
         let in_namespace = objects.get_mut(&key.namespace);
-        let Some(before) = in_namespace.and_then(|all| all.get_mut(&age(metadata))) else {
+        let Some(before) = in_namespace.and_then(|all| all.get_mut(&creation_order(metadata)))
+        else {
             return;
         };
         let has_changed = std::mem::replace(before, number) != number;
@@ -84,14 +85,14 @@ impl QuotaUsage {
     pub(crate) fn older_configurator_count(&self, key: &ObjectRef, metadata: &ObjectMeta) -> usize {
         let objects = self.objects();
         let in_namespace = objects.get(&key.namespace);
-        in_namespace.map_or(0, |all| all.range(..age(metadata)).count())
+        in_namespace.map_or(0, |all| all.range(..creation_order(metadata)).count())
     }
 
     /// Returns the number of objects of all older Configurators in the same namespace.
     pub(crate) fn older_object_count(&self, key: &ObjectRef, metadata: &ObjectMeta) -> u64 {
         let objects = self.objects();
         let in_namespace = objects.get(&key.namespace);
-        let older = in_namespace.map(|all| all.range(..age(metadata)));
+        let older = in_namespace.map(|all| all.range(..creation_order(metadata)));
         let numbers = older.into_iter().flatten().map(|(_, number)| *number);
         numbers.fold(0, u64::saturating_add)
     }
@@ -106,7 +107,7 @@ impl QuotaUsage {
     }
 }
 
-fn age(metadata: &ObjectMeta) -> CreationOrder {
+fn creation_order(metadata: &ObjectMeta) -> CreationOrder {
     let created = metadata.creation_timestamp.as_ref().map(|time| time.0);
     (created, metadata.uid.clone().unwrap_or_default())
 }

@@ -1,4 +1,4 @@
-//! Keeps one Configurator running: loads its module, replaces its worker when it changes, writes its status.
+//! Keeps one Configurator running: loads its module, writes its status, and replaces its worker when the Configurator changes.
 
 mod account;
 mod check;
@@ -202,7 +202,8 @@ impl Reconciler {
         }
     }
 
-    /// Runs until the host drains or the Configurator is deleted (its sender is dropped).
+    /// Runs until the host drains, or until the Configurator is deleted or leaves the host's scope. The supervisor signals a deletion by
+    /// dropping the sender of `desired`.
     ///
     /// The future that handles each event is boxed, so that an idle reconciler stays small.
     pub(crate) async fn run(mut self: Box<Self>) {
@@ -347,7 +348,7 @@ impl Reconciler {
     async fn reconcile(&mut self, resource: &Arc<resource::Configurator>) {
         self.recheck_at = None;
         let generation = resource.metadata.generation.unwrap_or_default();
-        // A deleted Configurator keeps running until its sets are gone, because their members are deleted with their owners.
+        // A Configurator that is being deleted keeps running until its sets are gone, because their members are deleted with their owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
             self.observed.generation = generation;
             self.loading = None;

@@ -8,8 +8,7 @@ use tokio::sync::watch;
 
 /// The readiness report of a host.
 ///
-/// A run is reported before it has any effect. An observer that sees an effect of a run therefore never finds the report settled until that
-/// run has ended.
+/// A run is reported before it has any effect. Once an effect is visible, the report therefore stays unsettled until the run ends.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostReport {
     /// True once the Configurators are listed.

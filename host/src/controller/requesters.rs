@@ -81,7 +81,7 @@ impl Requesters {
         installed_at
     }
 
-    /// Returns the time since which a policy with the expected spec, under any name, has been bound.
+    /// Returns the earliest time at which both the expected policy and its binding existed. The policy may have any name.
     async fn query(&self) -> Option<Timestamp> {
         let expected = commands_policy();
         let policies = self.list_all::<ValidatingAdmissionPolicy>().await?;

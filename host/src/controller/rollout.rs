@@ -1,5 +1,5 @@
-//! The modules of a Configurator: the stable module, and a canary for a fraction of the objects. They can be swapped while runs are in
-//! progress.
+//! The modules of a Configurator: the stable module, and a canary for a fraction of the objects. The host can swap the modules while runs
+//! are in progress.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
@@ -64,7 +64,7 @@ impl Rollout {
         module.get().unwrap_or_else(|| self.stable())
     }
 
-    /// Returns the stable module, which handles all objects that the canary does not.
+    /// Returns the stable module, which handles all objects that the canary does not handle.
     #[must_use]
     pub fn stable(&self) -> Arc<Module> {
         let modules = self.modules.read();
@@ -72,7 +72,7 @@ impl Rollout {
         modules.stable.module.clone()
     }
 
-    /// Returns the canary, and the objects that it handles.
+    /// Returns the canary, and the fraction of objects that it handles.
     #[must_use]
     pub fn canary(&self) -> Option<(Fraction, Arc<Module>)> {
         let modules = self.modules.read();
@@ -99,7 +99,7 @@ impl Rollout {
         modules.rolled_back.as_deref() == Some(digest)
     }
 
-    /// Makes this module the stable one and ends the canary. All new runs use it.
+    /// Makes this module the stable one and ends the canary. All new runs use this module.
     pub fn swap(&self, module: Arc<Module>) {
         self.update(|modules| {
             modules.stable = ModuleHandle::new(module);

@@ -126,7 +126,7 @@ impl StateRecords {
         Ok(owners)
     }
 
-    /// Returns the owners whose records are retired, each with its retirement time.
+    /// Returns the key segments of the Configurators whose records are retired, each with its retirement time.
     ///
     /// # Errors
     /// Fails if the config store cannot be read.
@@ -182,8 +182,8 @@ impl StateRecords {
         let prefixes = [REVISIONS, STATES, TREES].map(|prefix| format!("{prefix}{}/", self.owner));
         let writes = prefixes.into_iter().map(Write::DeletePrefix);
         let writes = writes.chain([Write::Delete(key)]).collect();
-        let closed = self.config.write_if(writes, &is_retired, fences);
-        closed.await.map(drop)
+        let removal = self.config.write_if(writes, &is_retired, fences);
+        removal.await.map(drop)
     }
 
     /// Returns the recorded objects, with their uids.

@@ -237,8 +237,8 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
     }
 }
 
-/// Returns the digest of the stable module. While nothing runs, returns the module that ran before the host started, so that a canary can
-/// start beside that module.
+/// Returns the digest of the stable module. While nothing runs, returns the digest of the module that ran before the host started, so that
+/// a canary can use it as the stable module.
 fn module_digest(state: &ObservedState) -> Option<String> {
     let running = state.running.as_ref().map(|(_, digest)| digest);
     running.or(state.stable.as_ref()).cloned()

@@ -14,7 +14,7 @@ use crate::clock::SharedClock;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 
-/// The minimum interval between status writes.
+/// The delay before a scheduled status write.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The delay before a failed write is retried.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -168,7 +168,7 @@ impl StatusReporter {
         }
     }
 
-    /// Removes this host's entry. If the write fails, another host eventually removes it.
+    /// Removes this host's entry. If the write fails, another host eventually removes the entry.
     pub(super) async fn remove_host_entry(&mut self) {
         self.due = None;
         let (Some(shards), true) = (&self.shards, self.host_entry.is_some()) else {

@@ -2,8 +2,8 @@
 //!
 //! The ledger and the idempotency records of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records
 //! are keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and
-//! still rejects states older than the recorded ones. If it is not recreated in time, the state records are removed, and every state that
-//! they covered is rejected from then on.
+//! still rejects states older than the recorded ones. If the Configurator is not recreated within the retention period, the state records
+//! are removed, and every state that they covered is rejected from then on.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

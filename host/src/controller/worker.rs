@@ -335,8 +335,8 @@ impl Worker {
     }
 
     /// Delivers an event to an object's machine, and schedules a turn unless one is running.
-    async fn wake_machine(&mut self, key: &ObjectRef, wake: InboxEvent) {
-        self.inboxes.entry(key.clone()).or_default().put(wake);
+    async fn wake_machine(&mut self, key: &ObjectRef, event: InboxEvent) {
+        self.inboxes.entry(key.clone()).or_default().put(event);
         let now = self.now();
         let actions = self.queue.schedule_now(key, now);
         self.execute(actions).await;
@@ -358,7 +358,7 @@ impl Worker {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
-        // Deletions that a canary deferred execute when it is promoted, so its objects need a run although their module is unchanged.
+        // A canary defers deletions until it is promoted. Its objects then need another run, although their module is unchanged.
         let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);
         let mode = self.parts.configurator.machine.as_ref();

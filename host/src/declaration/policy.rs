@@ -216,7 +216,7 @@ impl Policy {
 /// Checks the selector of a policy.
 ///
 /// # Errors
-/// Fails if an expression has an unknown operator, lacks values, or contains something that is not a label.
+/// Fails if an expression has an unknown operator, lacks values, or contains an invalid label key or value.
 pub fn selector(spec: &LabelSelector) -> Result<Selector, DeclarationError> {
     watch::selector("spec.namespaceSelector", spec)
 }

@@ -50,7 +50,7 @@ impl ReadyConditions {
     }
 }
 
-/// One attempt to execute a plan that has a dependency order.
+/// A plan with its dependency order and readiness conditions.
 #[derive(Clone, Copy)]
 pub(crate) struct GraphPlan<'a> {
     pub(crate) plan: &'a Plan,
@@ -189,7 +189,7 @@ impl Executor {
                     // An object that is not being deleted is a new object with the same name.
                     return match text(&object, "/metadata/deletionTimestamp") {
                         "" => StepEnd::Ready(result),
-                        _ => deleted(result),
+                        _ => being_deleted(result),
                     };
                 }
                 let is_status_older = awaited.written_status == Some(hash(object.get("status")));
@@ -225,7 +225,7 @@ fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: SendContext<'_>) -
         return failed(result, fault);
     }
     if step.deletes_object() {
-        return deleted(result);
+        return being_deleted(result);
     }
     let object = first_object(&result.query_objects);
     let written_status = settled.changed.then(|| hash(object.get("status")));
@@ -248,7 +248,7 @@ fn end_by_health(health: Health, result: RequestResult, written_status: Option<u
     }
 }
 
-fn deleted(result: RequestResult) -> StepEnd {
+fn being_deleted(result: RequestResult) -> StepEnd {
     StepEnd::Unready {
         result,
         written_status: None,

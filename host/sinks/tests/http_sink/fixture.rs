@@ -26,9 +26,9 @@ const INCOMPLETE: &str = "(incomplete) ";
 
 /// The behavior of a server after it has read a request.
 pub enum ServerBehavior {
-    /// Sends these bytes and closes.
+    /// Sends these bytes and closes the connection.
     Respond(Vec<u8>),
-    /// Sends the first bytes, and then repeats the second bytes endlessly.
+    /// Sends the first buffer once, and then repeats the second buffer endlessly.
     StreamForever(Vec<u8>, Vec<u8>),
     /// Sends these bytes, and then one more byte every few milliseconds, endlessly.
     Trickle(Vec<u8>),
@@ -38,7 +38,7 @@ pub enum ServerBehavior {
     Hang,
 }
 
-/// A server with a fixed behavior that records its requests.
+/// A server that has a fixed behavior and records its requests.
 pub struct Server {
     /// The host and port, as in a URL.
     pub host: String,

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use crate::requests::{RequestSetters as _, request, without_namespace};
 
-/// A sink over an API.
+/// A Kubernetes sink, and a client for the same API.
 pub struct Cluster {
     pub client: Client,
     pub sink: KubernetesSink,
@@ -137,7 +137,7 @@ pub fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
         .unwrap_or_default()
 }
 
-/// Creates the CRD `Widget`, with a status and a rule.
+/// Creates the CRD `Widget`, with a status subresource and a validation rule.
 pub async fn define_widgets(cluster: &Cluster) {
     let definition = without_namespace(request(
         Create,

@@ -52,7 +52,7 @@ impl MockApi {
     }
 }
 
-/// Returns the embedded API with a hook that runs before each request.
+/// Returns a sink for the embedded API, with a hook that runs before each request.
 pub fn with_hook<F>(
     server: &ApiServer,
     hook: impl Fn(Request<Body>, ApiServer) -> F + Clone + Send + Sync + 'static,

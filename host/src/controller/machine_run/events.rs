@@ -40,8 +40,8 @@ impl MachineRun {
         if let Some(event) = self.events.pop_front() {
             return Ok(Some(event));
         }
-        while let Some(wake) = self.inbox.take() {
-            return Ok(Some(match wake {
+        while let Some(event) = self.inbox.take() {
+            return Ok(Some(match event {
                 InboxEvent::Observed { is_canceled } => {
                     self.is_fresh = false;
                     self.abort_upkeep();

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_core::fault::{Fault, FaultKind};
 
-/// The nodes of the current phase that have returned a set. An object has one set, and a later node replaces it. Parallel nodes have no
-/// order, so neither can replace the other's set.
+/// The nodes of the current phase that have returned a set. An object has one set, and a later node's set replaces an earlier one. Parallel
+/// nodes have no order, so neither can replace the other's set.
 #[derive(Debug, Default)]
 pub(crate) struct SetClaims(Mutex<BTreeSet<String>>);
 

@@ -18,7 +18,7 @@ use crate::sinks::response_budget::PausedResponses;
 pub(super) const UPKEEP: u64 = u64::MAX;
 
 impl MachineRun {
-    /// Starts the upkeep of the phase. If the phase has no upkeep, inspects the set instead, provided that the set is in memory. This
+    /// Starts the upkeep of the phase. If the phase has no upkeep and the set is in memory, inspects the set instead. This
     /// happens once per turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn start_upkeep(&mut self) -> Result<bool, TurnEnd> {
         let should_skip =

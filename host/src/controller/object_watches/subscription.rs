@@ -31,7 +31,7 @@ enum Source {
 struct Shared {
     notifications: mpsc::Receiver<Arc<Notification>>,
     stage: Stage,
-    /// The version of the last listing, if it is a number. The listing includes all changes up to it.
+    /// The version of the last listing, if it is a number. The listing includes all changes up to this version.
     listed_version: Option<u64>,
     watch: Arc<SharedWatch>,
 }

@@ -1,4 +1,4 @@
-//! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions to start it.
+//! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions needed at startup.
 
 use configurator_core::configurator::Configurator;
 

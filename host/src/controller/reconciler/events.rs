@@ -244,7 +244,7 @@ impl Reconciler {
     }
 }
 
-/// Waits for the future in progress and clears it. Stays pending if the slot is empty.
+/// Waits for the future in progress and clears it. Stays pending if `in_flight` is `None`.
 async fn take_output<T>(in_flight: &mut Option<BoxFuture<'static, T>>) -> T {
     let Some(future) = in_flight else {
         return std::future::pending().await;

@@ -9,7 +9,7 @@ use configurator_guest::module::Module;
 use crate::controller::status::Refusal;
 use crate::declaration;
 
-/// Checks that the module has the handlers that the Configurator names, and that the capabilities that those handlers declare are granted.
+/// Checks that the module has the handlers that the Configurator names. Also checks that their declared capabilities are granted.
 /// `key` is the module's key in `spec.modules`.
 pub(super) fn check_handlers(
     configurator: &Configurator,

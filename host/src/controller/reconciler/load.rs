@@ -1,4 +1,4 @@
-//! Loads the module of a Configurator, and checks both against each other, the host and the cluster.
+//! Loads the module of a Configurator. Checks that the Configurator is compatible with the module, the host and the cluster.
 
 use std::sync::Arc;
 
@@ -60,7 +60,7 @@ impl Drop for LoadGuard<'_> {
     }
 }
 
-/// Fetches the module of a checked Configurator, and checks both against each other and against the cluster.
+/// Fetches the module of a checked Configurator. Checks that the Configurator is compatible with the module and the cluster.
 pub(super) async fn load(
     host: &HostContext,
     checked: CheckedConfigurator,
@@ -238,7 +238,7 @@ pub(super) async fn select_namespaces(
     selected.ok_or_else(unknown).map(Some)
 }
 
-/// Checks that the operator of the host lets the Configurator read what it watches.
+/// Checks that the policies let the Configurator watch its kind. A namespaced Configurator may watch only a namespaced kind.
 pub(super) fn check_watch(
     configurator: &Configurator,
     watched: &WatchedResource,

@@ -1,4 +1,4 @@
-//! Removes the finalizers that a Configurator placed. Until then, a finalizer on the Configurator delays its own deletion.
+//! Removes the finalizers that a Configurator placed. Until then, a finalizer on the Configurator delays the Configurator's deletion.
 
 use std::time::Duration;
 

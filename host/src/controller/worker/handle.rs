@@ -103,7 +103,7 @@ pub struct WorkerHandle {
 }
 
 impl WorkerHandle {
-    /// Stops starting new runs, and waits until the runs in progress have ended.
+    /// Prevents new runs, and waits until the runs in progress have ended.
     pub async fn stop(self) {
         self.stop.cancel();
         // An error means that the task was dropped, so it has also stopped.
@@ -111,7 +111,8 @@ impl WorkerHandle {
     }
 
     /// Switches new runs to this module, and queues a run for every object that used another module. Runs in progress keep their module. In
-    /// a machine, each new entry uses this module, and only permanently failed objects are retried.
+    /// a machine, each new entry uses this module unless its phase is pinned. If the machine has no upkeep, only failed and waiting objects
+    /// run again.
     ///
     /// In a chain, the worker applies the change itself, so that no run starts on the new module before every object is marked as needing a
     /// run.

@@ -29,7 +29,7 @@ impl Worker {
     pub(super) async fn list(&mut self) {
         // Read the ledger before the first run needs it, so that nothing is recorded twice.
         self.recorded = self.read_recorded().await;
-        // Stop the old watches first. Otherwise the new watches would be shared with them.
+        // Stop the old watches first. Otherwise they still count as watchers, and the worker would subscribe to shared watches.
         self.stop_watching();
         let watch = &self.parts.configurator.watch;
         let selectors = (&*watch.label_selector, &*watch.field_selector);

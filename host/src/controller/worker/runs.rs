@@ -80,8 +80,8 @@ impl Worker {
         self.execute(actions).await;
     }
 
-    /// Handles a run that a server refused temporarily or did not respond to. The host's own requests to that server are not monitored
-    /// anywhere else.
+    /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
+    /// because nothing else monitors the host's own requests to that server.
     pub(super) fn on_refusal(&mut self, failure: &Failure) {
         if let (Reaction::Park, Some(server)) = (failure.reaction, &failure.server) {
             self.refused
