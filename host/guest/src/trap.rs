@@ -17,7 +17,7 @@ const OVERHEAD: u64 = 1 << 20;
 
 /// Returns the maximum host memory for one transfer from the guest, in bytes. This bound applies before the exact size is counted.
 ///
-/// wasmtime checks it before it copies, so a guest that returns far too much costs nothing.
+/// wasmtime checks the bound before copying, so an output that exceeds it uses no host memory.
 pub(crate) fn transfer_limit(limits: &CallLimits) -> usize {
     let bytes = limits
         .output_size
@@ -56,7 +56,7 @@ pub(crate) fn classify(
             message: causes(error),
         };
     }
-    // Without guest frames, the failure happened after the guest returned, while its output was read.
+    // If the error has no guest frames, the failure happened after the guest returned, while its output was read.
     if backtrace.is_none() && !error.is::<Trap>() {
         let cause = error.root_cause().to_string();
         return if cause.contains("too much data is being copied") {

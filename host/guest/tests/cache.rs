@@ -76,7 +76,7 @@ fn a_function_that_was_compiled_is_not_compiled_again() {
     assert!(compile_and_call(&other) > compiled);
 }
 
-/// Returns a cache folder with the entry of one module, and that module.
+/// Caches one module. Returns the cache folder, the path of the cached file, and the module's bytes.
 fn populated_cache() -> (TempDir, PathBuf, Vec<u8>) {
     let folder = TempDir::new().unwrap();
     let bytes = Guest::new().build();

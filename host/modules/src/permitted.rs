@@ -9,8 +9,8 @@ use configurator_resource::ModuleSpec;
 
 use super::{FetchedModule, ModulePolicies, ModuleSource, PolicyError, SourceError};
 
-/// A source that first checks that the host's policy allows reading the objects that a module refers to. The author of a Configurator has
-/// no permissions of their own in the namespaces that `configMap` and `pullSecret` name.
+/// A source that fetches a module only if the host's policy allows reading the objects that the module's spec refers to. The author of a
+/// Configurator has no permissions of their own in the namespaces that `configMap` and `pullSecret` name.
 pub struct PolicyCheckedSource {
     /// The source that fetches a module after the check.
     pub source: Arc<dyn ModuleSource>,

@@ -231,7 +231,7 @@ pub struct ObjectSetStatus {
     /// The number of entries that are ready.
     #[serde(default)]
     pub ready: u32,
-    /// The first item that the set waits for, or the first failure. Empty otherwise.
+    /// The first item that the set waits for, or the first failure. Empty if nothing is pending or has failed.
     #[serde(default)]
     pub waiting_for: String,
     /// Entries that are not ready, and members that are pending deletion. At most 100 are listed, with failures first.
@@ -253,7 +253,7 @@ pub struct MemberStatus {
     /// The state of the member: Unknown, Blocked, Writing, Waiting or Failed. A member without an entry is Held, Deleting, Blocked or
     /// Failed.
     pub state: String,
-    /// The entry that must be ready first, or the member that must be deleted first. Empty otherwise.
+    /// The entry that must be ready first, or the member that must be deleted first. Empty if this member waits for neither.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub waits_for: String,
     /// The reason for the state.

@@ -80,7 +80,8 @@ pub struct ModulePolicySpec {
     /// `ghcr.io/our-team/*`. Defaults to all. An empty list allows none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registries: Option<Vec<String>>,
-    /// Public keys in PEM. If set, a module must be signed by one of these keys. Modules in ConfigMaps have no signature.
+    /// Public keys in PEM. If set, a module must be signed by one of these keys. Modules in ConfigMaps have no signature, so the host then
+    /// refuses them.
     #[serde(default)]
     pub signers: Vec<String>,
 }

@@ -93,7 +93,7 @@ impl fmt::Display for Conflicts {
 ///
 /// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept.
 /// If the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
-/// result, so that no manager owns them.
+/// result afterward, so that no manager owns them.
 ///
 /// # Errors
 /// Fails with an [`ApplyError`]. In that case nothing is applied.

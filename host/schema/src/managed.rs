@@ -343,8 +343,8 @@ impl ManagedFields {
 }
 
 impl Schema {
-    /// Returns the empty object that a create is compared against. Built-in types always contain some nested objects, even if empty, so no
-    /// manager gains ownership of `spec` itself.
+    /// Returns the empty object that a newly created object is compared against. For a built-in kind, the result contains empty nested
+    /// objects such as `spec`, so no manager gains ownership of `spec` itself.
     fn empty_object_for(&self, after: &Value) -> Value {
         let mut object = Map::new();
         object.insert("metadata".to_owned(), json!({}));

@@ -7,7 +7,7 @@ use crate::schema::Node;
 /// The maximum total size in bytes of the recorded paths. The first path is recorded even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
 
-/// The paths of removed fields. Their size is bounded, because the paths of a document can be far longer than the document itself.
+/// The paths of removed fields. Their size is bounded, because all paths together can be far longer than the document itself.
 #[derive(Default)]
 pub(crate) struct UnknownFields {
     pub(crate) paths: Vec<String>,
@@ -63,7 +63,7 @@ impl Node {
     }
 }
 
-/// Returns whether every object has a field of this name.
+/// Returns whether this is one of the fields that every Kubernetes object has.
 fn is_header(name: &str) -> bool {
     matches!(name, "apiVersion" | "kind" | "metadata")
 }

@@ -5,7 +5,7 @@ use std::{cmp::Ordering, fmt};
 use serde_json::Value;
 use thiserror::Error;
 
-/// A number and its suffix format: decimal, binary or exponent. It is exact down to 10⁻⁹. Smaller parts are rounded up, away from zero.
+/// A number and its suffix format: decimal, binary or exponent. It is exact down to 10⁻⁹. More precise values are rounded away from zero.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quantity {
     /// The value, in units of 10⁻⁹.

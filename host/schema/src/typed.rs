@@ -496,7 +496,7 @@ impl Node {
     }
 }
 
-/// Formats a value of the wrong type as a Go server does.
+/// Formats a value of the wrong type as the Kubernetes API server does.
 fn format_wrong_value(expected: &str, value: &Value) -> String {
     match value {
         Value::String(_) if expected.starts_with("numeric") => "string".to_owned(),

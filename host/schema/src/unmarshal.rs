@@ -1,4 +1,4 @@
-//! Reports values of the wrong type in objects of built-in kinds, with the messages of a Go server.
+//! Reports values of the wrong type in objects of built-in kinds, with the Go error messages of the Kubernetes API server.
 
 use serde_json::Value;
 

@@ -100,7 +100,7 @@ struct Explorer<'a> {
     checked: BTreeSet<Digest>,
     /// The findings, by kind and description.
     findings: BTreeMap<(FindingKind, String), Finding>,
-    /// The keys of the findings that already count the current world.
+    /// The keys of the findings that were already recorded in the current world.
     found_in_world: BTreeSet<(FindingKind, String)>,
     varying_handlers: BTreeMap<String, VaryingHandler>,
     report: ExplorationReport,
@@ -392,7 +392,7 @@ impl Explorer<'_> {
         let later = |input: &mut HandlerInput| {
             input.context.now = input.context.now.after(CLOCK_OFFSET);
         };
-        // Derive the seed the same way as a host.
+        // Derive the seed in the same way as a host does.
         let reseeded = |input: &mut HandlerInput| {
             input.context.seed = mix(input.context.seed) >> 11;
         };
@@ -451,7 +451,7 @@ fn deletes(steps: &[Step]) -> bool {
     })
 }
 
-/// Returns a digest of the call that ignores the values that differ in each run.
+/// Returns a digest of the call. The digest ignores the time, seed and run id, which differ in each run.
 fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
     let mut input = input.clone();
     input.context.now = configurator_core::time::Timestamp::default();

@@ -97,7 +97,7 @@ impl Recorder {
 
     fn with_run(&self, run: &Run, update: impl FnOnce(&mut Map<String, Value>) -> bool) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        // The entries of all leaves of a phase have the same id.
+        // In a machine, all entries in a phase have the same run id, so the token distinguishes them.
         let id = match run.token() {
             Some(token) => format!("{} {token}", run.id()),
             None => run.id().to_owned(),

@@ -1,4 +1,4 @@
-//! Seals values that are stored where others may read or change them.
+//! Seals (encrypts and authenticates) values that are stored where others may read or change them.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -65,7 +65,7 @@ impl Sink for Extensions {
         }
     }
 
-    /// Always succeeds. Extensions are not probed, because each request tries them again.
+    /// Always succeeds. The host does not probe extensions, because each request tests whether its extension is available.
     async fn probe(&self) -> Result<(), Fault> {
         Ok(())
     }

@@ -11,7 +11,7 @@
 //!   ends instead of pausing, and restarts later.
 //! - A run that waits for memory holds nothing else that other runs wait for. Requests are sent between handler calls, so the run holds
 //!   neither guest memory nor a turn in the call queue, and it lends its concurrency slot to other runs. The run that holds the reserve
-//!   never waits for a slot or for suspects. Suspects are runs whose objects are expensive or have failed before.
+//!   never waits for a slot or for the runs of suspects. Suspects are objects that are expensive or have failed before.
 
 use std::fmt;
 use std::pin::pin;
@@ -242,7 +242,7 @@ impl Run {
         Ok(true)
     }
 
-    /// Releases memory, from the reserve first because other runs wait for it.
+    /// Releases memory. Frees the reserve first, because other runs wait for it.
     fn release(&self, bytes: u64) {
         let mut held = self.held();
         let from_reserve = bytes.min(held.in_reserve);

@@ -1,7 +1,7 @@
 //! Holds back all requests to a server until its `Retry-After` has passed.
 //!
-//! A run that receives a `Retry-After` waits, but other runs are already in progress or learn of it later. All requests pass through the
-//! throttle, so it holds them back here.
+//! A run that receives a `Retry-After` waits, but other runs may not know about that response yet. All requests pass through the throttle,
+//! so it also holds back the requests of those runs.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -57,7 +57,7 @@ impl Throttle {
         let pause = self.pause.lock().unwrap_or_else(PoisonError::into_inner);
         let pause = pause.as_ref()?;
         let remaining = pause.until.saturating_duration_since(Instant::now());
-        // The host's clocks count whole milliseconds. Add one, so that no caller retries too early.
+        // The host's clocks count whole milliseconds. Add 1 ms, so that no caller retries too early.
         (!remaining.is_zero()).then(|| (remaining + Duration::from_millis(1), pause.reason.clone()))
     }
 }

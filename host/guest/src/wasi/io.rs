@@ -6,7 +6,7 @@ use super::bindings::wasi::io::streams::StreamError;
 use super::bindings::wasi::io::{error, poll, streams};
 use crate::state::CallState;
 
-/// The number of bytes that a guest may write before it must request another permit.
+/// The number of bytes that a guest may write before it must call `check-write` again.
 const PERMIT: u64 = 64 << 10;
 
 /// The maximum number of pollables in one call of `poll`.

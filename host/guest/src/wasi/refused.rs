@@ -1,8 +1,8 @@
 //! `wasi:filesystem` and `wasi:sockets`: stubs that provide no folders and no network.
 //!
 //! Language runtimes import these interfaces even if a program opens nothing (Python imports both packages in full), so they must link.
-//! Functions that could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can
-//! never obtain.
+//! A function returns a "permission denied" error if its type allows that. The list of preopened folders is empty, and all other functions
+//! trap. A guest therefore never obtains a handle.
 
 use wasmtime::component::types::{ComponentFunc, ComponentItem, Type};
 use wasmtime::component::{Component, Linker, ResourceType, Val};

@@ -260,7 +260,8 @@ impl Transport {
         }
     }
 
-    /// Describes the server for an error message. A server name that the registry supplied is response content, so it is omitted.
+    /// Describes the server for an error message. Omits a server name that the registry supplied, because error messages must not quote
+    /// responses.
     fn server(&self, url: &Url) -> &'static str {
         match url.origin() == self.base.origin() {
             true => "the registry",
@@ -275,7 +276,8 @@ impl Transport {
         }
     }
 
-    /// Returns the `Authorization` header: the cached one if it grants this access, or else one for the registry's initial challenge.
+    /// Returns the cached `Authorization` header if it grants this access. Otherwise, requests a challenge from the registry and responds
+    /// to it.
     async fn authorization(
         &self,
         permission: Permission,
@@ -295,7 +297,7 @@ impl Transport {
     }
 
     /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because
-    /// they could name their own token server and receive the login.
+    /// such a target could name its own token server and receive the login.
     async fn respond_to_challenge(
         &self,
         response: &Response,

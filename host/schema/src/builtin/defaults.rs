@@ -25,7 +25,7 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
         }
         ("batch", "CronJob") => cron_job(object),
         ("rbac.authorization.k8s.io", "RoleBinding" | "ClusterRoleBinding") => role_binding(object),
-        // This is the only optional field that is serialized even when it is absent.
+        // An API server serializes `rules` as null if the field is absent.
         ("rbac.authorization.k8s.io", "Role" | "ClusterRole") => {
             set_if_absent(object, "rules", Value::Null);
         }

@@ -144,8 +144,8 @@ fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
     }
 }
 
-/// The field paths at which the errors of a version are reported. A part that is identical in all versions is reported at the level of the
-/// whole CRD.
+/// The field paths at which the errors of a version are reported. If a part, such as the schema, is identical in all versions, its errors
+/// are reported directly under `spec`.
 struct ErrorPaths {
     schema: String,
     columns: String,
@@ -223,7 +223,7 @@ fn versions(report: &mut Report, spec: &Value) {
             errors.extend(problems.into_iter().map(|problem| {
                 let mut problem = problem.with_prefix(paths.columns.trim_end_matches('.'));
                 if paths.has_shared_columns {
-                    // Use the name that the field has at the level of the whole CRD.
+                    // In `spec.additionalPrinterColumns`, Kubernetes spells this field `JSONPath`.
                     problem.path = problem.path.replace(".jsonPath", ".JSONPath");
                 }
                 problem
@@ -233,7 +233,7 @@ fn versions(report: &mut Report, spec: &Value) {
             scale_paths(scale, &format!("{}.scale", paths.subresources), &mut errors);
         }
     }
-    // An error at the level of the whole CRD is found once per version, so remove duplicates.
+    // An error in a part that all versions share is found once per version, so remove duplicates.
     let mut distinct: Vec<FieldError> = Vec::new();
     for error in errors {
         if !distinct.contains(&error) {

@@ -185,7 +185,7 @@ impl Report {
         {
             let policy_path = format!("{path}.restartPolicy");
             self.errors.push(match restart {
-                // `Always` is the general default, so it counts as unset here.
+                // `Always` is the default for all Pod templates, so it counts as unset here.
                 ["OnFailure", "Never"] if policy == "Always" => {
                     FieldError::required(policy_path, "valid values: \"OnFailure\", \"Never\"")
                 }

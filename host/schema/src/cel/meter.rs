@@ -17,11 +17,11 @@ use regex::RegexBuilder;
 pub(super) const OPERAND: &str = "@operand";
 /// Charges the range of a loop. The second argument is the cost of the body, which is charged for each iteration.
 pub(super) const RANGE: &str = "@range";
-/// Charges the first operand of a function whose cost is the product of its operands, such as `replace`.
+/// Charges a subject: the first operand of a function such as `replace`, whose cost is the product of the sizes of its operands.
 pub(super) const SUBJECT: &str = "@subject";
 /// Charges a subject that may be scanned again from each position.
 pub(super) const RESCANNED_SUBJECT: &str = "@rescannedSubject";
-/// Charges an argument that multiplies the cost of a subject.
+/// Charges a factor: an argument that multiplies the cost of a subject.
 pub(super) const FACTOR: &str = "@factor";
 /// Charges the compilation of a regular expression. Its compiled size multiplies the cost of a subject.
 pub(super) const PATTERN: &str = "@pattern";
@@ -48,8 +48,8 @@ pub(super) struct BudgetExceeded;
 struct Meter {
     /// The remaining budget. It is zero once the budget is exceeded.
     remaining: usize,
-    /// The size of the largest subject so far. Each factor is multiplied by it, and each subject by `largest_factor`, so the order in which
-    /// operands are evaluated is irrelevant.
+    /// The size of the largest subject so far. The meter multiplies each factor by this size and each subject by `largest_factor`, so the
+    /// evaluation order of operands is irrelevant.
     largest_subject: usize,
     largest_factor: usize,
 }

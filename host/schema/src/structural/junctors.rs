@@ -17,7 +17,8 @@ pub(super) struct Junctors {
 }
 
 impl Reader {
-    /// Reads a schema inside a junctor, which may restrict fields but not declare them. `owner` is the node that it applies to.
+    /// Reads a schema inside a junctor. The schema may restrict fields but not declare them. `owner` is the node that the schema applies
+    /// to.
     pub(super) fn nested(
         &mut self,
         schema: &Value,

@@ -8,7 +8,7 @@ use super::{age::since, cluster, network, workload};
 /// A function that builds the cells of a row.
 pub(super) type Cells = fn(&Value, Timestamp) -> Vec<Value>;
 
-/// Returns the columns of a kind in short form, and the function that builds its cells.
+/// Returns the columns of a kind in the short form that `Column::read` parses, and the function that builds its cells.
 pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("", "Pod") => (
@@ -218,7 +218,7 @@ fn node(o: &Value, now: Timestamp) -> Vec<Value> {
     ]
 }
 
-/// Builds the row for an Event of either group. The newer group uses different names for the same fields.
+/// Builds the row for an Event of the core group or of `events.k8s.io`. The two groups use different names for the same fields.
 fn event(o: &Value, now: Timestamp) -> Vec<Value> {
     let pick = |a: &str, b: &str| {
         o.pointer(a)

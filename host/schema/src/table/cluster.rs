@@ -8,7 +8,7 @@ use super::builtin::{
     Cells, age, condition, count, flag, list, name, or_none, or_unset, selector, str, text,
 };
 
-/// Returns the columns of a kind in short form, and the function that builds its cells.
+/// Returns the columns of a kind in the short form that `Column::read` parses, and the function that builds its cells.
 pub(super) fn columns_of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("certificates.k8s.io", "CertificateSigningRequest") => (
@@ -129,7 +129,7 @@ fn policy_binding(o: &Value, now: Timestamp) -> Vec<Value> {
         str(o, "/spec/paramRef/namespace"),
         str(o, "/spec/paramRef/name"),
     ) {
-        // Kubernetes prints the Go value of the selector here.
+        // Kubernetes prints the selector as a Go value here. This table uses the label selector syntax instead.
         (_, "") if o.pointer(SELECTOR).is_some() => selector(o, SELECTOR),
         (_, "") => "<unset>".to_owned(),
         ("", object) => format!("*/{object}"),

@@ -1,4 +1,4 @@
-//! A wrapper for a shared config store that claims the store for this host's cluster before first use.
+//! A wrapper that claims a shared config store for this host's cluster before first use.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome};
 
-/// The namespace whose uid identifies a cluster. It is as old as the cluster and cannot be deleted.
+/// The namespace whose uid identifies a cluster. It is created with the cluster and cannot be deleted.
 const IDENTITY_NAMESPACE: &str = "kube-system";
 
 /// A config store that reads and writes nothing until it has confirmed that the store belongs to this cluster.

@@ -1,8 +1,8 @@
 //! Fences: keys that record which host may write.
 //!
-//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained permission to write.
-//! It therefore never replaces a fence that was raised after it lost that permission. Fences do not depend on clocks or on another server's
-//! versions. `docs/scale.md` explains why this is safe.
+//! A host reads the fence *before* it gains permission to write. Before its first write, the host *raises* the fence: it atomically
+//! replaces the value that it read with a value that names itself. The host therefore never replaces a fence that was raised after it lost
+//! that permission. Fences do not depend on clocks or on another server's versions. `docs/scale.md` explains why this is safe.
 
 use std::collections::BTreeMap;
 

@@ -37,7 +37,7 @@ struct Resource {
     verbs: Vec<String>,
 }
 
-/// Returns the resource of the kind that a call names.
+/// Looks up the API resource for the kind in a call.
 ///
 /// # Errors
 /// Fails with [`FaultKind::ResourceNotFound`] if the server does not serve the kind. Also fails if the discovery request fails.

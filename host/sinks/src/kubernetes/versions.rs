@@ -10,7 +10,7 @@ use serde::Deserialize;
 /// The maximum number of objects whose last version is cached.
 const MAX_CACHED: usize = 65_536;
 
-/// The version of each object in the last response about it.
+/// The last `resourceVersion` that the server returned for each object.
 #[derive(Default)]
 pub(super) struct Versions(Mutex<HashMap<u64, u64>>);
 

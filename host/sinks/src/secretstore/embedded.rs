@@ -50,7 +50,7 @@ struct StoredSecret {
 /// therefore never share a version, and deleted names need no record.
 const DELETED_KEY: &str = "deleted";
 
-/// The key that holds a sealed text, used to check that the sealing key is correct.
+/// The store key of a sealed text that is used to check that the sealing key is correct.
 const CHECK_KEY: &str = "check";
 
 impl EmbeddedSecretStore {
@@ -161,7 +161,7 @@ impl EmbeddedSecretStore {
         Ok(Secret { version, value })
     }
 
-    /// Reads the secret with this name from one state of the store.
+    /// Reads the secret with this name from a snapshot or a transaction.
     fn look_up(
         &self,
         state: &dyn configurator_store::Read,

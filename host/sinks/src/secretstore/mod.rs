@@ -34,7 +34,7 @@ const MAX_NAME: usize = 512;
 /// The maximum size of a secret's value, in bytes.
 const MAX_VALUE: usize = 1 << 20;
 
-/// Returns whether a secret belongs to the host itself. No request can reach it.
+/// Returns whether a secret belongs to the host itself. No request can access such a secret.
 pub fn is_host_secret(name: &str) -> bool {
     configurator_core::partition::strip_partition(name).starts_with("configurator.dev/")
 }
@@ -68,8 +68,9 @@ pub trait SecretStore: Send + Sync + 'static {
     /// Creates the secret unless it exists. Returns the stored secret, and whether this call created it.
     async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault>;
 
-    /// Replaces this version with a new value. Version 0 means that the secret does not exist. Returns the stored secret, and whether this
-    /// call changed it. If the secret already has the value, the update succeeds regardless of the version, so it is safe to repeat.
+    /// Replaces the value of the secret if the secret has this version. Version 0 means that the secret does not exist. Returns the stored
+    /// secret, and whether this call changed it. If the secret already has the value, the update succeeds regardless of the version, so it
+    /// is safe to repeat.
     ///
     /// # Errors
     /// Fails with [`FaultKind::ResourceConflict`] if both the stored version and the stored value differ.

@@ -7,7 +7,7 @@ use expect_test::expect;
 
 use crate::fixture::{FakeResolver, Server, get, local_sink, render, send, sink, sink_with};
 
-/// Hosts that resolve to an address that is forbidden unless it is listed.
+/// Hosts whose addresses are forbidden unless `http_internal_hosts` lists them.
 const FORBIDDEN: &[&str] = &[
     // Loopback, in plain form and in the other forms that URL parsers accept.
     "127.0.0.1",
@@ -268,7 +268,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
     assert_eq!(server.connections(), 0);
 }
 
-/// A URL does not reveal where a name leads. Only the resolved addresses do.
+/// The URL alone does not show that a name is forbidden, so the sink must check the resolved addresses.
 #[tokio::test]
 async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealing_it() {
     let server = Server::ok().await;
