@@ -1,9 +1,9 @@
 //! The RBAC permissions that the host needs for itself and for each Configurator, and that the ServiceAccounts of Configurators need.
 //!
-//! The permissions follow from the requests that the host sends. These are its own requests (the supervisor, statuses, finalizers, Events),
-//! and those that the kubernetes sink sends for each verb of a capability. Where RBAC cannot express a limit, the host's own capability
-//! check still enforces it, and a note records this. `configurator rbac` prints the permissions, and the reconciler checks them against the
-//! cluster.
+//! The permissions follow from the requests that the host sends. The host sends its own requests for the supervisor, statuses, finalizers
+//! and Events. The kubernetes sink sends requests for each verb of a capability. Where RBAC cannot express a limit, the host's own
+//! capability check still enforces it, and a note records this. `configurator rbac` prints the permissions, and the reconciler checks them
+//! against the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -367,7 +367,7 @@ impl Permissions {
                 }
             }
         }
-        // A Configurator has no objects outside its namespace.
+        // Only a ClusterConfigurator needs this, because a namespaced Configurator has no objects outside its namespace.
         if uses_finalizer && scopes != [Scope::Everywhere] && configurator.key.namespace.is_empty()
         {
             let everywhere = &Scope::Everywhere;

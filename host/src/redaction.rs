@@ -119,7 +119,7 @@ impl Redactor {
     }
 
     /// Returns the value with its secrets redacted. Strings and field names go through [`redact`](Self::redact), and a number that contains
-    /// a secret becomes a redacted string. If a secret spans several parts, redacts the whole value.
+    /// a secret becomes a redacted string. If a secret spans several JSON values, redacts the whole value.
     #[must_use]
     pub fn redact_value(&self, value: Value) -> Value {
         if self.is_empty() {

@@ -24,7 +24,8 @@ const CANCELLED: &str = "cancelled";
 /// The name of the metadata field.
 const METADATA: &str = "metadata";
 
-/// An object of any kind. Only its name and version are parsed at first. The declared fields are parsed when the object is observed.
+/// An object of any kind. Only its namespace, name, uid and resource version are parsed at first. The declared fields are parsed when the
+/// object is observed.
 #[derive(Debug, Clone)]
 pub struct LazyObject {
     meta: ObjectMeta,
@@ -199,8 +200,8 @@ impl LazyObject {
             .and_then(|metadata| metadata.remove("managedFields"));
         let watch = &configurator.watch;
         let mut fields = Map::new();
-        // List items of built-in kinds omit `apiVersion` and `kind`, but watch events include them. Set both, so that the content is the
-        // same.
+        // List items of built-in kinds omit `apiVersion` and `kind`, but watch events include them. Set both, so that the object has the
+        // same content in a list and in a watch event.
         let api_version = api_version(&watch.group, &watch.version);
         fields.insert("apiVersion".into(), api_version.into());
         fields.insert("kind".into(), watch.kind.clone().into());

@@ -46,7 +46,7 @@ pub fn make_machine(configurator: &mut Value, script: Value) {
     spec["parameters"] = json!({"Working": script});
 }
 
-/// Returns a Configurator with this spec.
+/// Returns a ClusterConfigurator with this spec.
 #[must_use]
 pub fn of(name: &str, spec: Value) -> Value {
     json!({

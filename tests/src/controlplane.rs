@@ -1,4 +1,4 @@
-//! Real servers on loopback: etcd, a Kubernetes control plane and Vault, as `cargo xtask controlplane` builds them.
+//! Real servers on loopback: etcd, a Kubernetes control plane and Vault. `cargo xtask controlplane --build` builds them.
 
 use std::path::PathBuf;
 use std::process::Stdio;

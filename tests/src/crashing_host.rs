@@ -24,7 +24,7 @@ pub struct CrashingHost {
 }
 
 impl CrashingHost {
-    /// Sets up hosts for this API that are killed at the crash points of their requests.
+    /// Sets up hosts that use this API. `point` names the crash point of each request.
     ///
     /// # Errors
     /// Fails if no port is free, or the API refuses the definition of Configurators.

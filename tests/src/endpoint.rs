@@ -74,7 +74,7 @@ impl Endpoint {
         })
     }
 
-    /// Sets whether responses are lost. If true, requests take effect and the connection breaks before the response.
+    /// Sets whether responses are lost. If true, requests take effect and the connection breaks before the response is complete.
     pub fn drop_responses(&self, drops: bool) {
         self.state.records().drops_responses = drops;
     }

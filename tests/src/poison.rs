@@ -61,7 +61,7 @@ pub enum Poison {
     LargeStatus,
     /// Two Configurators keep changing it in response to each other.
     HotLoop,
-    /// It fails every batch that it is in.
+    /// The object causes every batch that contains it to fail.
     FailingMember,
     /// Commands target objects that no Configurator selects.
     CommandFlood,

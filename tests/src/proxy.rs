@@ -248,8 +248,8 @@ impl Proxy {
         self.shared.broken.load(Ordering::Relaxed)
     }
 
-    /// Returns the requests that arrived during the `Retry-After` delay of a refused request in the same group, each with that refused
-    /// request. `group` returns the group of a request.
+    /// Returns a message for each request that arrived during the `Retry-After` delay of a refused request in the same group. `group`
+    /// returns the group of a request.
     #[must_use]
     pub fn retry_after_violations<G: PartialEq>(
         &self,

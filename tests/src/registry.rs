@@ -1,4 +1,4 @@
-//! A registry of OCI artifacts on loopback, as `cargo xtask controlplane --build` builds it.
+//! A registry of OCI artifacts on loopback. `cargo xtask controlplane --build` builds it.
 
 use std::fs;
 use std::path::PathBuf;

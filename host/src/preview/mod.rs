@@ -70,7 +70,7 @@ impl Previewer {
         self.handle(request, true).await
     }
 
-    /// Returns a boxed future, so that the crates that await it do not compile it again.
+    /// Returns a boxed future, so that calling crates do not compile the future's code again.
     fn handle(
         &self,
         request: PreviewRequest,
@@ -151,8 +151,8 @@ async fn preview_owner(
     Ok(preview)
 }
 
-/// Returns the Configurator of a request and its spec before the change. A changed declaration keeps the stored uid, because its sets are
-/// looked up by that uid.
+/// Returns the Configurator of a request and its spec before the change. A changed declaration keeps the stored uid, because the host finds
+/// the Configurator's sets by that uid.
 async fn declaration(
     client: &Client,
     request: &PreviewRequest,

@@ -261,7 +261,8 @@ fn key_in(object: &Value) -> ObjectRef {
     }
 }
 
-/// Returns a patch that applies a manifest the same way the object was last applied. Otherwise, fields that the manifest drops would remain.
+/// Returns a patch that uses the same method as the object's last apply: client-side or server-side. With the other method, fields that the
+/// manifest drops would remain.
 fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, Patch<Value>) {
     let last_applied = stored.and_then(|stored| {
         serde_json::from_str::<Value>(stored.annotations().get(LAST_APPLIED)?).ok()

@@ -1,4 +1,4 @@
-//! A recording in progress. Its secrets are fully known only when it ends.
+//! A recording in progress. The host knows all secrets of a run only when the recording ends.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -199,8 +199,8 @@ impl RecordingInProgress<Arc<Module>> {
     }
 }
 
-/// Returns the previous call if it is repeated with placeholders and this input contains its plan. That plan may hold values derived from a
-/// secret. A search cannot find such values, so the recording rebuilds the plan.
+/// Returns the previous call if that call is repeated with placeholders and `input` contains the plan that it edited. That plan may hold
+/// values derived from a secret. A search cannot find such values, so the recording rebuilds the plan.
 fn repeated_plan_source<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,

@@ -112,7 +112,7 @@ impl Index {
             let file = path.strip_prefix(folder).ok()?;
             listed.remove(file).or_else(|| {
                 let recording = Recording::read(&path).ok()?;
-                // A recording in any other place is a copy, and the ring must not remove it.
+                // A recording in any other place is a copy, which the recorder must not evict.
                 let is_in_place = file.parent()? == Path::new(&segment_of(&recording.configurator));
                 let size = fs::metadata(&path).ok()?.len();
                 is_in_place.then(|| IndexEntry::of(&recording, file.to_owned(), size))

@@ -60,8 +60,9 @@ pub struct Recording {
 
 /// A handler call and the results of its requests.
 ///
-/// If the handler's input or output contained a secret, this records a second call instead. That call received a different seed, and
-/// placeholders of the same length and character classes. Values that the handler writes to the secret store are recorded only as digests.
+/// If the handler's input or output contained a secret, the host repeats the call and records only the repeated call. That call receives a
+/// different seed, and placeholders of the same length and character classes. Values that the handler writes to the secret store are
+/// recorded only as digests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedCall {
@@ -98,7 +99,7 @@ impl RecordedCall {
     }
 }
 
-/// Converts a handler's result to its recorded form, in which digests replace the secret values that it wrote.
+/// Converts a handler's result to its recorded form, in which digests replace the secret values that the handler wrote.
 pub fn recorded_form(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
     let mut output = result?;
     // The file format cannot distinguish the document `null` from a missing document.

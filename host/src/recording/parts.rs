@@ -25,7 +25,7 @@ pub enum Part<'p> {
     Secret(&'p mut Document),
     /// A Kubernetes Secret, or a patch to one.
     KubernetesSecret(&'p mut Document),
-    /// A text.
+    /// A plain string.
     Text(&'p mut String),
     /// An HTTP body.
     Body(&'p mut Vec<u8>),

@@ -48,7 +48,7 @@ impl Placeholders {
         }
     }
 
-    /// Collects the values that are secret because of their position.
+    /// Collects the values that are secret because of where they appear, such as the data of a Kubernetes Secret.
     pub fn learn(&mut self, part: &Part<'_>) {
         match part {
             Part::SecretResponse(response) => self.learn_responses([&**response]),

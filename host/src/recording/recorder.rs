@@ -51,8 +51,8 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Creates a recorder for a folder. The folder is created with the first file. `max_size` is in bytes, and includes modules and existing
-    /// files, but not the index.
+    /// Creates a recorder for a folder. The recorder creates the folder when it writes the first file. `max_size` is in bytes, and includes
+    /// modules and existing files, but not the index.
     ///
     /// # Errors
     /// Fails if the system provides no random numbers, or the folder cannot be read.

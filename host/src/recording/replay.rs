@@ -114,9 +114,9 @@ impl Recording {
         &self,
         guest: &GuestRuntime,
         module: &Arc<Module>,
-        exactness: MatchMode,
+        match_mode: MatchMode,
     ) -> ReplayOutcome {
-        self.replay_calls_of(None, guest, module, exactness)
+        self.replay_calls_of(None, guest, module, match_mode)
     }
 
     /// Returns the digest of each module in `spec.modules` that the run called.
@@ -135,7 +135,7 @@ impl Recording {
         digest: Option<&str>,
         guest: &GuestRuntime,
         module: &Arc<Module>,
-        exactness: MatchMode,
+        match_mode: MatchMode,
     ) -> ReplayOutcome {
         let mut replayed = ReplayOutcome::default();
         let limits = CallLimits {
@@ -156,7 +156,7 @@ impl Recording {
             } = recorded;
             let report = guest.call_blocking(module, handler, input, &limits, no_log());
             let found = recorded_form(report.result);
-            let (is_compared, is_same) = match exactness {
+            let (is_compared, is_same) = match match_mode {
                 MatchMode::Bytes => (
                     !is_hardware_dependent(result) && !is_hardware_dependent(&found),
                     *result == found,

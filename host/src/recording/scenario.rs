@@ -319,7 +319,8 @@ fn owners_first(mut waiting: Vec<Value>) -> Vec<Value> {
     sorted
 }
 
-/// Removes references to missing owners, because an object whose owners are all missing would be deleted.
+/// Rewrites the uids in owner references to scenario syntax. Removes references to missing owners, because an object whose owners are all
+/// missing would be deleted.
 fn drop_missing_owners(object: &mut Value, sorted: &[Value]) {
     let namespace = text(object, "/metadata/namespace").to_owned();
     let Some(Value::Object(metadata)) = object.get_mut("metadata") else {

@@ -15,7 +15,7 @@ use crate::shards::Permit;
 /// The maximum length of the reason in an Event, in characters.
 const MAX_REASON: usize = 256;
 
-/// Returns the owner's stated reason for abandoning its set, or `None` if it keeps the set.
+/// Returns the reason in the annotation that abandons the owner's set, or `None` if the annotation is missing or blank.
 pub(super) fn reason_of(owner: &Value) -> Option<String> {
     let reason = marks::annotation(owner, marks::ABANDON)?.trim();
     let reason = reason.chars().take(MAX_REASON).collect::<String>();

@@ -47,7 +47,7 @@ pub(super) struct MemberActions<'a> {
     pub(super) stores: &'a Stores,
 }
 
-/// An action, with all the data from the set that it needs.
+/// An action, with all the data that it needs from the set.
 pub(super) struct PreparedAction {
     pub(super) key: MemberKey,
     kind: Option<ServedKind>,
@@ -105,7 +105,7 @@ pub(super) enum ActionOutcome {
 }
 
 impl PreparedAction {
-    /// Prepares an action. Returns `None` if the set lacks the action's subject, so that nothing needs to be done.
+    /// Prepares an action. Returns `None` if the action changes only the inventory, or if the set lacks the entry or member to apply.
     pub(super) fn new(action: &Action, live: &LiveSet) -> Option<Self> {
         let desired = live.desired.as_ref();
         let key = match action {
@@ -174,7 +174,7 @@ impl PreparedAction {
     }
 
     /// Returns whether a write changed the object since it was last read. For an object with a generation, ignores status and metadata,
-    /// which others change all the time.
+    /// which other clients change frequently.
     fn differs_from(&self, written: &Value) -> bool {
         match (self.generation, generation(written)) {
             (Some(before), Some(after)) => before != after,

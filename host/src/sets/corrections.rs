@@ -1,4 +1,4 @@
-//! Backs off the drift corrections of a member that others keep changing.
+//! Backs off the drift corrections of a member that other clients keep changing.
 
 use std::time::Duration;
 

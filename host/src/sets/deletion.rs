@@ -38,7 +38,7 @@ impl SetRun<'_> {
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
         // A preview may assume the deletion of an owner that still exists.
         if is_alive && teardown.is_none() && self.journal.is_none() {
-            // The owner is only deselected, not deleted.
+            // The owner still exists, but the Configurator no longer selects it.
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }

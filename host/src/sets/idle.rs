@@ -221,7 +221,7 @@ impl IdleMember {
     fn is_same(&mut self, object: &Value) -> bool {
         let seen = MemberSnapshot::of(object, Some(&self.seen), ReadSource::Read);
         if self.seen.version > seen.version {
-            // The event is older than the set.
+            // The event is older than the last read of this member.
             return true;
         }
         let health = self.conditions.health(object, seen.has_older_status());

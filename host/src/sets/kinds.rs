@@ -128,7 +128,7 @@ impl ServedKinds {
         }
     }
 
-    /// Removes a kind from the cache, because the API reported that the kind is no longer served.
+    /// Removes a kind from the cache, so that the next lookup repeats discovery.
     pub(crate) fn forget(&self, group: &str, kind: &str) {
         self.cache()
             .retain(|name, _| name.group != group || name.kind != kind);

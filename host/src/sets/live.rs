@@ -308,7 +308,7 @@ impl LiveSet {
         self.corrections.entry(key.clone()).or_default().record(now)
     }
 
-    /// Returns the reason to delay the correction of a member that others keep changing.
+    /// Returns the reason to delay the correction of a member that other clients keep changing.
     fn contention_backoff(&self, key: &MemberKey) -> Option<Rejection> {
         let next = self.corrections.get(key)?.next()?;
         let found = &self.members.get(key)?.observation.found;

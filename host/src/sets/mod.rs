@@ -1,4 +1,5 @@
-//! Desired sets: reconciles the members of each owner, in order, with the set that its handler returned, and keeps an inventory of them.
+//! Desired sets: reconciles the members of each owner with the set that a handler returned. The host writes the members in dependency
+//! order, and keeps an inventory of them.
 //!
 //! [`configurator_core::graph`] decides which actions may run, and this module executes them. A set is reconciled within a run of its owner
 //! ([`reconcile`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events from

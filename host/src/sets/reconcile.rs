@@ -90,8 +90,8 @@ impl<'a> SetRun<'a> {
         }
     }
 
-    /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` for a known
-    /// owner, and for an invalid set, whose fault [`reconcile`](Self::reconcile) reports.
+    /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` if `yields` is
+    /// false, the owner is known, or the set is invalid. [`reconcile`](Self::reconcile) reports the fault of an invalid set.
     pub(crate) async fn check_if_new(self, request: &SetRequest) -> Option<CompiledSet> {
         let member = self.run.members().first()?;
         if !self.yields || self.sets.contains(&member.uid) {

@@ -276,7 +276,7 @@ impl Sets {
         let (live, idle) = match before {
             Some(SetLocation::AtRest(set)) => (Some(set), None),
             Some(SetLocation::Idle(set)) => (None, Some(set)),
-            // A run was dropped in the middle of an action, so the set is read again.
+            // The set is new to this host, or an earlier run ended without returning it. The caller must load it.
             Some(SetLocation::InRun(_)) | None => (None, None),
         };
         TakenSet { live, idle, inbox }

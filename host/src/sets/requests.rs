@@ -1,4 +1,4 @@
-//! The requests that read and write members, authorized like those of handlers.
+//! The requests that read and write members. The host authorizes them in the same way as handler requests.
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};

@@ -14,7 +14,7 @@ pub(super) struct MemberSnapshot {
     pub(super) generation: Option<u64>,
     /// The digest that the object carries.
     pub(super) digest: Option<String>,
-    /// The hash that the object had when it last matched its entry. It excludes the status and the versions.
+    /// The [`content_hash`] that the object had when it last matched its entry.
     pub(super) settled: Option<u64>,
     /// The hash of its status.
     pub(super) status: u64,
@@ -57,7 +57,7 @@ pub(super) fn is_known(read: Option<u64>, observed: Option<u64>) -> bool {
     matches!((read, observed), (Some(read), Some(observed)) if observed <= read)
 }
 
-/// Hashes everything except the status and the versions.
+/// Hashes an object without `status`, `resourceVersion`, `generation` and `managedFields`.
 pub(super) fn content_hash(object: &Value) -> u64 {
     let mut hasher = DefaultHasher::new();
     let fields = object.as_object().into_iter().flatten();
@@ -84,7 +84,8 @@ pub(super) fn generation(object: &Value) -> Option<u64> {
     field::at(object, "/metadata/generation")?.as_u64()
 }
 
-/// Returns the hash of the object's status at its last generation change. Only a write response or an observation of the change reveals it.
+/// Returns the hash of the object's status at its last generation change. The hash is known only if this host wrote the object or observed
+/// the change.
 fn status_before(
     before: Option<&MemberSnapshot>,
     generation: Option<u64>,

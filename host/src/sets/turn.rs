@@ -59,7 +59,7 @@ pub(super) enum Goal<'a> {
 /// The reason why a set is only read, not written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum HoldReason {
-    /// The owner suspends the set.
+    /// An annotation on the owner suspends the set.
     Suspended,
     /// No handler currently maintains the set.
     Unmanaged,

@@ -1,4 +1,4 @@
-//! Keeps the history of each set in the secret store, because its entries may contain secrets.
+//! Keeps the history of each set in the secret store, because the entries of a set may contain secrets.
 
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::history::{History, ReturnedSet, Undo};
@@ -53,7 +53,8 @@ impl StoredHistory {
         .map(str::as_bytes)
     }
 
-    /// Returns the request with the entries of the held revision. The termination policy stays, so that an undo cannot lift a protection.
+    /// Returns the request with the entries of the held revision. Keeps the current termination policy, so that an undo cannot remove the
+    /// set's protection from deletion.
     pub(super) fn restored(&self, request: &SetRequest) -> Option<SetRequest> {
         let (_, held) = self.history.held()?;
         let set = DesiredSet {

@@ -1,9 +1,9 @@
 //! Claims Configurators for a group of hosts, using Leases.
 //!
-//! Hosts with the same `sharding.name` are a group and share the objects of their Configurators. The scopes of groups can overlap, so a Lease
-//! for each Configurator names the group that runs it. An annotation of the Lease lists the hosts of the group that run it. A host adds itself
-//! before its first run, and removes itself after its last run has ended. Another group takes over if no host is listed, or if the Leases of
-//! all listed hosts have expired. Claims are not renewed.
+//! Hosts with the same `sharding.name` are a group and share the objects of their Configurators. The scopes of groups can overlap, so a
+//! Lease for each Configurator names the group that runs it. An annotation of the Lease lists the hosts that run the Configurator. A host
+//! adds itself before its first run, and removes itself after its last run has ended. Another group takes over if no host is listed, or if
+//! the Leases of all listed hosts have expired. Claims are not renewed.
 //!
 //! A suspended host must not continue with a claim that another group has taken over. The new group therefore first revokes the expired
 //! Leases of the listed hosts. Each revocation is conditional on a version that has been unchanged for 1.5 times the Lease's duration. A
@@ -35,7 +35,7 @@ const LABEL: &str = "configurator.dev/claimed-by";
 const HOSTS: &str = "configurator.dev/hosts";
 /// The informational annotation with the kind, namespace and name of the Configurator.
 const CONFIGURATOR: &str = "configurator.dev/configurator";
-/// The time after which a seen version of a Lease is forgotten. It is longer than 1.5 times the duration of any Lease.
+/// The time for which this host remembers an observed version of a Lease. It is longer than 1.5 times the duration of any Lease.
 const SEEN_VERSION_TTL: Duration = Duration::from_secs(24 * 3600);
 /// The maximum number of attempts to change a Lease that other hosts change at the same time.
 const MAX_ATTEMPTS: u32 = 5;

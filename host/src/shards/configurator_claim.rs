@@ -14,7 +14,8 @@ const UNKNOWN: u64 = 0;
 const STANDBY: u64 = 1;
 /// Another group has claimed the Configurator.
 const HELD_BY_OTHER_GROUP: u64 = 2;
-/// The first [tenure](Shards::tenure). A state of this value or higher is the tenure in which this host added itself to the claim.
+/// The first [tenure](Shards::tenure). A state of this value or higher means that this host has added itself to the claim. The state is
+/// then the tenure in which the host did so.
 pub(super) const FIRST_TENURE: u64 = 3;
 
 /// The shards of this host for one Configurator. The host has shards for it only after adding itself to the claim in the current
@@ -102,7 +103,7 @@ impl ConfiguratorClaim {
         self.shards.changes()
     }
 
-    /// Returns the shards that hold these objects, limited to this Configurator.
+    /// Returns the shards of these objects. A permit for them also requires the claim on this Configurator.
     pub(crate) fn required_for<'a>(
         &self,
         uids: impl IntoIterator<Item = &'a str>,
@@ -113,7 +114,7 @@ impl ConfiguratorClaim {
     /// Returns a permit to write this object's data for the Configurator. Returns `None` without sharding, where a permit is unnecessary.
     ///
     /// # Errors
-    /// Fails if the object belongs to another host, or the Configurator to another group.
+    /// Fails if the object belongs to another host, or the Configurator belongs to another group.
     pub(crate) fn permit(claim: Option<&Self>, uid: &str) -> Result<Option<Permit>, ShardNotHeld> {
         RequiredShards::permit(claim.map(|claim| claim.required_for([uid])))
     }

@@ -1,4 +1,4 @@
-//! Executes the ring's decisions on Leases (coordination.k8s.io/v1).
+//! Executes the shard assignments of the [`Ring`] by writing Leases (coordination.k8s.io/v1).
 //!
 //! Existing leader election crates do not fit. They compare the times in a Lease with the local clock, so a wrong clock can produce two
 //! holders. They also do not expose the remaining lease time.
@@ -49,7 +49,7 @@ pub(crate) struct Election {
     /// The fence of each shard, as it was read before the shard was claimed.
     previous_fences: BTreeMap<u16, CurrentFence>,
     /// The task that each shard waits for before it starts runs, such as raising its fence.
-    unfenced: BTreeMap<u16, AbortHandle>,
+    fencing_tasks: BTreeMap<u16, AbortHandle>,
     /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
     /// before then.
     blocked_until: BTreeMap<u16, Timestamp>,
@@ -132,7 +132,7 @@ impl Election {
             listing: Vec::new(),
             ending: BTreeSet::new(),
             previous_fences: BTreeMap::new(),
-            unfenced: BTreeMap::new(),
+            fencing_tasks: BTreeMap::new(),
             blocked_until: BTreeMap::new(),
             publisher,
             shards,
@@ -297,7 +297,7 @@ impl Election {
                 is_behind: false,
             }
             | Completion::Settled { shard, fence } => {
-                self.unfenced.remove(&shard);
+                self.fencing_tasks.remove(&shard);
                 self.blocked_until.remove(&shard);
                 tracing::info!(shard, "this host now holds the shard");
                 self.shards.acquire(shard, fence);
@@ -330,13 +330,13 @@ impl Election {
         fencing: impl Future<Output = Completion> + Send + 'static,
     ) {
         let (fencing, handle) = abortable(fencing);
-        self.unfenced.insert(shard, handle);
+        self.fencing_tasks.insert(shard, handle);
         let fencing = async move { fencing.await.unwrap_or(Completion::Canceled) };
         self.in_flight.push(fencing.boxed());
     }
 
     fn cancel_fencing(&mut self, shard: u16) {
-        if let Some(handle) = self.unfenced.remove(&shard) {
+        if let Some(handle) = self.fencing_tasks.remove(&shard) {
             handle.abort();
         }
     }

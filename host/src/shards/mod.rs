@@ -64,8 +64,8 @@ impl Sharding {
         }
     }
 
-    /// Returns the maximum duration of a request. The host sends no request that may take longer. The time left on a lease just before its
-    /// renewal exceeds this, even if the renewal is late.
+    /// Returns the maximum duration of a request. The host sends no request that may take longer. A lease has more time left than this when
+    /// the host renews it, even if the renewal is late.
     fn max_request_timeout(&self) -> Duration {
         self.lease / 2
     }

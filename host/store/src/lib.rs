@@ -32,7 +32,7 @@
 //!
 //! After a failed sync, the store reopens its file and checks whether the transaction is there. Until that check succeeds, the outcome is
 //! unknown. Before any read, the store rewrites everything since the last successful sync, because most file systems mark such pages as
-//! clean. Before a process opens the file, it drops the file's cached pages, so that it builds on what the disk really holds.
+//! clean. Before a process opens the file, it drops the file's cached pages, so that it reads the data that is actually on the disk.
 
 mod error;
 mod file;

@@ -1,4 +1,4 @@
-//! A store in a real file: opening, restarting, being killed, many writers.
+//! Tests a store in a real file: opening, restarts, killed processes and concurrent writers.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

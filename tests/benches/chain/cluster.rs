@@ -1,4 +1,5 @@
-//! Many database Clusters on one host. The benchmark reports each Component as running, so that only the configurator `cluster` is measured.
+//! Many database Clusters on one host. The benchmark reports each Component as running, so that only the Configurator `cluster` is
+//! measured.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -12,7 +12,7 @@ const HEALTHY: usize = 200;
 const SERIES: usize = 3;
 /// The number of rounds. Each round measures every number of poisoned objects once, on a new host.
 const ROUNDS: usize = 3;
-/// The percentile across all series that is reported. A single disk or machine stall determines the 99th percentile of a series, and a
+/// The percentile that selects which series to report. A single disk or machine stall determines the 99th percentile of a series, and a
 /// shared machine has periods with many stalls. Stalls only add latency, and they hit some series but not others, with or without poison.
 /// Poison affects every series, so the quieter series show the latency that it adds.
 const SERIES_PERCENTILE: usize = 25;

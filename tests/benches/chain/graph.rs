@@ -19,8 +19,8 @@ use crate::row;
 
 const FEW: usize = 1_000;
 const MANY: usize = 10_000;
-/// The number of entries per layer. Each entry depends on the previous layer. Layers are small because the first one has no dependencies.
-/// Sets of both sizes then average about three dependencies per entry.
+/// The number of entries per layer. Each entry depends on the previous layer. The first layer has no dependencies, so it must be a small
+/// part of the set. Sets of both sizes then average about three dependencies per entry.
 const LAYER: usize = 10;
 const DEPENDENCIES: usize = 3;
 const ROUNDS: usize = 21;

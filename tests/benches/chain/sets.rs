@@ -93,10 +93,11 @@ impl Runs {
 #[derive(Debug, Clone, Copy)]
 enum Side {
     Host,
-    /// Applies the objects through the host's client, which uses HTTP/2.
+    /// Sends the objects directly through the host's client, which uses HTTP/2.
     Bare,
     Replay,
-    /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the host and the replay.
+    /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the costs of the host and the
+    /// replay.
     Owner,
     /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. This side runs only on a real API.
     DefaultClient,
@@ -274,7 +275,7 @@ async fn send<F: Future<Output = Result<()>>>(
         .await
 }
 
-/// Measures set creation and unchanged runs on a durable in-process API.
+/// Measures set creation, and runs that change nothing, on a durable in-process API.
 pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = StoreLocation {

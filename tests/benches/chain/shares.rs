@@ -12,7 +12,7 @@ use configurator_tests::configurator;
 use configurator_tests::world::{StoreLocation, World};
 use serde_json::json;
 
-/// The namespaces, their weights, and their numbers of Configurators, which must not affect the shares.
+/// The name, weight and number of Configurators of each namespace. The number of Configurators must not affect a namespace's share.
 const NAMESPACES: [(&str, u32, usize); 2] = [("light", 1, 3), ("heavy", 3, 1)];
 /// The number of objects per Configurator, all processed continuously. It is large enough that calls are always queued, even though objects
 /// are stored between calls.

@@ -1,11 +1,11 @@
 //! Stores the inventories of sets. The record of each member is written before the member is created and removed after it is gone.
 //!
 //! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page is
-//! sealed, so that the host does not trust content from another writer. Each page also has a sequence number, whose newest value is in the
-//! config store (`sets/<Configurator>/<uid of the owner>`), so that the host detects a restored older page. A page is ahead of that value
-//! only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each member is on one page,
-//! and nothing in the inventory depends on two pages agreeing. The first page records the page count before another page is created, and is
-//! deleted last.
+//! sealed, so that the host does not trust content from another writer. Each page also has a sequence number. The config store holds the
+//! newest value (`sets/<Configurator>/<uid of the owner>`), so the host detects when someone restores an older page. A page is ahead of
+//! that value only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each member is on
+//! one page, and nothing in the inventory depends on two pages agreeing. The first page records the page count before another page is
+//! created, and is deleted last.
 
 mod member;
 mod page;
@@ -225,7 +225,7 @@ impl InventoryStore {
 
     /// Writes the changed pages of an inventory. On success, updates `stored` to match.
     ///
-    /// If the inventory has one page and it has changed, the same request writes `status`. Otherwise the status stays as it is.
+    /// If the inventory has only one page and that page has changed, the same request writes `status`. Otherwise the status stays as it is.
     ///
     /// # Errors
     /// Fails if a request to a server fails, or if another writer has changed the inventory. The caller must then read it again.
@@ -362,7 +362,7 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// Publishes the state of a set, unless it is published already.
+    /// Writes the status of a set, unless the status is unchanged or the inventory does not exist.
     ///
     /// # Errors
     /// Fails if the API request fails.

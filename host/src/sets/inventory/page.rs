@@ -139,8 +139,8 @@ impl InventoryStore {
         }
         // A host may have stopped before it wrote the sequence number of the stored page.
         self.record_sequence(page, fences).await?;
-        // A rollback that affects only uids is harmless. It has the same effect as a crash before the uids were recorded, and the nonces
-        // still identify the members.
+        // Keep the sequence number if only uids have changed. Restoring the previous page is then harmless. It has the same effect as a
+        // crash before the uids were recorded, and the nonces still identify the members.
         spec.sequence = match stored {
             Some(stored) if stored.records == content.records => page.sequence,
             _ => page.sequence + 1,
@@ -180,7 +180,7 @@ impl InventoryStore {
         Ok(true)
     }
 
-    /// Deletes a page without members.
+    /// Deletes a page and its sequence number.
     ///
     /// # Errors
     /// Fails if a request to a server fails.

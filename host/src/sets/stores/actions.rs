@@ -242,9 +242,9 @@ impl MemberActions<'_> {
         let digest = self.stores.digest(stored, &json!({"value": value})).await?;
         let mark = self.mark_of(entry, digest);
         let is_claimed = stored.get().is_some();
-        // Writing the mark before the value lets a host that continues after a crash recognize the value.
-        let is_first = !is_claimed || before.is_none();
-        if is_first {
+        // Write the mark before the value, so that a host can recognize the value after a crash.
+        let writes_mark_first = !is_claimed || before.is_none();
+        if writes_mark_first {
             self.put_mark(stored, Some(mark.clone())).await?;
         }
         let written = match before {
@@ -274,7 +274,7 @@ impl MemberActions<'_> {
                 written
             }
         };
-        if !is_first {
+        if !writes_mark_first {
             self.put_mark(stored, Some(mark)).await?;
         }
         Ok(written)

@@ -1,4 +1,4 @@
-//! The requests that read and write members of the stores, authorized like those of handlers.
+//! The requests that read and write members in the stores. The host authorizes them in the same way as handler requests.
 
 use configurator_core::authorization::{AuthorizationError, AuthorizedOperation};
 use configurator_core::document::Document;

@@ -61,7 +61,7 @@ struct Log {
     /// The start time of the watch. If this value changes, the test knows that events were lost.
     session: String,
     expiry: Instant,
-    /// The number of events before `events`.
+    /// The number of earlier events, which the test has already counted.
     first: usize,
     events: VecDeque<ReadyEvent>,
 }

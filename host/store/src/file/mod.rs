@@ -30,7 +30,7 @@ const ENTRIES: TableDefinition<'static, &'static [u8], &'static [u8]> =
 const COUNTERS: TableDefinition<'static, &'static str, u64> = TableDefinition::new("counters");
 const REVISION: &str = "revision";
 
-/// The caller's side: a queue to the writer thread, and the database for readers.
+/// A handle to a store in a file. It holds a queue to the writer thread, and the database for readers.
 pub(crate) struct File {
     shared: Arc<Shared>,
     queue: Option<mpsc::Sender<Box<dyn Job>>>,
@@ -182,7 +182,7 @@ struct Shared {
     unresolved_group: Mutex<Option<UnresolvedGroup>>,
 }
 
-/// A group whose commit failed. It is kept until the reopened file shows whether it was written.
+/// A group of transactions whose commit failed. The store keeps it until the reopened file shows whether the group was written.
 struct UnresolvedGroup {
     jobs: Vec<Box<dyn Job>>,
     /// The revision that the file has if the group was written.

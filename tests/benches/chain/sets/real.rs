@@ -238,7 +238,7 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
         if round == 1 {
             cpu = cpu_time_of(operator.id())?;
         }
-        create(&host.maps(), &listing_owner(&name, MEMBERS)).await?;
+        create(&host.maps(), &owner_with_entries(&name, MEMBERS)).await?;
         let applied = format!("\"owner\":\"{name}\"");
         tokio::task::block_in_place(|| operator.until_printed(&applied))?;
         tokio::time::sleep(SETTLE_TIME).await;
@@ -284,7 +284,7 @@ async fn until_idle(host: &Host, sets: usize) -> Result<()> {
 }
 
 /// Returns an owner for the controller-runtime program, which reads the members from the owner.
-fn listing_owner(name: &str, members: usize) -> Value {
+fn owner_with_entries(name: &str, members: usize) -> Value {
     let entries = (0..members)
         .map(|number| json!({"name": format!("m{number}"), "object": member(name, number)}));
     let set = json!({"entries": entries.collect::<Vec<_>>()});
