@@ -29,8 +29,8 @@ mod view;
 
 /// The maximum number of operations in one transaction.
 pub const MAX_OPERATIONS: usize = 100;
-/// The maximum number of keys and layers that one transaction reads. Together with the fences that a host adds, this fits etcd's default
-/// limit of 128 operations.
+/// The maximum number of keys and key prefixes that one transaction reads. Together with the fences that a host adds, this fits etcd's
+/// default limit of 128 operations.
 pub const MAX_READS: usize = 124;
 /// The maximum total bytes of keys and values that one transaction writes. This fits etcd's default limit of 1.5 MiB.
 pub const MAX_TRANSACTION: usize = 5 << 18;

@@ -8,7 +8,7 @@ use crate::time::Timestamp;
 
 /// The number of consecutive echoes that are allowed before throttling starts. An echo is a change that follows the previous run's writes.
 pub const ALLOWED_ECHOES: u32 = 5;
-/// The time after a write within which a change counts as its echo.
+/// The time after a write within which a change counts as its echo. If twice the current delay is longer, that time applies instead.
 pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
 pub const MAX_DELAY: Duration = Duration::from_secs(300);

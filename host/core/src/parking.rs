@@ -61,7 +61,8 @@ impl Server {
         }
     }
 
-    /// Returns whether all objects of a Configurator depend on this server. No run starts while such a server is unavailable.
+    /// Returns whether all objects of a Configurator depend on this server. While such a server is down, a queue that is known to need it
+    /// starts no run.
     #[must_use]
     pub fn is_shared(&self) -> bool {
         self.host.is_empty() && self.has_probe()
@@ -265,7 +266,7 @@ impl Parking {
     }
 
     /// Records the result of a probe. An `Err` holds the delay that the server requested, if any. Returns whether the server became
-    /// available or unavailable.
+    /// available or went down.
     pub fn record_probe(
         &mut self,
         server: &Server,

@@ -227,7 +227,7 @@ impl Plan {
     }
 
     /// Returns the read that checks whether the dependents of a successful step may be sent. `name` is the name of the step's object.
-    /// Returns `None` if they may be sent at once.
+    /// Returns `None` if the dependents may be sent at once.
     #[must_use]
     pub fn readiness_read(&self, index: usize, name: &str) -> Option<Operation> {
         let request = &self.steps.get(index)?.request;
@@ -477,7 +477,7 @@ fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
     fault.kind.is_outage() || step.on_error == OnError::Fail
 }
 
-/// Keeps the more severe of two failures. Also keeps the longer retry delay, to honor every server's request.
+/// Keeps the more severe of two failures. Also keeps the longer retry delay, so that the run waits as long as every server asked.
 fn keep_most_severe(known: &mut Failure, found: Failure) {
     let wait = known.fault.retry_after.max(found.fault.retry_after);
     if found.rank() > known.rank() {

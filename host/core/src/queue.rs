@@ -104,7 +104,7 @@ pub enum Action<R> {
         /// The uid of the object.
         uid: String,
     },
-    /// The object has failed permanently. The queue stops retrying until the object changes.
+    /// The object has failed permanently. The queue stops retrying until the next change or resync of the object.
     FailPermanently {
         /// The namespace and name of the object.
         key: ObjectRef,
@@ -272,7 +272,7 @@ impl<R> Queue<R> {
         self.running.is_empty()
     }
 
-    /// Stops starting new runs.
+    /// Stops starting and resuming runs.
     pub fn drain(&mut self) {
         self.is_draining = true;
     }

@@ -1,4 +1,4 @@
-//! Related objects: objects of other kinds whose changes start runs of the watched objects.
+//! Related objects: objects whose changes start runs of the watched objects.
 
 use std::time::Duration;
 

@@ -18,7 +18,7 @@ pub use kubernetes::{
 mod config;
 mod kubernetes;
 
-/// The server that a request goes to.
+/// The sink that executes a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum SinkName {

@@ -52,9 +52,9 @@ pub struct RetryVerdict {
 /// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not
 /// retry together.
 ///
-/// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
-/// requested replaces the backoff. After a refusal, the requested delay applies only if it is longer than the backoff, because refusals are
-/// retried without limit.
+/// A failure that parks the run counts as a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the
+/// handler requested replaces the backoff. After a refusal, the requested delay applies only if it is longer than the backoff, because
+/// refusals are retried without limit.
 #[must_use]
 pub fn decide(
     failure: Failure,

@@ -36,7 +36,7 @@ pub enum RingAction {
         lease: LeaseId,
         /// The last known state of the lease, or `None` if the claim must create the lease.
         seen: Option<Lease>,
-        /// The number of holder changes after this claim.
+        /// The total number of holder changes, including any that this claim causes.
         transitions: u32,
     },
     /// Clear the holder of a lease, unless the lease has changed since `version`.
@@ -146,7 +146,7 @@ impl Ring {
     }
 
     /// Returns a marker for a Lease query that is sent now. The response to that query is newer than everything that the ring knows at this
-    /// point, even if it has older versions.
+    /// point, even if the response has older versions.
     #[must_use]
     pub const fn query_marker(&self) -> QueryMarker {
         QueryMarker(self.learned)
@@ -224,7 +224,7 @@ impl Ring {
         self.known.insert(id, known);
     }
 
-    /// Takes the Leases that were found to be rolled back to an older state since the last call.
+    /// Takes the Leases whose rollback to an older state the ring has detected since the last call.
     pub fn take_rolled_back(&mut self) -> Vec<LeaseId> {
         std::mem::take(&mut self.rolled_back)
     }

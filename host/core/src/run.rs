@@ -290,12 +290,12 @@ impl Run {
         std::mem::take(&mut self.departed)
     }
 
-    /// Takes the Events that the handlers of settled phases have returned since the last call.
+    /// Takes the Events that have become ready to publish since the last call.
     pub fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.effects.events)
     }
 
-    /// Takes the statuses that the handlers of settled phases returned. Call this only at the end of the run, because all statuses of a run
+    /// Takes the statuses that are ready to publish. Call this only at the end of the run, because all statuses of a run
     /// form a single apply.
     pub fn take_statuses(&mut self) -> Vec<StatusUpdate> {
         std::mem::take(&mut self.effects.statuses)
@@ -399,7 +399,7 @@ impl Run {
         }
     }
 
-    /// Continues with the output of a handler or of a whole pipeline. See [`SetRequest::is_partial`].
+    /// Continues with the output of a handler or of a whole pipeline. For `is_partial`, see [`SetRequest::is_partial`].
     fn on_output(&mut self, output: HandlerOutput, is_partial: bool, now: Timestamp) -> Step {
         if let Err(fault) = output::check(&output, self.output_rules(&self.keys())) {
             return self.refuse_output(fault);

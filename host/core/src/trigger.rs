@@ -14,7 +14,7 @@ pub struct Trigger {
     /// the content, because an object is deleted only once. For a leaf, it covers the phase visit and the entry number.
     pub digest: String,
     /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither,
-    /// in which case comparisons ignore it.
+    /// in which case comparisons ignore this field.
     pub scheduled_at: Option<Timestamp>,
 }
 

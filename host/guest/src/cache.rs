@@ -25,10 +25,9 @@ use crate::digest::Digest;
 use crate::engine::engine;
 use crate::options::GuestOptions;
 
-/// The marker that starts the trailer of every file. The trailer follows the code. It holds this marker, the SHA-256 of the module's
-/// source, and the checksum of the code. The checksum need not resist attackers, because other users cannot write here. It must be fast,
-/// because a runtime such as Python's has 40 MB of code. The host therefore hashes the parts of the code in parallel, and then hashes the
-/// results.
+/// The marker that starts the trailer of every file. The trailer follows the code. It holds this marker, the digest of the module, and the
+/// checksum of the code. The checksum need not resist attackers, because other users cannot write here. It must be fast, because a runtime
+/// such as Python's has 40 MB of code. The host therefore hashes the parts of the code in parallel, and then hashes the results.
 const MAGIC: &[u8; 8] = b"cfgr\0cw3";
 
 /// The combined size of [`MAGIC`], the digest and the checksum, in bytes.
@@ -143,7 +142,8 @@ impl ModuleCache {
         })
     }
 
-    /// Returns the precompiled module for this source, or `None`. Logs a warning for a rejected entry, and leaves the entry in place.
+    /// Returns the precompiled module with the digest `source`, or `None`. Logs a warning for a rejected entry, and leaves the entry in
+    /// place.
     pub(crate) fn get(&self, engine: &Engine, source: &Digest) -> Option<Component> {
         let name = self.name(source);
         match self.read(engine, &name, source) {
@@ -191,7 +191,7 @@ impl ModuleCache {
         Ok(Some(component))
     }
 
-    /// Opens and verifies the file with the code for this source. Returns `None` if the file does not exist.
+    /// Opens and verifies the file with the code of the module whose digest is `source`. Returns `None` if the file does not exist.
     fn open_verified(&self, name: &str, source: &Digest) -> Result<Option<File>, EntryError> {
         // Without NONBLOCK, a pipe in the place of a file would block.
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC | OFlags::NONBLOCK;
@@ -303,7 +303,7 @@ pub struct CachedModule {
 }
 
 impl CacheFolder {
-    /// Opens the cache folder in these options, and creates it if it is missing.
+    /// Opens the cache folder that these options name, and creates it if it is missing.
     ///
     /// # Errors
     /// Fails if the folder is unusable or writable by other users, or the options specify no folder.

@@ -1,8 +1,8 @@
-//! Limits of code, checked before anything is compiled.
+//! Limits on the size of a module's code. The host checks them before it compiles anything.
 
 use wasmparser::{Parser, Payload};
 
-/// Limits of the code of one module. The cost of compiling grows faster than the size of a function, and each function has a fixed
+/// The limits on the code of one module. The cost of compiling grows faster than the size of a function, and each function has a fixed
 /// cost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CodeLimits {

@@ -1,4 +1,4 @@
-//! Compiles modules, either in this process or in one child process per module, whose limits the operating system enforces.
+//! Compiles modules, either in this process or in one child process per module. The operating system enforces a child's limits.
 //!
 //! The size of a function does not predict the cost of compiling it: 2 KiB of nested loops take longer than all of CPython. No limit on the
 //! content of a module bounds that cost. A process can be killed, but a thread cannot.
@@ -26,7 +26,7 @@ const MAX_MESSAGE: u64 = 4 << 10;
 /// The maximum ratio of machine code size to module size. The host reads no more code than that. For the functions of CPython, the ratio is
 /// 7.
 const MAX_GROWTH: u64 = 64;
-/// The signals that end a process that exceeds its CPU time or runs out of memory. Their numbers are the same on all systems.
+/// The signals that end a process when it runs out of memory or exceeds its CPU time. Their numbers are the same on all systems.
 const SIGABRT: i32 = 6;
 const SIGXCPU: i32 = 24;
 

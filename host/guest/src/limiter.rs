@@ -1,4 +1,4 @@
-//! Keeps the memory of one call within its limit, and all calls within the budget of the process.
+//! Keeps the memory of one call within its limit, and the memory of all calls within the budget of the process.
 
 use configurator_background::budget::Reservation;
 use wasmtime::ResourceLimiter;

@@ -146,7 +146,7 @@ fn processors_are_busy() -> bool {
         .is_some_and(|last_starvation| last_starvation.at.elapsed() < last_starvation.busy_for)
 }
 
-/// Returns the last time that an idle-priority thread of this process starved.
+/// Locks the record of the last starvation of an idle-priority thread in this process.
 fn last_starvation() -> MutexGuard<'static, Option<Starvation>> {
     static STARVED: Mutex<Option<Starvation>> = Mutex::new(None);
     STARVED.lock().unwrap_or_else(PoisonError::into_inner)

@@ -28,7 +28,7 @@ pub struct GuestOptions {
     pub memory: u64,
     /// The maximum size of a module, in bytes. Default: 128 MiB.
     pub max_module_size: u64,
-    /// Limits of the code of a module.
+    /// The limits on the code of a module.
     pub code: CodeLimits,
     /// The compiler of modules. Default: this process.
     pub compiler: Compiler,

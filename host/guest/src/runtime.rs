@@ -225,8 +225,8 @@ impl GuestRuntime {
     /// # Guarantees
     /// The same module and input give the same output, unless the call hits one of `limits`. A guest cannot harm the host or other calls.
     /// If the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for
-    /// its turn. Owners alternate, and the calls of one owner run in order, except for those that yield. If no memory is free, the call
-    /// waits for memory without holding a turn, in the order of [`MemoryBudget`].
+    /// its turn. Owners alternate, and the calls of one owner run in order, except that low-priority calls come last. If no memory is free,
+    /// the call waits for memory without holding a turn, in the order of [`MemoryBudget`].
     ///
     /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. A call beyond that limit is aborted
     /// after a tick, releases its memory and its turn, waits for a long turn, and runs again. Long turns alternate between owners. A call

@@ -11,7 +11,7 @@ use crate::pipeline::{HandlerName, HandlerRef};
 
 /// A validated machine declaration. Every phase that it references exists.
 ///
-/// A flow keeps the tree that it started with until a person resumes it, even if the declaration changes. For this purpose, the state of a
+/// A flow keeps its original tree, even if the declaration changes, until a person resumes the flow. For this purpose, the state of a
 /// phase with a flow records the digest of its tree. If the declaration has changed since, the machine uses a
 /// [registered](Self::register_tree) tree.
 #[derive(Debug, Clone, PartialEq)]

@@ -79,7 +79,7 @@ pub enum RecoverFrom {
 /// The policy for an unfinished flow when a new flow is about to start on the same object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum WhenUnfinished {
-    /// Resume the unfinished flow, and start the new flow when it completes.
+    /// Resume the unfinished flow. After it completes, start the new flow.
     #[default]
     Finish,
     /// Abandon the unfinished flow.
@@ -135,8 +135,8 @@ impl Node {
         Ok((digest_of([document.as_str().as_bytes()]), document))
     }
 
-    /// Restores the tree with this digest from its stored form. Returns `None` if the stored form was modified, or was written by another
-    /// version of this program.
+    /// Restores the tree with this digest from its stored form. Returns `None` if the stored form was modified, or if this version of the
+    /// program cannot parse it.
     #[must_use]
     pub fn restored(digest: &str, text: &str) -> Option<Self> {
         let matches = digest_of([text.as_bytes()]) == digest;

@@ -193,7 +193,7 @@ fn messages_stay_short_for_long_module_output() {
 }
 
 #[test]
-fn a_chain_handler_may_only_succeed_or_fail_without_requests() {
+fn a_chain_handler_may_only_end_with_done_or_with_failed_and_no_requests() {
     let with_outcome = |outcome| HandlerOutput {
         outcome,
         ..HandlerOutput::default()

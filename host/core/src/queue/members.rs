@@ -8,8 +8,8 @@ use crate::time::Timestamp;
 
 impl<R> Queue<R> {
     /// Handles a change to members of the object's set. A run that waits for the members resumes. If the object has no run, a new run
-    /// starts no earlier than [`MIN_MEMBER_RUN_INTERVAL`] after its last run started. This limits the handler calls when members change
-    /// constantly. Does nothing if the object is running. In that case the caller must call this again after the run ends.
+    /// starts no earlier than [`MIN_MEMBER_RUN_INTERVAL`] after the object's last run started. This limits the handler calls when members
+    /// change constantly. Does nothing if the object is running. In that case the caller must call this again after the run ends.
     ///
     /// With [`Configurator::reruns_on_member_change`](crate::configurator::Configurator::reruns_on_member_change), a new run replaces
     /// the one that waits.

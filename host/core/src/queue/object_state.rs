@@ -92,8 +92,8 @@ pub(super) enum Work {
 }
 
 impl LiveObject {
-    /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules it. Otherwise the run
-    /// used the object's current module, so it counts as the canary run.
+    /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules that run. Otherwise
+    /// the ended run used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if std::mem::take(&mut self.needs_rerun) {
             self.pending.get_or_insert(WatchEvent::Resync);

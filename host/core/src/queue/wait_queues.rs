@@ -61,7 +61,7 @@ impl WaitQueues {
         self.queue(is_suspect).ready.push_back(ticket);
     }
 
-    /// Removes a run that was waiting to resume from its queue.
+    /// Removes a run from the list of runs that wait to resume.
     pub(super) fn remove_ready(&mut self, ticket: Ticket) {
         for queue in [&mut self.regular, &mut self.suspects] {
             queue.ready.retain(|ready| *ready != ticket);

@@ -31,7 +31,7 @@ fn shards_are_spread_evenly_and_few_move() {
         .iter()
         .zip(&four)
         .filter(|(before, after)| before != after);
-    // At least 16 shards must move. An assignment that ignored the previous owners would move 48.
+    // At least 16 shards must move. A random reassignment would move about 48.
     assert!(moved.count() <= 24);
 }
 
@@ -186,7 +186,7 @@ impl World {
         }
     }
 
-    /// Advances the clock by some seconds, and may freeze one host afterward.
+    /// Freezes a random host, and advances the clock by some seconds. The host stays frozen for up to 40 more seconds.
     fn advance_and_freeze(&mut self) {
         let until = self.now + 2_000 + self.random_below(20_000);
         let host = usize::try_from(self.random_below(3)).unwrap();

@@ -21,9 +21,10 @@ impl Run {
         }
     }
 
-    /// Restarts a run because the host's own work failed, such as writing the handlers' output to the objects after the last phase.
+    /// Restarts a run because the host's own work failed. An example of such work is writing the handlers' output to the objects after the
+    /// last phase.
     ///
-    /// In a machine, fails the entry of the leaf instead, even if its requests succeeded. Its phase then decides about a retry.
+    /// In a machine, fails the entry of the leaf instead, even if its requests succeeded. The leaf's phase then decides about a retry.
     pub fn restart(&mut self, mut failure: Failure) -> Finish {
         if self.leaf.is_some() {
             self.abort_pipeline(&mut failure);

@@ -29,7 +29,7 @@ pub(super) struct LeafRun {
 }
 
 impl LeafRun {
-    /// Ends the entry with this failure, unless it has failed already.
+    /// Ends the entry with this failure, unless the entry has already failed.
     pub(super) fn fail(
         &mut self,
         failure: Failure,
@@ -54,8 +54,8 @@ impl Run {
     /// Starts the entry of a leaf for an object in `phase`. `results` holds the results of the previous leaf. The first step is always a
     /// call of the leaf's handler.
     ///
-    /// A failed request or handler ends the run, and the machine decides what follows. Only a failure that waits for a sink pauses the run
-    /// instead.
+    /// A failed request or handler ends the run, and the machine decides what follows. The exception is a server that temporarily refuses a
+    /// request or does not respond, which parks the run.
     #[must_use]
     pub fn enter_leaf(
         start: RunStart,

@@ -197,7 +197,7 @@ impl<'m> Engine<'m> {
     }
 }
 
-/// Wakes a leaf after its object changed. The change ends any backoff, and any wait that names no time, signal or object.
+/// Wakes a leaf after its object changed. The change ends any backoff or `again` delay, and any wait that names no time, signal or object.
 fn wake_on_change(node: &mut NodeState) {
     match &node.leaf.status {
         LeafStatus::Due { cause, .. } => node.leaf.status = LeafStatus::Ready(cause.clone()),

@@ -277,7 +277,7 @@ fn each_step_stores_the_state_once() {
 }
 
 #[test]
-fn when_unfinished_decides_whether_and_when_a_new_flow_starts() {
+fn the_when_unfinished_policy_controls_the_start_of_a_new_flow() {
     for (when_unfinished, expected) in [
         (
             WhenUnfinished::Finish,

@@ -170,7 +170,7 @@ fn a_group_takes_the_position_of_its_first_member() {
 }
 
 #[test]
-fn in_a_batch_a_failure_is_charged_to_its_object() {
+fn in_a_batch_a_failure_is_attributed_to_its_object() {
     let request_for =
         |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     let settled = [
@@ -212,7 +212,7 @@ fn in_a_batch_a_failure_is_charged_to_its_object() {
 }
 
 #[test]
-fn in_a_batch_an_outage_is_charged_like_other_failures() {
+fn in_a_batch_an_outage_is_attributed_like_other_failures() {
     let request_for =
         |name: &str, object: &str| modified(get(name), |it| it.of = Some(key(object)));
     check(

@@ -47,7 +47,7 @@ fn position(name: &str) -> usize {
 
 proptest! {
     #[test]
-    fn every_result_is_seen_once_or_dropped_or_charged(
+    fn every_result_is_passed_on_once_unless_it_is_dropped_or_its_object_failed(
         settled in settled_requests(), is_last: bool, is_batch: bool,
     ) {
         let conclusion = concluded(&settled, is_last, is_batch);

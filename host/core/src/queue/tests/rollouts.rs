@@ -43,7 +43,7 @@ fn batched(max_size: usize) -> Configurator {
 }
 
 #[test]
-fn a_renewal_gives_each_object_exactly_one_more_run() {
+fn a_module_change_gives_each_object_exactly_one_more_run() {
     Harness::listed(configurator())
         .observe("a", 1)
         .succeed("a")
@@ -73,7 +73,7 @@ fn a_renewal_gives_each_object_exactly_one_more_run() {
 }
 
 #[test]
-fn a_renewal_survives_a_change_that_starts_no_run() {
+fn a_requested_rerun_survives_a_change_that_starts_no_run() {
     let fail = || Finish::Failed {
         failure: failure(FaultKind::ResourcePermission),
         failures: 1,

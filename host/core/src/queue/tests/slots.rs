@@ -72,7 +72,7 @@ fn an_object_with_frequent_runs_yields_to_others() {
         .observe("second", 1);
     harness.text.clear();
     harness.succeed("first").succeed("busy").succeed("second");
-    // After a while without other objects, the suspect may use all slots.
+    // After a quiet period, the next run of the busy object starts at once.
     harness.wait(10_000).observe("busy", 4).check(expect![[r#"
         start Phases busy:Modified after 0 failures
         start Phases second:Added after 0 failures

@@ -79,7 +79,7 @@ fn a_resend_sends_changed_requests_again() {
 }
 
 #[test]
-fn a_declarative_request_is_handed_over_once() {
+fn a_resend_does_not_repeat_a_declarative_request() {
     let declared = |name: &str| modified(apply(name), |request| request.is_declarative = true);
     let handler = |_: &Call| Ok(with_requests([declared("config-map"), put("bad", "1")]));
     let mut harness = Harness::new(phases(&["root"]), &["a"], handler)

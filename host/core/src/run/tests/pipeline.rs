@@ -256,7 +256,7 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
 }
 
 #[test]
-fn a_stop_in_the_last_step_leaves_the_set_complete() {
+fn a_stop_in_the_last_step_does_not_make_the_set_partial() {
     let mut harness = harness([
         output_with_set("web"),
         empty_output(),
@@ -266,7 +266,7 @@ fn a_stop_in_the_last_step_leaves_the_set_complete() {
 }
 
 #[test]
-fn the_shortest_requeue_wins_and_takes_at_least_a_second() {
+fn the_shortest_requeue_delay_wins_and_is_at_least_a_second() {
     // The pipeline ends after three seconds.
     for (shortest, due) in [(5, 8_000), (0, 4_000)] {
         let mut harness = harness([again(30), again(shortest), again(60)]);

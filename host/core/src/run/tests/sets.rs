@@ -20,7 +20,7 @@ pub(super) fn set_of(name: &str) -> Option<DesiredSet> {
     })
 }
 
-/// The handler of the phase `root` puts a value and returns a set.
+/// A handler that puts a value and returns a set in the phase `root`.
 fn root_returns_a_set(call: &Call) -> Result<HandlerOutput, CallFault> {
     Ok(match call.handler.as_str() {
         "root" => HandlerOutput {

@@ -233,7 +233,7 @@ impl Comparison {
         for phase in PHASES {
             for (path, node) in Spec::all(&self.machine, phase) {
                 let found = state.node(&path).cloned().unwrap_or_default();
-                // The descendants of an interrupted or skipped node are irrelevant.
+                // Only a leaf has an entry number, a failure count and an activity.
                 let leaf = node.is_leaf().then(|| spec.leaf(&path));
                 let actual = NodeSummary {
                     done: found.done,
