@@ -1,5 +1,5 @@
 //! Simulates a month of a host on embedded servers with a test clock. Objects are created and deleted, modules are swapped, and watches
-//! expire. Only the stored data may grow.
+//! expire. Memory, files and key counts must stop growing.
 
 #![allow(
     clippy::unwrap_used,

@@ -32,7 +32,7 @@ pub fn target() -> Result<PathBuf> {
     }
 }
 
-/// Installs into a folder of the cache, unless the folder was installed from the same files and by the same version of the program.
+/// Installs into a folder of the cache, unless `files` and the output of the version command `program` are unchanged.
 ///
 /// # Errors
 /// Fails if a file cannot be read, the program cannot be run, or `install` fails. The next call then installs again.

@@ -45,7 +45,7 @@ pub fn workspace() -> PathBuf {
         .unwrap_or_default()
 }
 
-/// Builds the program `configurator` and the demo. With the features of the whole workspace, they share their build with the tests.
+/// Builds the program `configurator` and the demo. Uses the features of the whole workspace, so that the tests reuse the build.
 pub fn build_program() -> Result<()> {
     run(&[
         "build",

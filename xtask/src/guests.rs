@@ -1,7 +1,7 @@
-//! `cargo xtask guests`: handler modules as components.
+//! `cargo xtask guests`: builds the handler modules (guests) as components.
 //!
 //! A Rust guest is a workspace member in one of [`FOLDERS`] that is built as a `cdylib`. All Rust guests are built together. A guest in
-//! another language is a folder one or two levels below one of them. Its name is `LANGUAGE` or starts with `LANGUAGE-`:
+//! another language is a folder one or two levels below one of [`FOLDERS`]. Its name is `LANGUAGE` or starts with `LANGUAGE-`:
 //! `configurators/workload-config/go`, `examples/go-hello`.
 
 use std::fs;
@@ -149,7 +149,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
 /// Builds the guests in other languages, each into the output folder for its language, and returns their components. The program
 /// `configurator` does the work, so it must already be built.
 ///
-/// Skips unchanged guests. Each Python build has a new digest, so a host would also have to compile the module again.
+/// Skips unchanged guests. Rebuilding a Python guest changes its digest, which forces hosts to compile the module again.
 ///
 /// # Errors
 /// Fails if the program is missing, or a guest does not compile.

@@ -10,7 +10,7 @@ use crate::{cache, cargo, debian};
 
 /// The project whose dependencies are installed, relative to the workspace.
 const PROJECT: &str = "tests/servers/java/pom.xml";
-/// Copies the dependencies of a project. The version is pinned because each version of Maven has a different default.
+/// The Maven goal that copies a project's dependencies. The plugin version is pinned, because its default depends on the Maven version.
 const COPY_GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
 
 /// Installs the client and its dependencies into the cache folder, unless they are already installed. Returns the folder for the class

@@ -23,7 +23,7 @@ const SLOWEST: [&str; 6] = [
 ];
 /// The test programs whose tests mostly wait for timers of the host.
 const WAITING: [&str; 1] = ["sets"];
-/// The minimum number of tests that these programs run at the same time. Other programs run one test per processor.
+/// The minimum number of tests that the [`WAITING`] programs run at the same time. Other programs run one test per processor.
 const MIN_WAITING_TESTS: usize = 4;
 /// The test program that runs alone. It checks the share of CPU time that a handler gets, which other programs would reduce.
 const EXCLUSIVE: &str = "guest";

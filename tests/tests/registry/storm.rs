@@ -37,7 +37,7 @@ enum RegistryBehavior {
     Healthy,
     /// The registry serves a good module slowly.
     Slow,
-    /// The registry does not respond.
+    /// The registry closes the connection without a response.
     Unavailable,
     /// The registry responds with 503.
     Busy,
@@ -168,7 +168,7 @@ impl RegistryContent {
     }
 }
 
-/// Sources that are polled continuously.
+/// A module source that the host polls every millisecond.
 struct EagerSource(ModuleSources);
 
 #[async_trait]

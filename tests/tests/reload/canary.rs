@@ -80,7 +80,7 @@ fn objects_run_by(recorder: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
     runs.map(|run| run.object).collect()
 }
 
-/// Returns a set of ConfigMaps with these names.
+/// Returns a desired set of ConfigMaps with these names, as JSON text.
 fn set_of(names: &[&str]) -> String {
     let entry = |name: &&str| {
         let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});

@@ -167,7 +167,7 @@ async fn a_pinned_phase_ends_on_the_module_that_it_started_with() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
+async fn a_pinned_phase_stops_using_a_module_that_was_rolled_back() -> Result<()> {
     let good = variant(&scripted(), 1);
     let (module_source, run_recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let world = crate::swap::world(&module_source, &run_recorder).await?;

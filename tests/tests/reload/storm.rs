@@ -15,7 +15,7 @@ use configurator_tests::fake_module_source::FakeModuleSource;
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
 
-/// Returns the next module and whether it is good. Most are good, and each good one differs from the previous one.
+/// Returns the next module and whether it is good. Every second module is good, and each good one differs from the previous one.
 fn next_module(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
     let intact = &good[number % good.len()];
     match number % 8 {

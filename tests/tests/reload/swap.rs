@@ -189,7 +189,7 @@ async fn an_invalid_module_keeps_the_last_good_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_component_of_another_world_keeps_the_last_good_one() -> Result<()> {
+async fn a_component_of_another_wit_world_keeps_the_last_good_module() -> Result<()> {
     let other = b"\0asm\x0d\0\x01\0".to_vec();
     check_refused(Ok(other), "ModuleInvalid", "configurator:handler/handler").await
 }

@@ -77,7 +77,7 @@ impl Infrastructure {
         faults.missing.insert(version.to_owned());
     }
 
-    /// Marks the image of this version as available again.
+    /// Marks the image of this version as available again, and updates the status of `pod`.
     pub async fn push_image(&self, version: &str, pod: &str) -> Result<()> {
         self.faults.lock().unwrap().missing.remove(version);
         self.resync_pod(pod).await

@@ -22,7 +22,7 @@ async fn hosts() -> Result<CrashingHost> {
     CrashingHost::new(servers.cluster.client, point).await
 }
 
-/// Returns the crash point of a request, which is the same when the request is repeated. Requests unrelated to the samples' objects have no
+/// Returns the crash point of a request. A repeated request has the same point. Requests unrelated to the samples' objects have no
 /// point.
 fn point(request: &ApiRequest<'_>) -> Option<String> {
     const SAMPLE_PATHS: [&str; 6] = [

@@ -1,4 +1,4 @@
-//! The configurators with machines, from their first phase to their last, on embedded and on real servers.
+//! Runs the sample configurators with machines from their first phase to their last, on embedded and on real servers.
 
 #![allow(
     clippy::unwrap_used,

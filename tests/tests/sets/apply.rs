@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
 
 on_both!(
-    /// The inventory also records the wave in which each member will be deleted.
+    /// The inventory also records each member's wave, which is its position in the deletion order.
     each_member_of_a_diamond_is_written_once_after_its_dependencies,
     async |scene: Scene| {
         let (scene, writes) = scene.with_gate(KubernetesVerb::Apply, GateMode::Open).await?;
@@ -285,7 +285,7 @@ on_both!(
 );
 
 on_both!(
-    /// The host reports contention over a field, and corrects the field with increasing backoff.
+    /// The host reports contention over a field, and repairs the field with increasing backoff.
     repairs_of_a_contested_field_back_off,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -34,7 +34,7 @@ async fn install(scene: &Scene) -> Result<()> {
     })).await
 }
 
-/// Creates the Cluster of the example, which has three shards, with a change.
+/// Creates the example's Cluster after `change` has edited it. The example has three shards.
 async fn create(scene: &Scene, change: impl FnOnce(&mut Value)) -> Result<()> {
     install(scene).await?;
     let mut cluster = manifest("cluster", "example/cluster.yaml")?;
@@ -43,7 +43,7 @@ async fn create(scene: &Scene, change: impl FnOnce(&mut Value)) -> Result<()> {
     scene.world.apply(&cluster).await
 }
 
-/// Creates a Cluster of the components `data` and `proxy`, and returns it when it is running.
+/// Creates a Cluster with the components `data` and `proxy`, and returns it when it is running.
 async fn create_replicated(scene: &Scene) -> Result<Value> {
     create(
         scene,

@@ -62,7 +62,7 @@ on_both!(
 );
 
 on_both!(
-    /// With `DoNotTerminate`, nothing changes, and a different policy takes effect immediately.
+    /// With `DoNotTerminate`, the host deletes no member. A change to another policy takes effect immediately.
     do_not_terminate_keeps_members_until_the_policy_changes_mid_deletion,
     async |scene: Scene| {
         let set = json!({"entries": [entry("a", "1")], "terminationPolicyAt": ".metadata.annotations.policy"});

@@ -1,4 +1,4 @@
-//! Failures are distinguished from waiting, and are not forgotten.
+//! The host distinguishes failed members from waiting ones, and keeps track of failures.
 
 use serde_json::{Value, json};
 
@@ -33,7 +33,7 @@ on_both!(
 );
 
 on_both!(
-    /// The owner's status from the handler is written after the members, even if one of them has failed.
+    /// The handler returns a status for the owner. The host writes it after the members, even if a member has failed.
     the_status_of_the_owner_is_written_last,
     async |scene: Scene| {
         scene.define_things().await?;

@@ -1,4 +1,4 @@
-//! Idle sets are stored as summaries.
+//! The host keeps only a summary of an idle set in memory.
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -94,7 +94,7 @@ on_both!(
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
-        // A suspended set is not idle, and its members are not corrected.
+        // A suspended set is not idle, and the host does not repair its members.
         scene.suspend("web", true).await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
         scene.suspend("web", false).await?;

@@ -99,7 +99,7 @@ on_both!(
 );
 
 on_both!(
-    /// Another Configurator takes over the members that a deleted Configurator left behind. This is how you rename a Configurator.
+    /// Another set adopts the members of an abandoned set. Renaming a Configurator relies on the same adoption of released members.
     released_members_are_taken_over,
     async |scene: Scene| {
         let mut member = entry("a", "1");

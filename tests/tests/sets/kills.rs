@@ -158,7 +158,7 @@ async fn uids(maps: &Api<ConfigMap>) -> Result<BTreeMap<String, Option<String>>>
         .collect())
 }
 
-/// Returns whether the set has these members with this text, and reports them as ready.
+/// Returns whether the set has `entries` members, all with this text, and its status reports them as ready.
 async fn is_ready(client: &Client, text: &str, entries: usize) -> Result<bool> {
     let maps: Api<ConfigMap> = Api::namespaced(client.clone(), NAMESPACE);
     let members = members(&maps).await?;

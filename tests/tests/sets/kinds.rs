@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// Returns entries for the CRD of the kind `Part` in a group, and for an object of that kind, which is listed before the CRD.
+/// Returns three entries, in this order: an object of the kind `Part` in `group`, a ConfigMap, and the CRD of `Part`.
 fn parts(group: &str) -> Value {
     let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let version = |name: &str, is_stored: bool| {

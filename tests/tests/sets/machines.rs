@@ -130,7 +130,7 @@ on_both!(
 );
 
 on_both!(
-    /// A node that waits for a set which is never ready is entered again when the owner changes.
+    /// The node waits for a set that never becomes ready. The host enters the node again when the owner changes.
     a_changed_owner_replaces_a_set_that_is_never_ready,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;
@@ -144,7 +144,7 @@ on_both!(
 );
 
 on_both!(
-    /// A node whose host stops while members are not ready is entered again by the next host.
+    /// If the host stops while a node waits for its members, the next host enters the node again.
     a_node_that_waits_for_members_survives_a_host_restart,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;

@@ -1,4 +1,4 @@
-//! Desired sets, and requests that wait for one another. Each test runs on the embedded API and on a real one.
+//! Desired sets, and requests that wait for one another. Most tests run on the embedded API and on a real one.
 
 #![allow(
     clippy::unwrap_used,

@@ -113,7 +113,7 @@ on_both!(
 );
 
 on_both!(
-    /// A member that another client is deleting blocks the members that are deleted after it.
+    /// A member that another client is deleting blocks the members that follow it in the deletion order.
     a_terminating_member_blocks_later_deletions,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;

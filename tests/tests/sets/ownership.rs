@@ -213,7 +213,7 @@ on_both!(
 );
 
 on_both!(
-    /// Members that a backup tool has restored, with new uids, are members again.
+    /// The host recognizes members that a backup tool has restored with new uids.
     restored_members_are_recognized,
     async |scene: Scene| {
         let entries = json!([entry("a", "1"), entry_after("b", "1", &["a"])]);

@@ -11,7 +11,7 @@ use crate::scene::{Scene, entry, on_both};
 
 /// The number of entries. They do not fit on one inventory page.
 const ENTRIES: usize = 620;
-/// The timeout for a change to that many members. It takes thousands of requests, and other tests use the same server.
+/// The timeout for a change to [`ENTRIES`] members. The change takes thousands of requests, and other tests use the same server.
 const WAIT_TIMEOUT: Duration = Duration::from_mins(5);
 
 on_both!(

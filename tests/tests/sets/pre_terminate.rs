@@ -54,7 +54,7 @@ on_both!(
 
 on_both!(
     /// A failed request blocks the deletion, and can be skipped.
-    a_failure_before_a_deletion_can_be_skipped,
+    a_failed_pre_terminate_request_can_be_skipped,
     async |scene: Scene| {
         let failing = json!({"name": "ask", "getConfigMap": "missing"});
         let dropped = json!({"name": "dropped", "getConfigMap": "missing", "onError": "drop"});

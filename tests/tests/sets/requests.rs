@@ -74,7 +74,7 @@ async fn value_of(scene: &Scene, key: &str) -> Result<Option<String>> {
 }
 
 on_both!(
-    /// One graph across several servers: an object that becomes ready, a key, and an object that is deleted.
+    /// One graph spans several servers. It has an object that becomes ready, a key, and an object that is deleted.
     each_request_waits_for_its_dependencies,
     async |scene: Scene| {
         let key = format!("{}-version", scene.name);
@@ -96,7 +96,7 @@ on_both!(
         until_exists(&scene, "beside").await?;
         assert_eq!(value_of(&scene, &key).await?, None);
 
-        // An awaited object that is deleted is recreated, and a new host takes over from a killed one.
+        // A new host takes over from the killed one. It recreates the awaited object when another client deletes it.
         let scene = scene.restart().await?;
         let config_maps = scene.api("v1", "ConfigMap").await?;
         config_maps.delete("schema", &kube::api::DeleteParams::default()).await?;

@@ -19,13 +19,13 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-/// The lease duration of a host. A write may take up to half of this time. A host that stalls for all of it aborts its runs.
+/// The lease duration of a host. A write may take up to half of this time. A host that stalls for the whole time aborts its runs.
 const LEASE: Duration = Duration::from_secs(30);
 
 /// The API version and kind of ConfigMaps.
 pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
 
-/// A host that runs one Configurator. It watches ConfigMaps, each of which declares its set in `data.set`.
+/// A host that runs one Configurator. The Configurator watches ConfigMaps, each of which declares its set in `data.set`.
 pub struct Scene {
     pub world: World,
     servers: Servers,
@@ -140,7 +140,7 @@ impl Scene {
         })
     }
 
-    /// Returns the manifest of the Configurator, with a change.
+    /// Returns the manifest of the Configurator after `change` has edited it.
     pub fn declaration(&self, change: impl FnOnce(&mut Value)) -> Value {
         let watch = json!({
             "apiVersion": "v1", "kind": "ConfigMap", "namespaces": [self.name],
@@ -158,7 +158,7 @@ impl Scene {
         object
     }
 
-    /// Declares the Configurator, with a change.
+    /// Applies the Configurator after `change` has edited it, and waits until the host runs that generation.
     pub async fn configure(&self, change: impl FnOnce(&mut Value)) -> Result<()> {
         self.world.apply(&self.declaration(change)).await?;
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());

@@ -225,7 +225,7 @@ on_both!(
 );
 
 on_both!(
-    /// The host notices without a watch that others have changed members in the stores, and corrects them.
+    /// The host polls the members in the stores, and repairs those that other clients have changed.
     drift_in_the_stores_is_repaired,
     async |scene: Scene| {
         scene.with_stores().await?;

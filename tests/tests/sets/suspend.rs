@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::scene::{Scene, entry, on_both};
 
 on_both!(
-    /// The host does not change the members of a suspended set. It corrects them when the set is resumed.
+    /// The host does not change the members of a suspended set. It repairs them when the set is resumed.
     a_suspended_set_is_left_alone,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

@@ -50,14 +50,14 @@ async fn a_canary_is_evaluated_on_the_combined_runs_of_all_hosts() -> Result<()>
         .until_status("the runs of both hosts are summed", |status| {
             let canary_runs = canary_runs(status);
             let all = status.canary.as_ref().map(|canary| canary.runs);
-            let is_awaited = status
+            let awaits_objects = status
                 .canary
                 .as_ref()
                 .is_some_and(|canary| canary.awaits.contains("objects"));
             canary_runs.len() == 2
                 && canary_runs.iter().all(|runs| *runs > 0)
                 && all == Some(canary_runs.iter().sum())
-                && !is_awaited
+                && !awaits_objects
         })
         .await?;
     // Wait for the canary's duration.

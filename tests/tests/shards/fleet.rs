@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use crate::journal::Journal;
 use crate::partition::ApiConnection;
 
-/// Several hosts.
+/// Several hosts and the servers that they share.
 pub struct Fleet {
     pub journal: Journal,
     servers: Servers,
@@ -269,7 +269,7 @@ impl Fleet {
         self.hosts.values().map(rollbacks_of).sum()
     }
 
-    /// Kills a host, as if its machine had failed.
+    /// Kills a host, as if its node had failed.
     pub async fn kill(&mut self, name: &str) -> Result<()> {
         self.hosts
             .remove(name)

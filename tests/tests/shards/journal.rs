@@ -76,7 +76,7 @@ impl Journal {
         self.state().loads.clone()
     }
 
-    /// Returns the number of shard hand-overs visible in the requests.
+    /// Returns the number of shard hand-overs visible in the requests. The first acquisition of a shard also counts.
     pub fn hand_overs(&self) -> usize {
         self.state().hand_overs
     }

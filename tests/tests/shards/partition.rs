@@ -1,4 +1,4 @@
-//! An API that one host cannot reach for a while, and that may be replaced by another.
+//! A host's connection to the API. A test can interrupt the connection, or replace the server behind it.
 
 use std::task::{Context, Poll};
 

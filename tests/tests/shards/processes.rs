@@ -1,4 +1,4 @@
-//! The program as several processes, on a real API and a real etcd, stopped and killed by signals.
+//! Runs several processes of the program on a real API and a real etcd, and stops and kills them with signals.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -121,7 +121,7 @@ impl Processes {
         Ok(())
     }
 
-    /// Returns the run that wrote each copy.
+    /// Returns the ID of the run that wrote each copy.
     async fn copies(&self) -> Result<BTreeMap<String, String>> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let copies = api.list(&ListParams::default()).await?.into_iter();

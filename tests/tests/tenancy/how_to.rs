@@ -60,7 +60,7 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
         done.with_context(|| format!("the host: {}{}", host.stdout(), host.stderr()))?;
     }
 
-    // Check the team's limits that the page describes.
+    // Check that the team has the restrictions that the page describes.
     let refused = |commands: &str| run(commands, folder, info).unwrap_err().to_string();
     let error_output = refused("kubectl label namespace team-a tenant=no --overwrite --as ann");
     ensure!(error_output.contains("Forbidden"), "{error_output}");

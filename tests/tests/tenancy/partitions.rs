@@ -354,10 +354,10 @@ async fn a_cluster_configurator_cannot_read_a_team_secret_by_its_path() -> Resul
     let world = with_teams(StoreLocation::default().open().await?).await?;
     let uid = uid_of(&world, "team-a").await?;
     let secret = format!("namespaces/team-a/{uid}/shared");
-    let mut thief = storing_configurator(None);
-    thief["spec"]["parameters"] =
+    let mut reader = storing_configurator(None);
+    reader["spec"]["parameters"] =
         json!({"root": {"requests": [{"name": "read", "readSecret": secret}]}});
-    world.apply(&thief).await?;
+    world.apply(&reader).await?;
     world.apply(&object("team-a")).await?;
     let message = failure(&world).await?.replace(&uid, "UID");
     expect!["spec.capabilities has no rule that allows secretstore: {names: [namespaces/team-a/UID/shared], verbs: [get]}"].assert_eq(&message);

@@ -158,7 +158,7 @@ async fn check_policy_limits(servers: Servers) -> Result<()> {
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     assert!(maps.get_opt("one-copy").await?.is_some());
 
-    // The rules of two policies must both allow a request.
+    // If two policies apply, both must allow a request.
     let secret = json!({"requests": [{"name": "secret", "secret": "{name}"}]});
     world.apply(&worker(&secret)).await?;
     world.apply(&object("two")).await?;

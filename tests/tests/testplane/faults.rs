@@ -23,7 +23,7 @@ pub fn spec(fault: &str, extra_expectation: &str) -> String {
     )
 }
 
-/// Returns an expectation that the subject has made a request that ended with a status.
+/// Returns an expectation that the subject has made `count` requests that ended with this status.
 pub fn requests_with_status(status: u16, count: u32) -> String {
     format!(
         "{{function: RequestsMade, params: {{configurator: subject, status: {status}, value: {count}}}}}"
@@ -297,7 +297,7 @@ fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
     );
 }
 
-/// Returns a scene whose hosts share faults.
+/// Returns a scene whose injected faults persist across restarts of the host.
 async fn scene(mode: FaultMode) -> Scene {
     let support = OnceLock::new();
     let scene = Scene::customized(

@@ -306,7 +306,7 @@ async fn the_status_of_a_long_test_shows_only_the_steps_that_fit() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_workload_that_cannot_get_ready_any_more_fails_the_step_at_once() {
+async fn a_workload_that_can_no_longer_become_ready_fails_the_step_at_once() {
     let pod = |annotation: &str| {
         format!(
             "{{$Pod, metadata: {{name: p, annotations: {{workloads.configurator.dev/{annotation}}}}}, spec: {{restartPolicy: Never, containers: [{{name: c, image: job}}]}}}}"

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use crate::scene::parse;
 
-/// A ClusterConfigurator that sends one request to each store, reads a ConfigMap, and then copies each Widget to a ConfigMap.
+/// The ClusterConfigurator under test. For each Widget, it writes to both stores, reads a ConfigMap, and applies a ConfigMap as a copy.
 pub const SUBJECT: &str = r#"
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator

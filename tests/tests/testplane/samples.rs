@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::program::Folder;
 
-/// The files of each configurator. Each has two tests.
+/// The files and folders of each configurator. Each configurator has two tests.
 const SAMPLES: [&str; 4] = [
     "workload-config workload-config/tests",
     "shared-storage-cluster shared-storage-cluster/tests",

@@ -53,7 +53,7 @@ pub fn parse(yaml: &str) -> Value {
     serde_saphyr::from_str(&SHORTHANDS.iter().fold(yaml.to_owned(), expand)).unwrap()
 }
 
-/// The sinks of the host, as a test sees and scripts them.
+/// The logged requests of the host's sinks, and their scripted faults and responses.
 #[derive(Default)]
 pub struct Traffic {
     /// The writes of the test's controller, and the bodies of its HTTP requests.
@@ -324,7 +324,7 @@ impl Scene {
         }
     }
 
-    /// Waits for the end, and compares the outcome, the steps and the traffic.
+    /// Waits until the test ends, and compares its outcome, steps and traffic with `expected`.
     pub async fn check(&self, expected: Expect) -> Value {
         let status = self.end().await;
         let field = |name: &str| status[name].as_str().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The invariants of `ARCHITECTURE.md` that show in the source text.
+//! The invariants of `ARCHITECTURE.md` that can be checked in the source text.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -51,7 +51,7 @@ fn joined_code(text: &str) -> String {
     Vec::from_iter(code(text)).join("\n")
 }
 
-/// Lists the files in some folders whose code matches a pattern.
+/// Checks which files in these folders contain code that matches `pattern`.
 fn check(folders: &[&str], pattern: &str, expected: Expect) {
     let pattern = Regex::new(pattern).unwrap();
     let matches = |(_, text): &(String, String)| pattern.is_match(&joined_code(text));
@@ -321,7 +321,7 @@ fn no_public_item_of_the_guest_runtime_names_wasmtime() {
     }
 }
 
-/// Returns the crates of this workspace, and wasmtime, among the dependencies of a crate.
+/// Returns the dependencies of a crate that are workspace crates or wasmtime.
 fn dependencies(manifest: &str) -> Vec<&str> {
     let section = manifest
         .split("\n[dependencies]")

@@ -1,4 +1,4 @@
-//! Checks that duplicated information stays consistent.
+//! Checks the sources and pages: architecture invariants, links, wording, and the consistency of duplicated information.
 
 #![allow(
     clippy::unwrap_used,

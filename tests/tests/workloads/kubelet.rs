@@ -68,7 +68,7 @@ async fn check_steps(
     Ok(())
 }
 
-/// Renders the restarts of the first container, and why it waits.
+/// Renders the summary of a Pod, with the restart count and waiting reason of its first container.
 fn restarts(pod: &Value) -> String {
     let status = &pod["status"]["containerStatuses"][0];
     let (line, reason) = (

@@ -39,12 +39,12 @@ pub fn common(runs: &[Precedences]) -> Precedences {
     let holds = |earlier: &str, later: &str| runs.iter().all(|run| precedes(run, earlier, later));
     let mut common = runs[0].clone();
     common.retain(|earlier, successors| {
-        let follows = |later: &str| {
+        let is_implied = |later: &str| {
             runs[0]
                 .keys()
                 .any(|middle| holds(earlier, middle) && holds(middle, later))
         };
-        successors.retain(|later| holds(earlier, later) && !follows(later));
+        successors.retain(|later| holds(earlier, later) && !is_implied(later));
         !successors.is_empty()
     });
     common

@@ -7,7 +7,7 @@ use configurator_tests::world::World;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
-/// Declares a namespaced Configurator that may list and watch Pods and Nodes, but only list Secrets.
+/// Checks the `Ready` condition of a namespaced Configurator that may list and watch Pods and Nodes, but only list Secrets.
 async fn check(related: Value, expected: Expect) -> Result<()> {
     let world = World::start().await?;
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "related": [related]});

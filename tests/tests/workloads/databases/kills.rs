@@ -62,7 +62,7 @@ impl HostLifetime {
         drop(self.write_lock.lock().await);
     }
 
-    /// Blocks forever once the host is dead.
+    /// Blocks forever if the host has been killed.
     async fn hang_if_killed(&self) {
         if self.killed.is_cancelled() {
             pending().await

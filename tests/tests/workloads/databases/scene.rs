@@ -126,7 +126,7 @@ impl Scene {
         Ok(scene)
     }
 
-    /// Declares the Configurator of a folder for this namespace, with a change of its spec.
+    /// Applies the Configurator from `configurators/FOLDER` for this namespace, after `change` has edited its spec.
     pub async fn configure(&self, folder: &str, change: impl FnOnce(&mut Value)) -> Result<()> {
         let mut object = manifest(folder, "configurator.yaml")?;
         object["metadata"] =
