@@ -27,7 +27,7 @@ pub(crate) fn source(folder: &Path) -> Option<String> {
 }
 
 /// Returns the version of the current revision by Go's convention, because Go manifests have no version. Uses the revision's tag, or else a
-/// version built from its time and digest.
+/// version built from its commit time and hash.
 pub(crate) fn version(folder: &Path) -> Option<String> {
     let newest_first = [
         "tag",

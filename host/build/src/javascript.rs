@@ -100,8 +100,8 @@ fn is_older(version: &str, oldest: u32) -> bool {
         .is_some_and(|major| major < oldest)
 }
 
-/// Returns the version of the SDK package that gets bundled: the one that Node.js resolves, or the one in the folder that the manifest
-/// names.
+/// Returns the version of the SDK package that gets bundled: the package that Node.js resolves, or else the one in the folder that the
+/// manifest names, or else the one in `fallback`.
 fn sdk_version(
     folder: &Path,
     dependencies: &HashMap<String, String>,

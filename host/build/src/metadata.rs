@@ -5,11 +5,11 @@ use wasm_metadata::Payload;
 /// The metadata that `configurator build` embeds in a module. A module from another tool may lack all of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
-    /// Its name.
+    /// The module's name.
     pub name: Option<String>,
-    /// Its version.
+    /// The module's version.
     pub version: Option<String>,
-    /// The revision of its sources.
+    /// The revision of the module's sources.
     pub revision: Option<String>,
     /// The tools and SDKs that built the module, such as `configurator-sdk (Go) 0.1.0`.
     pub built_with: Vec<String>,

@@ -45,8 +45,8 @@ pub struct DevArgs {
     run: Box<RunArgs>,
 }
 
-/// Builds a module, runs its scenarios, and runs it in a dedicated host. Repeats these steps whenever the sources change. Also applies
-/// changes to the module's Configurator.
+/// Builds a module, runs its scenarios, and runs the module in a dedicated host. Repeats these steps whenever the sources change. Also
+/// applies changes to the module's Configurator.
 ///
 /// # Errors
 /// Fails if a build tool is missing or the host cannot run.

@@ -14,7 +14,7 @@ use crate::settings::user_folder;
 pub fn options() -> GuestOptions {
     GuestOptions {
         parallel_calls: 1,
-        // The result must not depend on the memory of the machine.
+        // The result must not depend on the memory of the computer.
         memory: u64::MAX,
         module_cache: default_module_cache(),
         ..GuestOptions::default()

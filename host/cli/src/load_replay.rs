@@ -74,7 +74,7 @@ struct Call {
     stages: Vec<Vec<String>>,
 }
 
-/// The total time, in milliseconds, and the number of recorded requests, by class.
+/// The total duration in milliseconds and the count of the recorded requests in each class.
 type Durations = HashMap<String, (f64, u32)>;
 
 /// Prints the comparison. Returns a failure exit code if a call fails only with the new module.

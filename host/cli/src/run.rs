@@ -36,7 +36,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(5);
 /// The time without activity after which the host counts as settled.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
 
-/// Runs the host until it receives a stop signal or, with `--until-settled`, until all objects have settled.
+/// Runs the host until it receives a stop signal or, with `--until-settled`, until the host has settled.
 ///
 /// # Errors
 /// Fails if a setting is invalid, a store cannot be opened, a port is in use, or a manifest is rejected.

@@ -162,7 +162,7 @@ pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
     Some(sharding)
 }
 
-/// Returns the name of the machine or Pod, converted to a valid Kubernetes name.
+/// Returns the name of the computer or Pod, converted to a valid Kubernetes name.
 fn default_host_name() -> String {
     let name = std::env::var("HOSTNAME")
         .or_else(|_| std::fs::read_to_string("/etc/hostname"))

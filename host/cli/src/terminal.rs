@@ -28,7 +28,7 @@ pub const FAINT: Style = AnsiColor::BrightBlack.on_default();
 pub const NAME: Style = AnsiColor::Cyan.on_default();
 
 /// The maximum number of runs whose phases are tracked. Additional runs are printed without their phases.
-const MAX_REMEMBERED: usize = 10_000;
+const MAX_TRACKED_RUNS: usize = 10_000;
 
 /// Prints one line for each run, with its phases and requests. Shows names only, never contents.
 #[derive(Default)]
@@ -44,7 +44,7 @@ struct RunProgress {
 impl Terminal {
     fn record(&self, run: &Run, phase: Option<String>) {
         let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
-        if runs.len() >= MAX_REMEMBERED && !runs.contains_key(run.id()) {
+        if runs.len() >= MAX_TRACKED_RUNS && !runs.contains_key(run.id()) {
             return;
         }
         let progress = runs

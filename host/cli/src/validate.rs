@@ -203,7 +203,7 @@ pub fn check_schema(manifest: &Manifest) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Fills in the defaults, and returns the unknown and invalid fields.
+/// Removes unknown fields, fills in the defaults, and returns the unknown and invalid fields.
 fn schema_errors(schema: &Schema, object: &mut serde_json::Value) -> Vec<String> {
     let mut errors: Vec<String> = schema
         .prune(object)

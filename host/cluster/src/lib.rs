@@ -184,8 +184,8 @@ impl RequestSender {
     }
 }
 
-/// Wraps the client with retries for the host's own requests: watches, statuses and Events. The result honors `Retry-After` on 429 and 503
-/// responses. If the server requests a wait of more than 30 s, the caller receives the response instead.
+/// Wraps the client with retries for the host's own requests: watches, statuses and Events. The returned client honors `Retry-After` on 429
+/// and 503 responses. If the server requests a wait of more than 30 s, the caller receives the response instead.
 #[must_use]
 pub fn with_retries(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
@@ -242,7 +242,7 @@ type Connection = HttpClient<TlsConnector, Body>;
 struct Connections {
     short: Connection,
     /// The connection that applies members of desired sets. A wave starts many requests at once and waits for all their responses,
-    /// so both are handled in batches.
+    /// so the connection batches its writes and reads.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
     /// The connections that watch members of desired sets. During a wave, most events only confirm an apply, so they are read in batches.

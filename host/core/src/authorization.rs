@@ -21,7 +21,7 @@ use crate::request::{
 /// The caller on whose behalf an operation is authorized.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Caller<'a> {
-    /// The field manager of its requests: see [`field_manager`](crate::field_manager).
+    /// The field manager of the caller's requests. See [`field_manager`](crate::field_manager).
     pub field_manager: &'a str,
     /// The namespace of the object being handled. Config store keys without a namespace use it.
     pub namespace: &'a str,
@@ -199,7 +199,7 @@ fn all_or_identity(is_all: bool) -> ReadAccess {
     }
 }
 
-/// Runs `check` against the capabilities and then against the ceiling. The fault names the rules that deny.
+/// Runs `check` against the capabilities and then against the ceiling. The fault names the rules that deny the operation.
 ///
 /// # Errors
 /// Fails if `check` fails.
@@ -247,7 +247,7 @@ impl AuthorizedOperation {
     /// authorization.
     ///
     /// # Errors
-    /// Fails with [`FaultKind::ResourcePermission`]. The message names the rules that deny.
+    /// Fails with [`FaultKind::ResourcePermission`]. The message names the rules that deny the operation.
     pub fn check(&self, ceiling: &Ceiling) -> Result<(), Fault> {
         let reads_all = self.readable == ReadAccess::All;
         match &self.operation {

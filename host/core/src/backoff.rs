@@ -14,7 +14,7 @@ pub struct RetryPolicy {
     pub initial_delay: Duration,
     /// The longest wait.
     pub max_delay: Duration,
-    /// The longest `Retry-After` from a server that is honored. The host sets it, not the resource.
+    /// The longest `Retry-After` from a server that is honored. It comes from the host's settings, not from the Configurator.
     pub max_retry_after: Duration,
 }
 

@@ -167,7 +167,7 @@ impl CanaryPolicy {
         CanaryDecision::Wait
     }
 
-    /// Returns whether enough runs have finished for a promotion. The duration may still be too short.
+    /// Returns whether enough runs have finished for a promotion. Does not check whether `duration` has elapsed.
     #[must_use]
     pub fn has_enough_runs(&self, progress: CanaryProgress) -> bool {
         let has_settled = progress.objects.is_some_and(|objects| objects.awaited == 0);

@@ -262,7 +262,8 @@ impl Capabilities {
         )))
     }
 
-    /// Checks that a rule allows reading an object of the core group that a Configurator refers to, such as a pull secret.
+    /// Checks that a rule allows reading an object that a Configurator refers to, such as a pull secret. The object is in the core API
+    /// group.
     ///
     /// # Errors
     /// Fails like [`check_watch`](Self::check_watch).
@@ -354,8 +355,8 @@ impl Capabilities {
         )))
     }
 
-    /// Checks that a rule allows this verb on an operation's entry, in a namespace's partition or in the Configurator's own. `namespace` is
-    /// the namespace of the object being handled.
+    /// Checks that a rule allows this verb on an operation's key in `partition`. `None` means the Configurator's own partition. `namespace`
+    /// is the namespace of the object being handled.
     ///
     /// # Errors
     /// Fails like [`check_kubernetes`](Self::check_kubernetes), and also if the operation names no key.

@@ -43,7 +43,7 @@ impl Ceiling {
         self
     }
 
-    /// Runs a check against all rules. The message of a fault names the rules that deny.
+    /// Runs a check against all rules. The message of a fault names the rules that failed the check.
     ///
     /// # Errors
     /// Fails if `check` fails for any layer.

@@ -405,10 +405,11 @@ pub struct CallLimits {
     pub status_size: u64,
     /// The number of calls that one instance may serve. With 1, every call gets a fresh instance and sees nothing from earlier calls.
     pub instance_calls: u32,
-    /// The owner of the calls. An instance never serves two owners, because one owner may read data that the other may not.
+    /// The ID of the Configurator that owns the calls. An instance never serves two Configurators, because they may have access to
+    /// different data.
     #[serde(skip)]
     pub owner: u128,
-    /// The ID of the group of owners that share CPU time. The Configurators of a namespace form one group.
+    /// The ID of the group of Configurators that share CPU time. The Configurators of a namespace form one group.
     #[serde(skip)]
     pub group: u128,
     /// The group's share of CPU time, relative to other groups. At least 1.
@@ -417,7 +418,7 @@ pub struct CallLimits {
     /// The ID of the objects that the call handles. The host expects the next call for the same objects to take as long as this call.
     #[serde(skip)]
     pub objects: u64,
-    /// True if this call has a lower priority than the owner's calls without this flag.
+    /// True if this call has a lower priority than the Configurator's calls without this flag.
     #[serde(skip)]
     pub is_low_priority: bool,
 }

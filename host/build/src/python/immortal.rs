@@ -1,4 +1,4 @@
-//! Marks the Python objects that live as long as the module as immortal.
+//! Makes Python objects immortal if they live as long as the module.
 //!
 //! Python stores a reference count in each object. An instance therefore writes to nearly every page that it reads, and each written page
 //! costs a page fault. Objects with a very large count are immortal, and Python no longer updates their count

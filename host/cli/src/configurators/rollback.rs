@@ -41,8 +41,8 @@ async fn pin(client: &Client, found: &Configurator, to: Option<&str>) -> anyhow:
     let Some(target) = target else {
         bail!("{name} has no previous module; pass --to with a digest from `configurator inspect`");
     };
-    // The digest alone is not enough. A pinned module may still be a canary, or may have been rejected because no module is known for the
-    // objects outside the canary. A rollback applies the module to all objects.
+    // The digest alone is not enough. A pinned module may still be a canary. The host may also have rejected it because it knows no stable
+    // module. A rollback applies the module to all objects.
     let is_already_requested = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&target);
     if is_already_requested && found.spec.module.digest.as_ref() == Some(&target) {
         bail!("{name} is already pinned to {target}");

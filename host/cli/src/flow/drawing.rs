@@ -80,7 +80,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
     }
 }
 
-/// Reconstructs a tree that is no longer declared from its state. Includes the nodes that have started, ordered by start time.
+/// Uses the stored state to reconstruct a tree that is no longer declared. Includes the nodes that have started, ordered by start time.
 fn outline(name: &str, state: &NodeState) -> Node {
     let mut started: Vec<(&String, &NodeState)> = state.children.iter().collect();
     if started.is_empty() {

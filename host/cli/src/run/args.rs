@@ -140,7 +140,7 @@ pub struct WatchedManifest {
 }
 
 impl RunArgs {
-    /// Adds the manifest of a module under development, like `-f`. The host polls the module at the interval `poll_interval` and reuses the compiled
+    /// Adds the manifest of a module under development, like `-f`. The host polls the module every `poll_interval` and reuses the compiled
     /// `functions`.
     pub fn with_module(
         &mut self,

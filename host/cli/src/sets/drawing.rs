@@ -23,7 +23,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     // If the status lists the maximum number of members, it may be truncated, so unlisted members are not necessarily ready.
     let is_full = status.members.len() >= MAX_LISTED_MEMBERS;
     let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
-    // Members are deleted in reverse creation order. Members without a wave are deleted last.
+    // The reverse of the deletion order is the creation order. Members without a wave are deleted last, so they come first.
     members.sort_by_key(|member| {
         let wave = member.wave.unwrap_or(u32::MAX);
         (std::cmp::Reverse(wave), member.entry.as_str())

@@ -61,7 +61,8 @@ pub fn all() -> Vec<String> {
     names
 }
 
-/// Adds the names in this table to `names`. Relies on the deserializer listing all fields of a table when it rejects an unknown field.
+/// Adds the names in `table` to `names`, and returns false if `table` does not name a table. Relies on the deserializer listing all fields
+/// of a table when it rejects an unknown field.
 fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<String>) -> bool {
     let probe = format!("{table}{PROBE}");
     let Err(refusal) = values
@@ -83,8 +84,8 @@ fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<S
     true
 }
 
-/// Returns the setting in `known` that is most similar to `name`, and its similarity. The similarity includes the [`SHARED_WORDS_BONUS`]
-/// bonus, so it can exceed 1.
+/// Returns the setting in `known` that is most similar to `name`, and its similarity. The similarity includes [`SHARED_WORDS_BONUS`], so it
+/// can exceed 1.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<(&'a str, f64)> {
     let flat = |name: &str| name.replace("__", "_").replace('.', "_");
     let name = flat(name);
@@ -122,7 +123,7 @@ pub struct UnknownVariables {
     pub warnings: Vec<String>,
 }
 
-/// Finds the variables that are not settings among `variables`.
+/// Returns the `variables` that have the settings prefix but match no setting.
 ///
 /// # Errors
 /// Fails if a variable is probably a typo of a safety-relevant setting.

@@ -15,8 +15,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-/// The loop detection factor. A mutated run counts as looping if its calls at one instant exceed this multiple of all calls in the
-/// unmutated run.
+/// The loop detection factor. The number of calls in the unmutated run, multiplied by this factor, limits the calls at one instant in a
+/// mutated run.
 const LOOP_FACTOR: usize = 3;
 
 /// A mutation site: a request, a read or an entry of a set. Byte-identical items from one handler are the same site.
@@ -158,7 +158,8 @@ impl Mutator {
     }
 }
 
-/// Returns each valid variant of an item that differs in one value of its operation or content, with the JSON pointer of that value.
+/// Returns the valid variants of an item. Each variant changes one value of the operation or content, and comes with the JSON pointer of
+/// that value.
 fn mutations_of(item: &Value) -> Vec<(String, String)> {
     let mut rest = Vec::from_iter(["/operation", "/content"].map(str::to_owned));
     let mut altered = Vec::new();

@@ -75,7 +75,7 @@ impl Runner {
             }
         };
         let cancel = CancellationToken::new();
-        cancel_at_signal(cancel.clone())?;
+        cancel_on_signal(cancel.clone())?;
         Ok(Self {
             target,
             seed: options.seed.map_or_else(simulate::seed, Ok)?,
@@ -197,7 +197,7 @@ fn recordings(name: &str, given: Option<PathBuf>) -> Recordings {
 }
 
 /// Cancels the running tests on the first signal, so that they can clean up. A second signal exits the program.
-fn cancel_at_signal(cancel: CancellationToken) -> anyhow::Result<()> {
+fn cancel_on_signal(cancel: CancellationToken) -> anyhow::Result<()> {
     let mut signals = StopSignals::listen()?;
     tokio::spawn(async move {
         signals.next().await;

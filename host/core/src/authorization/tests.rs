@@ -70,7 +70,7 @@ fn the_full_response_is_visible_if_a_rule_grants_get() {
 }
 
 #[test]
-fn an_apply_at_a_version_needs_get() {
+fn an_apply_with_a_version_precondition_needs_get() {
     let mut request = kubernetes(KubernetesVerb::Apply, "x");
     request.precondition = Some(crate::request::Precondition {
         uid: None,
@@ -196,15 +196,15 @@ fn naming_the_default_partition_equals_omitting_it() {
 }
 
 #[test]
-fn a_handover_needs_only_the_verb_apply_when_it_is_checked_again() {
+fn a_field_transfer_needs_only_the_verb_apply_when_it_is_checked_again() {
     let ceiling = |verb| Ceiling::of_host(std::sync::Arc::new(rule(&["*"], &[verb])));
     let target = kubernetes(KubernetesVerb::Apply, "x");
     let (rules, apply) = (
         rule(&["*"], &[KubernetesVerb::Apply]),
         ceiling(KubernetesVerb::Apply),
     );
-    let handover = authorize_field_transfer(&target, &json!([]), Caller::default(), &rules, &apply);
-    let handover = handover.unwrap();
-    assert_eq!(handover.check(&apply), Ok(()));
-    assert!(handover.check(&ceiling(KubernetesVerb::Patch)).is_err());
+    let transfer = authorize_field_transfer(&target, &json!([]), Caller::default(), &rules, &apply);
+    let transfer = transfer.unwrap();
+    assert_eq!(transfer.check(&apply), Ok(()));
+    assert!(transfer.check(&ceiling(KubernetesVerb::Patch)).is_err());
 }

@@ -34,7 +34,7 @@ pub struct Owner<'a> {
     pub name: &'a str,
 }
 
-/// The defaults for names that entries and requests omit.
+/// The default namespace and partition for entries and requests that omit them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Defaults<'a> {
     /// The namespace of the owner. Empty for a cluster-scoped owner.

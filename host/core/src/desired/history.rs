@@ -86,7 +86,7 @@ struct Revision {
     was_ready: bool,
     /// The requests that were sent since the previous revision in the history.
     requests: BTreeSet<String>,
-    /// The secrets in the set. A later run may no longer know them.
+    /// The secrets in the set. They are stored because a later run may no longer know them.
     secrets: BTreeSet<String>,
 }
 
@@ -182,7 +182,7 @@ impl History {
         self.latest.was_ready |= self.hold.is_none();
     }
 
-    /// Describes the effects of later revisions that remain after the held revision is restored.
+    /// Describes the effects that restoring the held revision does not reverse.
     #[must_use]
     pub fn irreversible(&self) -> BTreeSet<String> {
         let Some((number, held)) = self.held() else {

@@ -83,7 +83,7 @@ impl SetId {
         &self.0
     }
 
-    /// Returns the set that an object belongs to.
+    /// Returns whether an object belongs to this set, belongs to another set or controller, or is unowned.
     #[must_use]
     pub fn owner_of(&self, object: &Value) -> MemberOwner {
         match label(object, PART_OF) {

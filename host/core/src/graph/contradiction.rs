@@ -46,7 +46,7 @@ pub(super) fn deadlocked_creations(graph: &Graph, waits: &[Wait]) -> Vec<usize> 
         }
     }
     let mut is_remaining: Vec<bool> = (0..waits.len()).map(|index| is_waiting(&index)).collect();
-    // These entries can progress without help, and so can everything that waits for them.
+    // Remove the entries that wait for nothing or for a `Wait::Other` entry, and everything that waits for them.
     remove_with_dependents(&mut is_remaining, &backward, |index| {
         let mut dependencies = forward.get(index).into_iter().flatten().peekable();
         dependencies.peek().is_none() || dependencies.any(|index| !is_waiting(index))

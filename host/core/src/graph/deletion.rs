@@ -16,7 +16,7 @@ pub enum TerminationPolicy {
     DoNotTerminate,
     /// Volumes, volume claims and snapshots are released, and everything else is deleted.
     KeepVolumes,
-    /// Members are deleted, except those that only `WipeOut` deletes.
+    /// Members are deleted, except those that are always retained and those that only `WipeOut` deletes.
     #[default]
     Delete,
     /// Members are deleted, except those that are always retained.
@@ -69,7 +69,7 @@ pub struct Deletion {
 /// Plans the next actions of a deletion.
 ///
 /// Retained members are released immediately. The others are deleted in waves, and each wave starts when the members of the previous wave
-/// are gone. A member is deleted only if its uid and nonce prove that it belongs to the set. Otherwise it is dropped from the inventory and
+/// are gone. A member is deleted only if its nonce proves that it belongs to the set. Otherwise it is dropped from the inventory and
 /// left untouched.
 #[must_use]
 pub fn delete(input: &DeletionInput<'_>) -> Deletion {

@@ -39,8 +39,8 @@ pub fn health(object: &Value, is_status_older: bool) -> Health {
     }
 }
 
-/// Returns whether an object exists and its controller has seen its newest generation. Objects without `status.observedGeneration` count as
-/// seen.
+/// Returns [`Health::Ready`] if the object's controller has seen its newest generation. Objects without `status.observedGeneration` count
+/// as seen.
 #[must_use]
 pub fn observed(object: &Value) -> Health {
     unobserved(object).unwrap_or(Health::Ready)

@@ -142,8 +142,8 @@ impl Members {
             self.move_entries_to_front(graph);
         }
         for index in (self.entries..self.known.len()).rev() {
-            let is_unknown = |(_, known): (&MemberKey, &KnownMember)| known.member.is_none();
-            if self.known.get_index(index).is_some_and(is_unknown) {
+            let lacks_record = |(_, known): (&MemberKey, &KnownMember)| known.member.is_none();
+            if self.known.get_index(index).is_some_and(lacks_record) {
                 self.known.swap_remove_index(index);
             }
         }

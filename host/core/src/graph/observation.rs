@@ -47,7 +47,7 @@ pub struct PresentMember {
     /// True if the member differs from its entry, so that a write would change it.
     pub differs: bool,
     /// The health, which decides whether dependents may proceed.
-    /// After this plan writes a member, only a status newer than the write counts.
+    /// After the host writes a member, only a status newer than the write counts.
     pub health: Health,
     /// The time of the last write or, if later, the time at which the member lost its readiness.
     pub unready_since: Timestamp,
@@ -120,7 +120,7 @@ impl Rejection {
 }
 
 impl PresentMember {
-    /// Returns whether this object carries the nonce of an inventory member, which proves that it is that member.
+    /// Returns whether this object carries the nonce of `member`. A match proves that the inventory record describes this object.
     pub(super) fn carries_nonce_of(&self, member: &Member) -> bool {
         matches!(&self.owner, MemberOwner::ThisSet { nonce } if *nonce == member.nonce)
     }

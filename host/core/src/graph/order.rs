@@ -120,7 +120,7 @@ impl AdjacencyList {
         (0..self.len()).map(|index| self.neighbors_of(index))
     }
 
-    /// Returns the lists with every edge reversed. Neighbors that are out of range are skipped.
+    /// Returns the adjacency list with every edge reversed. Neighbors that are out of range are skipped.
     fn reversed(&self) -> Self {
         let mut offsets = vec![0_usize; self.len()];
         for neighbor in &self.nodes {

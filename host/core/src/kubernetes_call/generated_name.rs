@@ -20,7 +20,7 @@ const MAX_NAME: usize = 63;
 /// attempt created.
 ///
 /// # Errors
-/// Fails if the body has both a name and a prefix.
+/// Fails if the body is malformed, or has both a name and a prefix.
 pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<String>, String> {
     let needs_name = request.verb == KubernetesVerb::Create
         && request.name.is_empty()

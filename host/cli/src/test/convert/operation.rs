@@ -178,8 +178,8 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
     Ok(None)
 }
 
-/// Rewrites an expected error message from create to apply. Chainsaw creates an object, but a step applies it, and the API server reports
-/// an unknown field differently for each.
+/// Converts the expected error message of a `create` to the message of an `apply`. Chainsaw creates an object, but a step applies it, and
+/// the API server reports an unknown field differently for each.
 fn as_applied(message: &str) -> String {
     match message.split_once("strict decoding error: unknown field ") {
         Some((_, field)) => format!(
@@ -236,7 +236,7 @@ fn wait(action: &Value) -> anyhow::Result<Value> {
     Ok(json!({"function": function, "params": params, "resource": selector}))
 }
 
-/// Reads a duration such as `1m30s`, and rounds it up to at least one second.
+/// Parses a duration such as `1m30s`, and rounds it up to whole seconds. The result is at least 1.
 fn seconds(duration: &str) -> anyhow::Result<i64> {
     let parsed: SignedDuration = duration
         .parse()

@@ -16,7 +16,7 @@ pub struct Scope {
     variables: BTreeMap<String, String>,
     /// True if expressions without a prefix are CEL. Otherwise they are JMESPath.
     is_cel: bool,
-    /// The number of loops around the expressions.
+    /// The number of loops that enclose this scope.
     pub depth: usize,
 }
 

@@ -28,8 +28,8 @@ pub struct Template {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Controller {
     kind: &'static str,
-    /// True if the controller reuses instances. False for tests that use CEL, because CEL's map iteration order depends on the earlier
-    /// calls of an instance, so a replay would differ.
+    /// True if the controller reuses instances. False for tests that use CEL. CEL's map iteration order depends on the earlier calls of an
+    /// instance, so a replay would differ.
     reuses_instances: bool,
 }
 

@@ -105,7 +105,7 @@ fn members_of_every_store_are_identified() {
 }
 
 #[test]
-fn a_namespace_is_filled_in_where_the_kind_has_one() {
+fn a_namespace_is_filled_in_for_namespaced_kinds() {
     let in_namespace = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "shop"}});
     check(
         set([object("a", in_namespace)]),

@@ -19,7 +19,7 @@ fn member(entry: &str) -> Member {
 }
 
 #[test]
-fn members_are_arranged_as_their_entries() {
+fn members_are_arranged_in_entry_order() {
     let inventory = ["c", "b", "gone"].map(|name| (key(name), member(name)));
     let watched = ["c", "stale"].map(|name| (key(name), Observation::default()));
     let mut members = Members::new(inventory.into(), watched.into());

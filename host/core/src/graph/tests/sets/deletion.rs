@@ -7,7 +7,7 @@ use crate::graph::observation::{MemberOwner, RejectionKind};
 use crate::graph::tests::server::{Server, graph, key};
 
 #[test]
-fn a_deletion_goes_in_reverse_order_and_waits_for_absence() {
+fn a_deletion_runs_in_reverse_order_and_waits_until_each_wave_is_gone() {
     let mut server = Server::default();
     server.run(&graph(&["db", "web: db", "cache"]));
     server.get("web").is_terminating = true;
