@@ -431,7 +431,7 @@ async fn until_within<F>(
 where
     F: Future<Output = Result<bool>>,
 {
-    // The compiler cannot prove that the future of `polling::until` is `Send`, and some tests spawn this one.
+    // The compiler cannot prove that the future of `polling::until` is `Send`, and some tests spawn the future of this function.
     let waiting = async {
         let mut polling = Polling::start();
         while !condition().await? {
@@ -478,7 +478,7 @@ pub fn guest() -> Result<GuestRuntime> {
     Ok(runtime)
 }
 
-/// Starts an engine that shares only the disk cache with the engine of [`guest`].
+/// Starts a runtime that shares only the disk cache with the runtime of [`guest`].
 ///
 /// # Errors
 /// Fails if the engine does not start.

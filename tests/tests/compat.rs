@@ -250,7 +250,7 @@ fn lines_of(output: &HandlerOutput) -> String {
     text
 }
 
-/// Everything except the compiler is pinned. See the folder's documentation.
+/// Everything except the compiler is pinned. See the documentation in `tests/compat`.
 #[test]
 fn the_build_inputs_of_a_released_module_are_pinned() {
     let mut versions = 0;

@@ -341,7 +341,7 @@ parameters:
     );
 }
 
-/// A scenario step cannot delete an object that a fault prevented the handler from creating. The world is still simulated.
+/// A fault can prevent the creation of an object that a later scenario step deletes. The simulator still explores that world.
 #[test]
 fn a_scenario_step_may_delete_an_object_that_was_never_created() -> Result<()> {
     let folder = TempDir::new()?;

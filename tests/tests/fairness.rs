@@ -34,15 +34,15 @@ use tokio::time::Instant;
 /// The number of healthy objects per Configurator. There are two Configurators.
 const HEALTHY: usize = 100;
 const POISONED: usize = 50;
-/// The number of concurrent calls. It exceeds the number of Configurators, because they share the calls evenly and a hot loop involves two
-/// Configurators.
+/// The number of concurrent calls. It exceeds the number of Configurators, because Configurators share the calls evenly and a hot loop
+/// involves two Configurators.
 const PARALLEL_CALLS: u32 = 4;
 /// The head start of poisoned objects over healthy ones.
 const HEAD_START: Duration = Duration::from_secs(2);
 const TICK: Duration = Duration::from_millis(10);
 /// The duration of a healthy call.
 const CALL_DURATION: Duration = Duration::from_millis(2);
-/// The maximum factor by which poison may increase the 99th percentile wait of healthy objects.
+/// The maximum factor by which poisoned objects may increase the 99th percentile wait of healthy objects.
 const MAX_RATIO: f64 = 2.0;
 
 /// Returns how long a call takes. A poisoned object that computes or allocates runs until its deadline.
@@ -93,7 +93,7 @@ async fn check(kind: Poison) -> Result<()> {
     Ok(())
 }
 
-/// Defines one test per kind, so that they run in parallel, and one test that checks that every kind is covered.
+/// Defines one test per kind, so that the tests run in parallel. An additional test checks that every kind is covered.
 macro_rules! kinds {
     ($($test:ident: $kind:ident,)*) => {
         $(
@@ -133,7 +133,7 @@ const SUSPECTS: usize = 4;
 const REQUESTS: usize = 100;
 /// The number of initial requests per run that are not throttled. Later requests count toward a limit that all suspects of a Configurator
 /// share.
-const UNLIMITED: usize = 16;
+const UNTHROTTLED: usize = 16;
 /// The duration of a request.
 const REQUEST_DURATION: Duration = Duration::from_millis(5);
 
@@ -186,7 +186,7 @@ impl Sink for CountedSink {
             in_flight,
             peak,
         } = &self.requests;
-        let is_counted = number(operation.operation()).is_some_and(|number| number >= UNLIMITED);
+        let is_counted = number(operation.operation()).is_some_and(|number| number >= UNTHROTTLED);
         if is_counted {
             let now = in_flight.fetch_add(1, Ordering::SeqCst) + 1;
             peak.fetch_max(now, Ordering::SeqCst);
@@ -238,7 +238,7 @@ async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -
             });
             world.apply(&body).await?;
         }
-        let expected = round * SUSPECTS * (REQUESTS - UNLIMITED);
+        let expected = round * SUSPECTS * (REQUESTS - UNTHROTTLED);
         let are_done = || async { Ok(requests.done.load(Ordering::SeqCst) >= expected) };
         world.until("the requests to be made", are_done).await?;
         peak.push(requests.peak.swap(0, Ordering::SeqCst));
@@ -249,7 +249,7 @@ async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -
     let unthrottled = SUSPECTS * CONCURRENCY;
     let at_a_time = CONCURRENCY / 8;
     assert_eq!(peak, [unthrottled, unthrottled, at_a_time]);
-    let sequential_requests = SUSPECTS * (REQUESTS - UNLIMITED) / at_a_time;
+    let sequential_requests = SUSPECTS * (REQUESTS - UNTHROTTLED) / at_a_time;
     assert!(
         elapsed >= 4 * REQUEST_DURATION * u32::try_from(sequential_requests)?,
         "{elapsed:?}"

@@ -1,4 +1,5 @@
-//! Each HTTP request of a handler takes effect once at an endpoint that honors `Idempotency-Key`. A later request takes effect again.
+//! Each HTTP request of a handler takes effect once at an endpoint that honors `Idempotency-Key`. A request with a new cause, such as a
+//! changed object, takes effect again.
 
 #![allow(
     clippy::unwrap_used,

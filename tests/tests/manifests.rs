@@ -45,7 +45,7 @@ const LEASE: Duration = Duration::from_secs(15);
 const NODE: &str = "node";
 
 /// The maximum total size of the files in one ConfigMap, in bytes.
-const CHUNK: usize = 500_000;
+const MAX_CONFIG_MAP_BYTES: usize = 500_000;
 
 /// A host that manages one Application.
 struct Scene {
@@ -392,7 +392,7 @@ fn packed(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(&std::fs::read(file)?)?;
         let text = STANDARD.encode(encoder.finish()?);
-        if size + text.len() > CHUNK {
+        if size + text.len() > MAX_CONFIG_MAP_BYTES {
             parts.push(BTreeMap::new());
             size = 0;
         }

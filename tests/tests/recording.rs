@@ -306,7 +306,7 @@ async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
 }
 
 /// Exceeding a limit counts as a difference if only the new module exceeds it. A recorded call that exceeded a limit is not compared,
-/// because its result depends on the machine.
+/// because its result depends on the hardware.
 #[tokio::test]
 async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
@@ -442,7 +442,7 @@ async fn entries_of_a_machine_can_be_replayed() -> Result<()> {
     world.stop().await?;
     let recordings = check_replays(folder.path(), "scripted.wasm")?;
     assert!(recordings.len() >= 3, "{}", recordings.len());
-    // The entry that read the secret and all later entries know that it is secret.
+    // The recorder replaces the secret in the entry that read it and in all later entries.
     let text = serde_json::to_string(&recordings)?;
     assert!(!text.contains(SECRET), "{text}");
     Ok(())

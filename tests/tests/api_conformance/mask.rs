@@ -142,7 +142,7 @@ impl Mask {
             .replace_all(text, |found: &Captures<'_>| {
                 let next = uids.len() + 1;
                 let number = *uids.entry(found[0].to_owned()).or_insert(next);
-                // Keep uids that the case itself chose.
+                // If the case itself chose the uid, the mask keeps its significant digits.
                 if found[0].starts_with("00000000-") {
                     format!("<own uid {}>", found[0].trim_start_matches(['0', '-']))
                 } else {

@@ -1,4 +1,4 @@
-//! One of the two servers, and raw requests to it.
+//! Sends raw requests to the real server or the embedded server.
 
 use std::time::Duration;
 
@@ -81,7 +81,7 @@ pub async fn execute(client: &Client, raw: &RawRequest) -> RawResponse {
 pub struct Watch {
     pub code: u16,
     pub warnings: Vec<String>,
-    lines: futures::stream::BoxStream<'static, Vec<u8>>,
+    chunks: futures::stream::BoxStream<'static, Vec<u8>>,
     buffer: Vec<u8>,
 }
 
@@ -91,7 +91,7 @@ impl Watch {
         Self {
             code: response.status().as_u16(),
             warnings: warnings(&response),
-            lines: response
+            chunks: response
                 .into_body()
                 .into_data_stream()
                 .filter_map(|part| async { part.ok().map(|bytes| bytes.to_vec()) })
@@ -100,8 +100,8 @@ impl Watch {
         }
     }
 
-    /// Returns the next `count` events, or all events until the watch ends. Only bookmarks that end the initial events count, because the
-    /// server decides when to send the others.
+    /// Returns the next `count` events, or all events until the watch ends. Skips periodic bookmarks, because the server decides when to
+    /// send them. Keeps the bookmark that ends the initial events.
     pub async fn events(&mut self, count: Option<usize>) -> Vec<Value> {
         let mut events = Vec::new();
         let read = async {
@@ -115,7 +115,7 @@ impl Watch {
                     }
                     continue;
                 }
-                match self.lines.next().await {
+                match self.chunks.next().await {
                     Some(part) => self.buffer.extend(part),
                     None => {
                         if !self.buffer.is_empty() {

@@ -11,7 +11,7 @@ use serde_json::Value;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Topic {
-    /// The file name without its extension. Cases are named after it.
+    /// The file name without its extension. The ID of each case starts with this name.
     #[serde(skip)]
     pub file: String,
     pub topic: String,
@@ -73,7 +73,7 @@ pub struct Step {
     pub body: Option<Value>,
     /// A merge patch of the body.
     pub with: Option<Value>,
-    /// A body that is not JSON, or is invalid JSON.
+    /// A body to send as text, such as YAML or malformed JSON.
     pub raw: Option<String>,
     #[serde(rename = "type")]
     pub media: Option<String>,

@@ -60,7 +60,7 @@ const METHODS: [&str; 5] = ["GET", "POST", "PUT", "DELETE", "post"];
 /// A received request: its host with port, its method and its body.
 type ReceivedRequest = (String, String, String);
 
-/// Resolves every name in [`HOSTS`] to localhost.
+/// Resolves every name to localhost.
 #[derive(Debug)]
 struct LocalhostResolver;
 

@@ -1,5 +1,5 @@
-//! Tests generated requests against generated rules. The requests sent and the visible parts of the responses are compared with a slow model
-//! of the rules that shares no code with the host.
+//! Tests generated requests against generated rules. A slow model of the rules predicts which requests the host sends and which parts of
+//! the responses are visible. The model shares no code with the host.
 
 #![allow(
     clippy::unwrap_used,

@@ -14,19 +14,19 @@ pub const SERVED_SUBRESOURCES: [&str; 2] = ["status", "scale"];
 /// The request that should reach the server.
 #[derive(Debug)]
 pub struct ExpectedRequest {
-    /// The method of the request itself.
+    /// The HTTP method of the main request.
     pub method: &'static str,
-    /// Its path, decoded.
+    /// The decoded path.
     pub path: String,
-    /// Its query, decoded.
+    /// The decoded query.
     pub query: Vec<(String, String)>,
     /// The body. A generated name is checked separately.
     pub body: Value,
     /// True if the handler may see the content of the object.
     pub may_read: bool,
-    /// True if the object is read first.
+    /// True if the sink reads the object before the main request.
     pub reads_first: bool,
-    /// True if the request itself is sent after that read.
+    /// True if the sink sends the main request. The result of the preceding read can prevent that.
     pub is_sent: bool,
     /// True if the name is generated from a prefix.
     pub is_generated: bool,

@@ -56,7 +56,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Returns the API as accessed through this client, a separate config store and the secret store.
+    /// Returns the servers for a host that accesses the API through `client`. The host gets a separate config store.
     pub async fn servers(&self, client: Client) -> Result<Servers> {
         Ok(Servers {
             cluster: client.into(),

@@ -21,7 +21,7 @@ use tower::Service as _;
 
 use crate::cluster::{Cluster, FastClock, condition, until_condition};
 
-/// Returns the RBAC rules that a host needs for itself and to watch the resource `watched` of the core group.
+/// Returns the RBAC rules that every host needs, and a rule to watch the resource `watched` of the core group.
 fn host_rules(watched: &str) -> Value {
     json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get", "create", "patch"]},

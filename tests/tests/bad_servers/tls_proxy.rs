@@ -44,7 +44,7 @@ pub async fn closed_port() -> Result<SocketAddr> {
 /// A CA that a test has created.
 pub struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
-    /// Its certificate in PEM.
+    /// The path of the CA's PEM certificate.
     pub file: PathBuf,
 }
 

@@ -76,7 +76,7 @@ impl Sink for RefusingSink {
     }
 }
 
-/// Refuses one object until its neighbors have succeeded, and checks that it then succeeds too.
+/// Refuses one object until the other objects have succeeded, and checks that it then succeeds too.
 async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Result<()> {
     let fault = Fault {
         status,

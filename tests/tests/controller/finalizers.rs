@@ -1,4 +1,4 @@
-//! The release of objects that a Configurator holds.
+//! The removal of a Configurator's finalizer from its objects.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -52,7 +52,7 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
     world.stop().await
 }
 
-/// Starts a host whose Configurator holds the object `web`. `intercept` sees each request first, and can make it fail.
+/// Starts a host whose Configurator places a finalizer on the object `web`. `intercept` sees each request first, and can make it fail.
 async fn start_with_finalizer<F>(
     intercept: impl Fn(&Request<Body>, Client) -> F + Send + 'static,
 ) -> Result<(World, Value)>
@@ -202,7 +202,7 @@ async fn a_finalizer_placed_during_its_release_is_kept() -> Result<()> {
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let service_server = server.clone();
-    // The release has read the object, and waits before it writes.
+    // Each PATCH signals `reached` and waits for `proceed`. This pauses a release between its read and its write.
     let (reached, proceed) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
     let (arrive, pass) = (reached.clone(), proceed.clone());
     let service = tower::service_fn(move |request: Request<Body>| {

@@ -9,7 +9,8 @@ use serde_json::json;
 
 use crate::fixture::{has_key, object, put, scripted, until_reason};
 
-/// Returns the failure of an object whose handler misbehaves as `misbehavior` specifies. Checks that its neighbor is still handled.
+/// Returns the failure of an object whose handler misbehaves as `misbehavior` specifies. Checks that another Configurator still handles the
+/// object.
 async fn misbehave(misbehavior: &str) -> Result<String> {
     let world = World::start().await?;
     let mut configurator = scripted("bad", json!({"misbehave": misbehavior}));

@@ -72,7 +72,7 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
         servicemonitor.monitoring.coreos.com/configurator serverside-applied
         networkpolicy.networking.k8s.io/configurator serverside-applied
     "#]].assert_eq(&cluster.apply_strictly(&manifests));
-    // The namespace admits only Pods with minimal node privileges, and these Pods qualify.
+    // The namespace admits only Pods that meet the `restricted` Pod Security Standard, so their creation proves compliance.
     let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "configurator");
     cluster
         .until("two replicas", async || {

@@ -7,7 +7,7 @@ use configurator_tests::proxy::{Proxy, Rule, SeenRequest};
 
 use crate::scene::{Options, Scene};
 
-/// The number of refusals per server while the host works.
+/// The minimum number of refusals per server while the host works.
 const REFUSALS: usize = 8;
 
 /// Returns the group of requests that back off together. All Vault requests form one group. API requests are grouped by object.
@@ -20,7 +20,7 @@ fn group(seen: &SeenRequest) -> Option<String> {
     }
 }
 
-/// Lets these servers refuse requests while the host works.
+/// Makes these proxies refuse requests while the host works. Checks that the host converges and honors `Retry-After`.
 pub async fn refuse(scene: &Scene, proxies: &[&Proxy], rule: Rule) -> Result<()> {
     proxies
         .iter()

@@ -61,7 +61,7 @@ pub struct Scene {
     etcd: etcd_client::Client,
     /// The config store's revision before anything was written.
     revision: i64,
-    /// The number of transactions that each member of the config store had received at that point.
+    /// The number of transactions that each member of the config store had received before the host started.
     etcd_requests: Vec<Option<usize>>,
     secrets: VaultSecretStore,
     guard: Option<MutexGuard<'static, ()>>,
@@ -309,7 +309,8 @@ async fn disruptable_servers() -> Result<ControlPlane> {
     static DISRUPTABLE: OnceCell<ControlPlane> = OnceCell::const_new();
     let plane = DISRUPTABLE.get_or_try_init(|| async {
         let (sender, receiver) = tokio::sync::oneshot::channel();
-        // The pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
+        // The pipe to the control plane belongs to the runtime that created it, and each test has its own runtime. This runtime outlives
+        // all of them.
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread()
                 .enable_all()
@@ -329,7 +330,7 @@ async fn disruptable_servers() -> Result<ControlPlane> {
     Ok(plane.await?.clone())
 }
 
-/// Retries until the attempt succeeds. Use it for queries to servers that may be unavailable.
+/// Retries until the attempt succeeds or [`WAIT_TIMEOUT`] elapses. Use it for queries to servers that may be unavailable.
 pub async fn with_retries<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     let trying = async {
         let mut polling = Polling::start();
@@ -351,7 +352,7 @@ pub fn pod(number: usize) -> String {
     format!("web-{number:02}")
 }
 
-/// Returns whether a key is internal to the host, such as a ledger record or the key that names the owner of the prefix.
+/// Returns whether a key is a ledger record, the key that names the owner of the prefix, or the test's end marker.
 fn is_internal_key(key: &str) -> bool {
     key.starts_with("ledger/") || key == "owner" || key == "end"
 }

@@ -33,7 +33,7 @@ async fn the_host_converges_after_an_expired_token_is_replaced() -> Result<()> {
     let scene = Scene::on_shared("ended", options).await?;
     let short = token(&vault, "ended", "3s").await?;
     std::fs::write(&file, &short)?;
-    // The host has already used this token to look for partitions of deleted namespaces.
+    // The host has already used the first token to look for partitions of deleted namespaces.
     vault
         .write("auth/token/revoke", json!({"token": first}))
         .await?;

@@ -219,7 +219,7 @@ impl Cluster {
         api.create(&PostParams::default(), &object).await.unwrap()
     }
 
-    /// Waits until `condition` returns true for the object, and returns it. An absent object is `None`.
+    /// Waits until `condition` returns true for the object, and returns the object. An absent object is `None`.
     pub async fn until(
         &self,
         api: &Api<DynamicObject>,

@@ -168,7 +168,8 @@ fn shortened(document: &str) -> String {
     }
 }
 
-/// Checks that the language's generator returns the same number for the same seed, and a different number for a different seed.
+/// Checks that the language's random number generator returns the same number for the same seed, and a different number for a different
+/// seed.
 pub fn check_seeded_rng(runtime: &GuestRuntime, module: &Arc<Module>) {
     let number = |seed| render_call(runtime, module, &Case::of_seed("random", seed));
     assert_eq!(number(1), number(1));

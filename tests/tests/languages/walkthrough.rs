@@ -24,7 +24,7 @@ struct LanguageSetup {
     version: &'static str,
 }
 
-/// A new module in a folder of its own, and a host that runs it.
+/// A new module in a folder of its own.
 struct Walkthrough {
     /// The module's folder, in which all commands run.
     folder: PathBuf,
@@ -145,7 +145,7 @@ fn check(setup: &LanguageSetup) -> Result<()> {
         .succeeds()?;
     ensure!(accepted.contains("1 passed, 0 failed"), "{accepted}");
 
-    // The host's data files in the folder are not watched for changes, but the Configurator's manifest is.
+    // `dev` watches the Configurator's manifest for changes, and ignores the host's data files in the same folder.
     let declaration = walkthrough.folder.join("configurator.yaml");
     let declared = fs::read_to_string(&declaration)?;
     let narrower = declared.replace(

@@ -1,4 +1,4 @@
-//! A failure is retried, ends the phase, or waits for a person to decide.
+//! After a failure, a machine retries the step, ends the phase, or waits for a person to decide.
 
 use anyhow::Result;
 use configurator_tests::gate::{Gate, GateMode};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::things::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_step_fails_permanently_past_its_threshold_and_can_be_resumed() -> Result<()> {
+async fn a_step_fails_permanently_at_its_threshold_and_can_be_resumed() -> Result<()> {
     let spec = |second: Value| {
         json!({
             "phases": [

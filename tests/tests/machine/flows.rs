@@ -107,7 +107,8 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
     things.world.stop().await
 }
 
-/// Sets up an interrupted flow that resumes on a signal. Then starts another flow with this policy for unfinished flows.
+/// Sets up an interrupted flow, and sends the signal that it needs to finish. Then starts another flow with this policy for unfinished
+/// flows.
 async fn start_second_flow(when_unfinished: &str) -> Result<Things> {
     let things = Things::with_machine(json!({
         "phases": [

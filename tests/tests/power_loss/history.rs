@@ -236,7 +236,7 @@ impl<S: Subject> History<S> {
         self.log_event(&format!("{fault:?} after {after}"));
     }
 
-    /// Runs several concurrent calls, usually in one transaction of the file.
+    /// Runs several concurrent calls, usually in one transaction of the store.
     async fn round(&mut self, subject: &S) {
         let operations = (0..1 + self.rng.below(MAX_CONCURRENT_CALLS))
             .map(|_| {

@@ -41,7 +41,7 @@ fn start() -> Result<Cluster> {
     Ok(cluster)
 }
 
-/// Runs one test on a cluster of its own, because some of them change Nodes or count cluster-scoped objects.
+/// Runs one test on a cluster of its own, because some tests change Nodes or count cluster-scoped objects.
 fn check(name: &str) -> Result<()> {
     let cluster = start()?;
     let program = guests::cache()?.join("controlplane/conformance");

@@ -56,7 +56,7 @@ until configurator status shop/budget | grep -q '(0 failed, 0 delayed)'; do slee
 /// The JSON log of a host on which the run failed.
 static LOG: OnceLock<String> = OnceLock::new();
 
-/// Returns the Configurator of the page, which watches the wrong field.
+/// Returns the page's Configurator, which watches the wrong field.
 fn manifest() -> String {
     let file = workspace().join("configurators/disruption-budget/configurator.yaml");
     fs::read_to_string(file)

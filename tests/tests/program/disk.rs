@@ -1,4 +1,4 @@
-//! A full disk. Committed data persists, writes that do not fit wait, and nothing is lost once space is available again.
+//! A full disk. Committed data persists. A write that does not fit waits until space is available, so nothing is lost.
 
 use std::io::Write as _;
 use std::path::PathBuf;

@@ -269,7 +269,6 @@ fn delete_waits_until_the_object_is_gone() -> Result<()> {
         .host
         .until_printed("✓ pod-config shop/web-1 Deleted")?;
     cluster.kubectl("wait --for=delete configmap/web-1-config -n shop --timeout=30s")?;
-    // The Configurator is held by its finalizer until its runs have ended.
     let deleted = cluster.kubectl("delete clusterconfigurator pod-config --wait --timeout=30s")?;
     assert!(deleted.contains("\"pod-config\" deleted"), "{deleted}");
     assert_eq!(cluster.kubectl("get clusterconfigurators")?, "");

@@ -74,7 +74,7 @@ fn rollback_restores_the_previous_module_and_keeps_it() -> Result<()> {
     "#]]
     .assert_eq(&rollback("none").fails()?);
 
-    // Roll back to a named module, and then return to the source's module.
+    // Roll back to a specific digest, and then return to the source's module.
     rollback("pod-config")
         .arg(format!("--to={}", digest(&two)))
         .succeeds()?;

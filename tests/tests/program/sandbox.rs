@@ -85,7 +85,7 @@ impl Sandbox {
             .env("CONFIGURATOR_SECRET_KEY", SECRET_KEY)
     }
 
-    /// Configures the shop, and stops.
+    /// Runs a host until it has configured the Pods of `shop.yaml`, and returns its output.
     pub fn settle(&self) -> Result<String> {
         self.host("-f pod-config.yaml -f shop.yaml --until-settled")
             .succeeds()

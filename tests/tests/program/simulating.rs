@@ -6,7 +6,7 @@ use expect_test::expect;
 
 use crate::sandbox::{Sandbox, mask_durations};
 
-/// Copies the scenarios of pod-config to where the module's folder would be.
+/// Returns a sandbox with the Configurator and the scenarios of pod-config, arranged as in the module's folder.
 fn sandbox() -> Result<Sandbox> {
     let sandbox = Sandbox::new()?;
     let scenarios = guests::workspace().join("configurators/pod-config/scenarios");
@@ -74,7 +74,7 @@ fn a_changed_outcome_is_shown_as_a_diff_and_accepted_with_update() -> Result<()>
     };
     let output = run("").output()?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    // Drop the context lines of the diff, which come from the scenario. They are indented by one more space.
+    // Drop the context lines of the diff, which come from the golden file. They are indented by one more space.
     let printed = mask_durations(&String::from_utf8(output.stdout)?);
     let lines: Vec<&str> = printed
         .lines()

@@ -15,7 +15,7 @@ pub struct Response {
     pub body: String,
 }
 
-/// Gets a page.
+/// Sends a GET request and returns the response.
 pub fn get(address: &str, path: &str) -> Result<Response> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(WAIT_TIMEOUT))?;

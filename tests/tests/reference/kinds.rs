@@ -10,7 +10,7 @@ use regex::Regex;
 
 use crate::check_generated;
 
-/// Each file below `guest-sdk`, with its comment sign and the template of one constant.
+/// Each file below `guest-sdk`, with its comment marker and the template of one constant.
 const FILES: [(&str, &str, &str); 7] = [
     (
         "c/include/configurator/kubernetes.h",

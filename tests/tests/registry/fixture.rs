@@ -1,4 +1,4 @@
-//! A host that loads modules from a registry, and helpers to push them.
+//! A host that loads modules from a registry, and helpers to push modules.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -210,7 +210,7 @@ async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
         "the registry returned content that does not match the manifest",
     )
     .await?;
-    // The host does not store more bytes than were announced.
+    // The host does not store more bytes than the manifest declares.
     check(
         |path| match path.contains("/blobs/") {
             true => ok(&variant(1)),
@@ -285,7 +285,7 @@ enum Failure {
 }
 
 #[tokio::test]
-async fn a_tag_keeps_its_last_module_during_any_registry_failure() -> Result<()> {
+async fn a_tag_keeps_its_last_module_during_an_outage_but_not_after_a_denial() -> Result<()> {
     let failure = Arc::new(Mutex::new(Failure::None));
     let current_failure = failure.clone();
     let (address, _) = registry(Arc::new(move |request: &MockRequest| {

@@ -191,10 +191,11 @@ impl Scene {
         })
     }
 
-    /// Waits until there are ConfigMaps and entries for `pods` Pods, `changed` of them are changed, and no work is in progress.
-    pub async fn until(&self, what: &str, pods: usize, changed: Option<usize>) -> Result<()> {
+    /// Waits until `pods` Pods have a ConfigMap, an entry and a secret, `changed` ConfigMaps have the new value, and no work is in
+    /// progress.
+    pub async fn until(&self, description: &str, pods: usize, changed: Option<usize>) -> Result<()> {
         self.world
-            .until(what, || async {
+            .until(description, || async {
                 let outcome = self.outcome().await?;
                 let is_changed = |data: &&String| data.contains("high");
                 let high = outcome.config_maps.values().filter(is_changed).count();
