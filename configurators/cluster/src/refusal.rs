@@ -16,8 +16,8 @@ pub fn missing(message: String) -> HandlerError {
 
 /// Returns an error for an unavailable definition.
 ///
-/// The error is fatal so that the Cluster recovers sooner. When a definition changes, the host retries failed Clusters immediately, but
-/// never shortens a backoff.
+/// The error is fatal so that the Cluster recovers sooner. When a definition changes, the host retries a failed Cluster immediately. A
+/// Cluster with a retryable error must wait for the end of its backoff.
 pub fn unavailable(message: String) -> HandlerError {
     HandlerError::fatal(message).code("ReferenceUnavailable")
 }

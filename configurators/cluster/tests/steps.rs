@@ -431,7 +431,7 @@ fn a_running_cluster_keeps_its_topology_and_counts_when_defaults_change() {
 }
 
 #[test]
-fn wipe_out_spares_the_backups_of_a_suspended_or_abandoned_set() {
+fn wipe_out_keeps_the_backups_of_a_suspended_or_abandoned_set() {
     for (annotation, reads) in [("suspend-set", 0), ("abandon-set", 0), ("other", 1)] {
         let mut cluster = cluster("terminationPolicy: WipeOut");
         cluster["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");

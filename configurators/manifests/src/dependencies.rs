@@ -1,4 +1,4 @@
-//! Dependencies that can be read from the objects.
+//! Infers dependencies from the content of the objects.
 //!
 //! | object | comes after |
 //! |---|---|
@@ -8,8 +8,8 @@
 //! | an APIService, a webhook configuration | its Services, and the workloads behind them |
 //!
 //! Objects that the manifests lack are assumed to exist, except for a Service that an address names. The host itself applies
-//! CustomResourceDefinitions and Namespaces first. A workload does not wait for a PersistentVolumeClaim, because some are bound only when a
-//! Pod uses them.
+//! CustomResourceDefinitions and Namespaces first. A workload does not wait for a PersistentVolumeClaim, because some claims are bound only
+//! when a Pod uses them.
 
 mod address;
 mod pod_spec;

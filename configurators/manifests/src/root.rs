@@ -88,8 +88,8 @@ struct Owner {
     metadata: Metadata,
 }
 
-/// Returns the objects in the parameter `manifests`, which is a list of objects or a text in YAML, as one set. The parameters `addresses`
-/// and `rules` are as in the spec of an Application.
+/// Returns the objects in the parameter `manifests` as one set. That parameter is a list of objects or a YAML string. The parameters
+/// `addresses` and `rules` are as in the spec of an Application.
 ///
 /// # Errors
 /// Fails fatally if the parameters cannot be read.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::resource::{MoveToVpc, Spec};
 
-/// The name of the request for the access key. It accompanies every other request, because an entry receives only the results that the
+/// The name of the request for the access key. Every output with requests includes it, because an entry receives only the results that the
 /// previous entry requested.
 const KEY: &str = "key";
 /// The default wait when the cloud is busy and sends no `Retry-After`.

@@ -1,4 +1,4 @@
-//! The remedy for an exhausted quota of network interfaces.
+//! The remediation handler for an exhausted quota of network interfaces.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;

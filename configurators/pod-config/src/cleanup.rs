@@ -18,7 +18,7 @@ pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new().request(Request::new(results::ENTRY, entry).catch_error()))
 }
 
-/// Deletes the Pod's entry with its app-conf, its leaf in the index, and its secret. The ConfigMap is deleted with the Pod.
+/// Deletes the Pod's entry with its app-conf, the Pod's key in the index, and the Pod's secret. The ConfigMap is deleted with the Pod.
 ///
 /// A newer Pod may have the same name, as in a StatefulSet. The stored data then belongs to the newer Pod and is kept.
 ///

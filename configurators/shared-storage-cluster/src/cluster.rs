@@ -30,11 +30,11 @@ pub struct Cluster {
 /// The relevant fields of the metadata.
 #[derive(Debug, Deserialize)]
 pub struct Metadata {
-    /// Its name.
+    /// The name of the cluster.
     pub name: String,
-    /// Its namespace.
+    /// The namespace of the cluster.
     pub namespace: String,
-    /// Its uid.
+    /// The uid of the cluster.
     pub uid: String,
 }
 

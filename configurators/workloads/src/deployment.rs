@@ -94,7 +94,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         annotations.insert(REVISION.to_owned(), revision_of(new).to_string());
     }
     if status != deployment.status || annotations != metadata.annotations {
-        // Through the status subresource, a change of the annotations does not increase the generation.
+        // Write the annotations through the status subresource, so that the generation does not increase.
         reconcile.patch_status(json!([
             {"op": "add", "path": "/metadata/annotations", "value": annotations},
             {"op": "add", "path": "/status", "value": status},

@@ -17,7 +17,7 @@ use crate::reconcile::{Reconcile, read};
 const NETWORK: u8 = 128;
 /// The interval in seconds between two reads of a Node that does not exist.
 const NODE_POLL: i64 = 5;
-/// The age in seconds at which a Pod without a Node is deleted. The Pod garbage collector of Kubernetes does the same.
+/// The age in seconds at which a Pod is deleted if its Node does not exist. The Pod garbage collector of Kubernetes does the same.
 const NODE_TIMEOUT: i64 = 40;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -123,7 +123,7 @@ impl Status {
         }
     }
 
-    /// Sets `podIP` or `hostIP` and its list, unless the Pod has that address already.
+    /// Sets `podIP` or `hostIP` and its list, unless they are already set.
     fn set_address(&mut self, field: &str, address: Value) {
         let list = json!([{"ip": self.others.entry(field).or_insert(address)}]);
         self.others.entry(format!("{field}s")).or_insert(list);

@@ -39,14 +39,14 @@ pub struct Status {
     pub ready_replicas: i64,
     #[serde(skip_serializing_if = "is_default")]
     pub available_replicas: i64,
-    /// A ReplicationController lacks this field.
+    /// The number of Pods that are being deleted. `None` for a ReplicationController.
     #[serde(skip_serializing_if = "is_default")]
     pub terminating_replicas: Option<i64>,
     #[serde(skip_serializing_if = "is_default")]
     pub conditions: Conditions,
 }
 
-/// Parses either kind as a ReplicaSet. They differ in the form of the selector.
+/// Parses a ReplicaSet or a ReplicationController as a ReplicaSet. The two kinds differ in the form of the selector.
 fn parse(input: &Input) -> Result<(Resource, ReplicaSet), HandlerError> {
     #[derive(Deserialize)]
     struct TypeMeta {
@@ -122,7 +122,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         ..status
     };
     if !metadata.is_deleting() {
-        // After a failure, a single Pod shows whether the cause is gone.
+        // After a failure, create only one Pod to test whether the cause is gone.
         let burst = if status.conditions.is_true(FAILURE) {
             1
         } else {

@@ -45,7 +45,7 @@ impl Bump {
 
     /// Returns the address of a new block, or `None` if memory is exhausted. `align` is a power of two.
     ///
-    /// `grow` adds pages and returns the address of the first.
+    /// `grow` adds pages and returns the address of the first new page.
     #[inline]
     pub(crate) fn allocate(
         &mut self,
@@ -154,7 +154,7 @@ mod global {
     impl Global {
         #[inline]
         fn bump(&self) -> &mut Bump {
-            // SAFETY: one thread, and no method of `Bump` allocates or calls back, so no other borrow is alive.
+            // SAFETY: a module has one thread, and no method of `Bump` allocates or calls back, so no other borrow is alive.
             let bump = unsafe { &mut *self.0.get() };
             if !bump.is_started() {
                 bump.start((&raw const __heap_base).addr(), memory_size(0) * PAGE);

@@ -138,8 +138,8 @@ impl Input {
             .map(|(_, value)| value.as_str())
     }
 
-    /// In a machine, returns the result of a request from the previous entry. Returns `None` in the first entry, if the request was not
-    /// sent, or if the host no longer has the result. In these cases, send the request again.
+    /// Returns the result of a request from the previous entry of a machine, or of a read that a pipeline step requested. Returns `None` in
+    /// the first entry, if the request was not sent, or if the host no longer has the result. In these cases, send the request again.
     pub fn answer(&self, request_name: &str) -> Option<&RequestResult> {
         match find(&self.last.as_ref()?.request_results, request_name)? {
             ResultEntry::One(result) => Some(result),
@@ -147,7 +147,7 @@ impl Input {
         }
     }
 
-    /// Returns the results of the previous entry's requests with this `groupBy`, in a machine. The slice is empty in the cases in which
+    /// Returns the results of the previous entry's requests with this `groupBy`. The slice is empty in the cases in which
     /// [`answer`](Self::answer) returns `None`.
     pub fn answers(&self, group_by: &str) -> &[RequestResult] {
         let results = self.last.as_ref().map(|last| &last.request_results);
@@ -157,7 +157,8 @@ impl Input {
         }
     }
 
-    /// Parses the notes that this handler stored with [`Output::data`](crate::Output::data), in a machine. Returns `None` if it stored none.
+    /// Parses the notes that this handler stored with [`Output::data`](crate::Output::data). Returns `None` if it stored none. Notes are
+    /// available in a machine, and after the reads of a pipeline step.
     ///
     /// # Errors
     /// Fails fatally if the notes are not a `T`.
@@ -166,8 +167,8 @@ impl Input {
         data.map(|data| json::read(data, "the notes")).transpose()
     }
 
-    /// Parses the value that the step at this path stored with [`Output::output`](crate::Output::output), in a machine. The path is relative
-    /// to the flow. Outside a flow, it starts with the phase.
+    /// Parses the value that the step at this path stored with [`Output::output`](crate::Output::output). Only a machine keeps these
+    /// values. The path is relative to the flow. Outside a flow, it starts with the phase.
     ///
     /// # Errors
     /// Fails fatally if the step has no output, or the output is not a `T`. If the output is missing, the message lists the steps that have

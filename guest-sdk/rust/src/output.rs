@@ -163,7 +163,8 @@ impl Output {
         self
     }
 
-    /// Stores the handler's own notes, which its next entry receives in `last`. Ignored in a chain.
+    /// Stores the handler's own notes, which its next entry receives in `last`. In a chain, only a pipeline step receives them, after its
+    /// reads.
     #[must_use]
     pub fn data(mut self, data: impl Into<Json>) -> Output {
         self.data = Some(data.into().into_string());
@@ -264,7 +265,7 @@ impl Output {
         self
     }
 
-    /// Adds a read-only request, in a pipeline. The host enters this handler again with the result, which
+    /// Adds a read-only request. Allowed only in a pipeline. The host enters this handler again with the result, which
     /// [`Input::answer`](crate::Input::answer) returns.
     #[must_use]
     pub fn read(mut self, request: Request) -> Output {

@@ -1,4 +1,4 @@
-//! The queue of cleanup tasks, which writes fill and the garbage collector processes.
+//! The queue of cleanup tasks. Writes add tasks, and the garbage collector processes them.
 //!
 //! A task is a kind and an argument, such as `namespace team-a`. The queue is in the store, so it survives a restart.
 

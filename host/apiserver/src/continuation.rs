@@ -71,7 +71,7 @@ impl Continuation {
         }
     }
 
-    /// Returns 410 with a token that continues in the newest state.
+    /// Returns 410 with a token that continues from the newest state.
     pub(crate) fn expired(&self) -> Status {
         let mut status = Status::expired(EXPIRED);
         let next = Self {

@@ -14,7 +14,7 @@ pub(crate) fn is_converted(resource: &Resource) -> bool {
         )
 }
 
-/// Returns the group and version of a built-in resource that defaults and validation apply to.
+/// Returns the group and version in which a built-in resource is stored. Defaults and validation use this version.
 pub(crate) fn stored_version(resource: &Resource) -> (&str, &str) {
     let stored = resource.stored_api_version.as_str();
     stored.split_once('/').unwrap_or(("", stored))

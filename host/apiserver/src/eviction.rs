@@ -42,7 +42,7 @@ pub(crate) async fn evict(server: &Arc<Inner>, call: &Call, name: &str) -> Resul
     create::created()
 }
 
-/// Finds the budget that protects a Pod. Budgets protect only running Pods.
+/// Finds the budget that protects a Pod. Budgets do not protect pending, finished or terminating Pods.
 fn budget_of(server: &Inner, call: &Call, pod: &Value) -> Result<Option<Target>> {
     let phase = object::text(pod, "/status/phase");
     if matches!(phase, "Pending" | "Succeeded" | "Failed") || object::is_terminating(pod) {

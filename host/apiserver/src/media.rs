@@ -10,7 +10,7 @@ pub(crate) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 /// The media type of OpenAPI v2 in protobuf.
 pub(crate) const OPENAPI_PROTOBUF: &str =
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
-/// The earlier name of that media type, which older clients use.
+/// The earlier name of [`OPENAPI_PROTOBUF`], which older clients use.
 const LEGACY_OPENAPI_PROTOBUF: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 
 /// The form of an object or a list in a response.
@@ -20,7 +20,7 @@ pub(crate) enum Form {
     Object,
     /// Rows and columns, as `kubectl get` prints them.
     Table,
-    /// Only its metadata.
+    /// Only the object's metadata.
     Metadata,
 }
 

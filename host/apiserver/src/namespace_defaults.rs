@@ -20,7 +20,7 @@ const NAMESPACES: &str = "/namespaces";
 const SERVICE_ACCOUNTS: &str = "/serviceaccounts";
 const CONFIG_MAPS: &str = "/configmaps";
 
-/// Queues the task for every namespace, because namespaces may have been created before the option was enabled.
+/// Queues the `defaults` task for every namespace, because some may have been created before `namespace_defaults` was enabled.
 pub(crate) async fn enqueue_all(server: &Inner) -> Result<()> {
     let mut tasks = Vec::new();
     server.store.read(|state| {
@@ -77,7 +77,7 @@ async fn ensure(server: &Arc<Inner>, key: &str, desired: Value) -> Result<()> {
         })
         .await;
     match written {
-        // The namespace is terminating.
+        // The namespace is terminating or already deleted.
         Err(status) if status.reason == "Forbidden" || status.reason == "NotFound" => Ok(()),
         result => result.map(|_| ()),
     }

@@ -26,7 +26,7 @@ pub struct ApiServerOptions {
     /// The number of changes per resource that are kept for resuming watches. A watcher that falls further behind must list again. Default:
     /// 16,384.
     pub history_events: usize,
-    /// The maximum total size in bytes of the objects in those changes, per resource. Default: 8 MiB.
+    /// The maximum total size in bytes of the changes that are kept for resuming watches, per resource. Default: 8 MiB.
     pub history_bytes: usize,
     /// The interval between bookmarks for watchers that request them. Default: 1 minute.
     pub bookmark_interval: Duration,
@@ -51,8 +51,7 @@ impl ApiServerOptions {
         Self {
             clock: Arc::new(clock),
             random: Arc::new(|buffer| {
-                // The operating system's random source does not fail on any supported platform. Zeros would only produce a duplicate name,
-                // which is rejected.
+                // The operating system's random source does not fail on any supported platform.
                 let _ = getrandom::fill(buffer);
             }),
             body_bytes: 3 << 20,
@@ -70,7 +69,8 @@ impl ApiServerOptions {
         }
     }
 
-    /// Generates uids and names from `random`, which fills the buffer. Use this for reproducible runs.
+    /// Generates uids, names, Service addresses and ports, and the bearer token from `random`, which fills the buffer. Use this for
+    /// reproducible runs.
     pub fn with_random(mut self, random: impl Fn(&mut [u8]) + Send + Sync + 'static) -> Self {
         self.random = Arc::new(random);
         self

@@ -343,7 +343,8 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     update::response(call, &outcome, Vec::new())
 }
 
-/// Restricts an applied configuration to the requested part. The main path ignores the status, and the status path ignores everything else.
+/// Restricts an applied configuration to the requested part. The main resource ignores the status, and the `status` subresource ignores
+/// everything else.
 fn only_part(call: &Call, mut config: Value, part: Part) -> Value {
     match part {
         Part::Main if call.resource.status => object::set_field(&mut config, "status", None),

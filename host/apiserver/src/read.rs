@@ -68,7 +68,7 @@ pub(crate) fn list_all(
 ///
 /// Later pages list the objects that existed at the revision of the first page. An object that was modified since then appears in its
 /// current state, and a watch from the list's revision repeats that change. After [`continue_age`](crate::ApiServerOptions::continue_age),
-/// or when the history no longer covers that revision, a later page is refused with a token that continues in the newest state.
+/// or when the history no longer covers that revision, a later page is refused with a token that continues from the newest state.
 ///
 /// Returns `None` if the scan would read at least `limit` bytes of objects.
 pub(crate) fn list(

@@ -40,7 +40,7 @@ pub(crate) struct Resource {
     pub(crate) table: OnceLock<Arc<Table>>,
 }
 
-/// The rules for writes that differ between kinds.
+/// The write rules that differ between kinds.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules {
     /// True if the server maintains `metadata.generation`.

@@ -71,7 +71,7 @@ impl ApiServer {
         Self::start(store, self.inner.registry(), options).await
     }
 
-    /// Returns a boxed future, so that the crates that await it do not compile it again.
+    /// Starts the server. The future is boxed, so that the crates that await it do not compile it again.
     fn start(
         store: Store,
         registry: Arc<Registry>,

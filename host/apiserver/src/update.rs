@@ -232,12 +232,12 @@ fn registry_key(call: &Call, name: &str) -> String {
 
 /// Returns the write for an object: a removal if it is terminating and has no finalizers left, otherwise a put.
 pub(crate) fn put_or_finish(resource: &Resource, object: Value) -> WriteAction {
-    let held_by_namespace = resource.is("", "namespaces")
+    let held_by_spec = resource.is("", "namespaces")
         && object
             .pointer("/spec/finalizers")
             .and_then(Value::as_array)
             .is_some_and(|finalizers| !finalizers.is_empty());
-    if object::is_terminating(&object) && !object::has_finalizers(&object) && !held_by_namespace {
+    if object::is_terminating(&object) && !object::has_finalizers(&object) && !held_by_spec {
         WriteAction::Finish(object)
     } else {
         WriteAction::Put(object)

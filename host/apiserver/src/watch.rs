@@ -73,7 +73,7 @@ pub(crate) fn start(
     match initial {
         WatchStart::From(revision) => {
             watcher.cursor = revision;
-            // The revision belongs to another store, such as one that has since been wiped. The client must list again.
+            // A revision above the current one belongs to another store, such as one that has since been wiped. The client must list again.
             let current = server.store.revision()?;
             if revision != NEWEST && revision > current {
                 watcher.fail(&Status::expired(format!(

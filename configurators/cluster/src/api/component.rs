@@ -33,7 +33,7 @@ pub struct ComponentSpec {
     pub resources: Option<Value>,
     #[serde(skip_serializing_if = "is_default")]
     pub volume_claim_templates: Vec<Value>,
-    /// Names of Secrets, by account.
+    /// The names of the Secrets, by account.
     #[serde(skip_serializing_if = "is_default")]
     pub account_secrets: BTreeMap<String, String>,
 }

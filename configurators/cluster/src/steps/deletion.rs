@@ -46,7 +46,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     Ok(output.status(Json::of(&status)?))
 }
 
-/// Deletes the version of the Backup that was read, so that a late change to `Retain` is honored.
+/// Returns the request that deletes a Backup, if its policy is `Delete`. The request requires the resource version that was read, so a
+/// later change to `Retain` prevents the deletion.
 fn deletion_of(backup: &Backup) -> Option<Request> {
     let metadata = &backup.metadata;
     let delete = BACKUP

@@ -14,10 +14,11 @@ use crate::context::{DEFINITIONS, EXISTING, ExistingComponents, is_first_call, r
 use crate::refusal::{invalid, missing, run_and_report};
 use crate::resolution::check_available;
 
-/// Pins the default topology. Otherwise a new default would replace the Components of a running Cluster.
+/// The annotation that records the default topology that a Cluster received. Without it, a new default would replace the Components of a
+/// running Cluster.
 const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 
-/// Reads everything in one round, and passes it on.
+/// Reads the definitions and the Components in one round, and passes them to the later steps.
 ///
 /// # Errors
 /// Fails if the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the

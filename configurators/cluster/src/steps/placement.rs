@@ -11,7 +11,7 @@ use crate::api::cluster::Cluster;
 use crate::context::{GROUPS, Group};
 use crate::refusal::{invalid, run_and_report};
 
-/// The contexts, separated by commas.
+/// The annotation that lists the assigned contexts, separated by commas.
 const ANNOTATION: &str = "clusters.configurator.dev/placement";
 
 #[derive(Deserialize)]

@@ -56,7 +56,8 @@ impl Source {
     }
 }
 
-/// Gives each new Component one target of its Backup. Removes the annotation from the Cluster when all restored Components are running.
+/// Gives each new Component one target of its Backup. Removes the restore annotation from the Cluster when all restored Components are
+/// running.
 ///
 /// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits for it.
 ///

@@ -35,7 +35,7 @@ pub(crate) struct ClientState {
     answers: BTreeMap<String, Response>,
     /// The earlier observations that functions compare with, by `scope/name`.
     pub(crate) baselines: BTreeMap<String, Value>,
-    /// The rounds of reads in the current entry.
+    /// The number of read rounds in the current entry.
     rounds: u32,
 }
 

@@ -32,7 +32,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// Moves to the time of a call without counting the time since the last one.
+    /// Moves to the time of a call without counting the time since the previous call.
     pub(crate) const fn skip_to(&mut self, wall: i64) {
         self.wall = wall;
     }

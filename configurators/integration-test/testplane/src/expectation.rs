@@ -25,7 +25,7 @@ pub struct Expectations {
     pub(crate) never: Vec<Expectation>,
     /// The time within which the expectations must pass.
     pub timeout_seconds: Option<u32>,
-    /// The time for which they must keep passing.
+    /// The time for which the expectations must keep passing.
     pub(crate) holds_seconds: u32,
 }
 

@@ -121,7 +121,7 @@ impl Function {
         }
     }
 
-    /// Returns `None` if no function has this name.
+    /// Parses a call of the named function. Returns `None` if no function has this name.
     fn find(name: &str, params: Option<&Value>) -> Option<Result<Self, String>> {
         let call = json!({name: params.unwrap_or(&json!({}))});
         let attempts = [

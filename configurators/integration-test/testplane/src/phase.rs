@@ -143,7 +143,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     }
 }
 
-/// Completes the status and returns it. Returns `None` if it is empty, or if its digest equals `written`, the digest of the last write.
+/// Completes the status and returns it. Returns `None` if it is empty or unchanged. `written` holds the digest of the last write.
 fn changed_status(
     context: &mut Context<'_>,
     written: &mut u64,
@@ -164,7 +164,7 @@ fn changed_status(
     Ok((before != *written && !context.status.is_empty()).then_some(status))
 }
 
-/// Reads a spec. An error has no line and column, because they would not match the author's file.
+/// Reads a spec. Errors omit the line and column, which would not match the author's file.
 fn read<T: DeserializeOwned>(spec: &RawValue) -> serde_json::Result<T> {
     serde_json::from_str(spec.get()).or_else(|_| T::deserialize(Value::deserialize(spec)?))
 }

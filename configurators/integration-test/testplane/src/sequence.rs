@@ -53,7 +53,7 @@ impl Failure {
 /// that have not started.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Sequence {
-    /// The number of steps before `runs`. They have passed.
+    /// The number of passed steps that were dropped from the start of `runs`.
     dropped: usize,
     runs: Vec<StepRun>,
     current: usize,

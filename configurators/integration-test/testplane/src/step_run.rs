@@ -21,7 +21,7 @@ use crate::step::Step;
 const MIN_POLL: Millis = 100;
 const MAX_POLL: Millis = 5_000;
 /// The longest wait between two checks of `never` and `holdsSeconds`.
-const MAX_WATCH_POLL: Millis = 1_000;
+const MAX_FREQUENT_POLL: Millis = 1_000;
 /// The time within which the API server must serve a kind whose definition was just applied.
 const KIND_TIMEOUT: Millis = 10_000;
 
@@ -55,7 +55,7 @@ pub struct StepRun {
     /// True once the baselines are taken and the fault is injected.
     #[serde(skip_serializing_if = "is_default")]
     is_prepared: bool,
-    /// The number of objects of the manifest that are written.
+    /// The number of the manifest's objects that have been written.
     #[serde(skip_serializing_if = "is_default")]
     written: usize,
     #[serde(skip_serializing_if = "is_default")]
@@ -294,7 +294,7 @@ impl StepRun {
                 "the expectations have not yet held for {seconds} s"
             )));
         }
-        self.next_poll = end.min(now + MAX_WATCH_POLL);
+        self.next_poll = end.min(now + MAX_FREQUENT_POLL);
         context.clock().has_reached(self.next_poll);
         Err(Stall::Pending)
     }
@@ -312,7 +312,7 @@ impl StepRun {
             Stall::Final(conclusion) => (conclusion, None),
             Stall::Unmet(conclusion) => {
                 let max = match expectations.is_some_and(Expectations::needs_frequent_checks) {
-                    true => MAX_WATCH_POLL,
+                    true => MAX_FREQUENT_POLL,
                     false => MAX_POLL,
                 };
                 let wait = ((now - self.stage_since) / 4).clamp(MIN_POLL, max);

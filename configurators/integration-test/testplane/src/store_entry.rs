@@ -12,7 +12,7 @@ const API_VERSION: &str = "infra.testplane.io/v1alpha1";
 const CONFIG: &str = "ConfigEntry";
 const SECRET: &str = "SecretEntry";
 
-/// Returns the operation that reads the key that a selector names. Returns `None` for a selector of another kind.
+/// Returns the operation that reads the selector's key. Returns `None` unless the selector names a ConfigEntry or a SecretEntry.
 pub(crate) fn read(selector: &Selector) -> Option<Result<Operation, String>> {
     let key = &selector.name;
     match (&*selector.api_version, &*selector.kind) {

@@ -44,7 +44,7 @@ impl Conditions {
         self.true_since(kind).is_some()
     }
 
-    /// Returns the time at which a condition became true. `None` if it is absent or not true.
+    /// Returns the time at which a condition became true, or `None` if the condition is absent or not true.
     pub fn true_since(&self, kind: &str) -> Option<Timestamp> {
         let condition = self.get(kind).filter(|found| found.status == "True")?;
         Some(condition.last_transition_time.unwrap_or_default())

@@ -79,7 +79,7 @@ impl Pod {
     }
 
     /// Returns the time at which the last container of a finished Pod exited.
-    /// Falls back to the last change of `Ready`, then to the creation.
+    /// Falls back to the last change of `Ready`, then to the creation time.
     pub fn finish_time(&self) -> Timestamp {
         let containers = self.status.container_statuses.iter();
         containers

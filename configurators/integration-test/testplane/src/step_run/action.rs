@@ -12,10 +12,10 @@ use crate::response::{Problem, Response};
 use crate::selector::Selector;
 use crate::step::{ExpectedError, HttpCall, Step};
 
-/// The maximum number of objects created by a test that may exist at one time. The status lists them.
+/// The maximum number of objects that a test may own at one time. The status lists these objects.
 const MAX_CREATED: usize = 1_000;
 
-/// Performs the action of a step. `written` counts the objects of the manifest that are done.
+/// Performs the action of a step. `written` counts the manifest's objects that have been written.
 pub(super) fn perform(
     id: &str,
     step: &Step,
@@ -114,7 +114,7 @@ fn write(
     Ok(())
 }
 
-/// Records an object that does not exist yet as created by the test. Returns whether the test owns it.
+/// If the object does not exist yet, records that the test creates it. Returns whether the test owns the object.
 ///
 /// An object that existed before is neither owned nor cleaned up.
 fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
