@@ -8,6 +8,7 @@ use configurator_core::machine::state::{Execution, LeafStatus, NodeState, State}
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::time::Timestamp;
 
+use crate::escape::Escaped;
 use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 
 /// The width of a progress bar, in characters.
@@ -26,13 +27,14 @@ pub(super) fn draw(machine: &Machine, state: &State, now: Timestamp) -> String {
         let _ = writeln!(
             text,
             "{BAD}?{BAD:#} {} (the Configurator does not have this phase)",
-            state.phase
+            Escaped(&state.phase)
         );
     }
     if let Some(unfinished) = &state.unfinished {
         let _ = writeln!(
             text,
-            "{WAITING}{unfinished} was interrupted and can be resumed{WAITING:#}"
+            "{WAITING}{} was interrupted and can be resumed{WAITING:#}",
+            Escaped(unfinished)
         );
     }
     if !state.history.is_empty() {
@@ -108,15 +110,15 @@ fn draw_node(
     let _ = write!(
         text,
         "{indent}{style}{mark}{style:#} {}{current_marker}",
-        node.name
+        Escaped(&node.name)
     );
     if !node.description.is_empty() {
-        let _ = write!(text, " {FAINT}{}{FAINT:#}", node.description);
+        let _ = write!(text, " {FAINT}{}{FAINT:#}", Escaped(&node.description));
     }
     if let Some(state) = state {
         let parts = summary_parts(node, state, now);
         if !parts.is_empty() {
-            let _ = write!(text, "  {}", parts.join(" · "));
+            let _ = write!(text, "  {}", Escaped(parts.join(" · ")));
         }
         text.push('\n');
         draw_details(machine, node, state, &indent, text);
@@ -204,30 +206,31 @@ fn draw_details(
         let _ = writeln!(
             text,
             "{indent}    {bar} {} % {}",
-            progress.percent, progress.message
+            progress.percent,
+            Escaped(&progress.message)
         );
     }
     if let Some(reason) = &state.skipped {
-        let _ = writeln!(text, "{indent}    skipped: {reason}");
+        let _ = writeln!(text, "{indent}    skipped: {}", Escaped(reason));
     }
     for error in &state.errors {
         let code = error.code.as_ref().map(|code| format!(" ({code})"));
         let _ = writeln!(
             text,
             "{indent}    {BAD}{}{}{BAD:#}",
-            error.message,
-            code.unwrap_or_default()
+            Escaped(&error.message),
+            Escaped(code.unwrap_or_default())
         );
         let rule = error
             .code
             .as_ref()
             .and_then(|code| machine.error_codes.get(code));
         for line in rule.into_iter().flat_map(|rule| rule.guidance.lines()) {
-            let _ = writeln!(text, "{indent}    │ {line}");
+            let _ = writeln!(text, "{indent}    │ {}", Escaped(line));
         }
     }
     if let Some(details) = &state.leaf.details {
-        let _ = writeln!(text, "{indent}    {FAINT}{details}{FAINT:#}");
+        let _ = writeln!(text, "{indent}    {FAINT}{}{FAINT:#}", Escaped(details));
     }
 }
 
@@ -240,12 +243,14 @@ fn draw_execution(execution: &Execution, text: &mut String) {
     let _ = write!(
         text,
         "  {style}{mark}{style:#} {} in {}, {}, {elapsed}",
-        execution.flow, execution.phase, execution.started
+        Escaped(&execution.flow),
+        Escaped(&execution.phase),
+        execution.started
     );
     match &execution.error {
         None => text.push('\n'),
         Some(error) => {
-            let _ = writeln!(text, ": {error}");
+            let _ = writeln!(text, ": {}", Escaped(error));
         }
     }
 }
@@ -259,5 +264,39 @@ fn format_duration(duration: Duration) -> String {
         60..=3599 => format!("{} min {} s", seconds / 60, seconds % 60),
         3600..=86_399 => format!("{} h {} min", seconds / 3600, seconds / 60 % 60),
         _ => format!("{} d {} h", seconds / 86_400, seconds / 3600 % 24),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use configurator_core::handler::Progress;
+    use configurator_core::machine::state::NodeError;
+
+    use super::*;
+
+    #[test]
+    fn text_from_a_handler_is_escaped() {
+        let clear_screen = "\u{1b}[2J";
+        let mut state = NodeState::default();
+        state.errors.push(NodeError {
+            message: clear_screen.to_owned(),
+            code: Some(clear_screen.to_owned()),
+        });
+        state.leaf.progress = Some(Progress {
+            percent: 50,
+            message: clear_screen.to_owned(),
+        });
+        state.leaf.status = LeafStatus::Waiting {
+            until: None,
+            signals: vec![clear_screen.to_owned()],
+            objects: Vec::new(),
+        };
+        let machine = Machine::new("Work".into(), Duration::ZERO, Vec::new(), BTreeMap::new());
+        let (node, now) = (Node::leaf("install"), Timestamp::default());
+        let mut text = String::new();
+        draw_node(&machine, &node, Some(&state), now, 0, "", &mut text);
+        assert_eq!(text.matches(r"\u{1b}[2J").count(), 4, "{text:?}");
     }
 }
