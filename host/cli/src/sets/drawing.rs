@@ -20,8 +20,6 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     for member in &status.members {
         unready.insert(&member.object, member);
     }
-    // If the status lists the maximum number of members, it may be truncated, so unlisted members are not necessarily ready.
-    let is_full = status.members.len() >= MAX_LISTED_MEMBERS;
     let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
     // The reverse of the deletion order is the creation order. Members without a wave are deleted last, so they come first.
     members.sort_by_key(|member| {
@@ -32,8 +30,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
         let object = member.key().to_string();
         let line = match unready.remove(object.as_str()) {
             Some(unready) => Line::unready(unready),
-            None if is_full => Line::unknown(&object, &member.entry),
-            None => Line::ready(&object, &member.entry),
+            None => Line::unlisted(&status, &object, &member.entry),
         };
         line.draw(0, &mut text);
     }
@@ -117,11 +114,11 @@ fn draw_path(
         members.find(|member| member.entry == name || member.object == name)
     };
     let Some(mut member) = find(entry) else {
-        let Some(ready) = set.spec.members.iter().find(|known| known.entry == entry) else {
+        let Some(known) = set.spec.members.iter().find(|known| known.entry == entry) else {
             let owner = &status.owner;
             bail!("the set of {owner} has no entry {entry:?}; `configurator sets tree` lists them");
         };
-        Line::ready(&ready.key().to_string(), entry).draw(0, text);
+        Line::unlisted(status, &known.key().to_string(), entry).draw(0, text);
         return Ok(());
     };
     for depth in 0..=status.members.len() {
@@ -175,19 +172,14 @@ struct Line<'a> {
 }
 
 impl<'a> Line<'a> {
-    const fn ready(object: &'a str, entry: &'a str) -> Self {
+    /// Returns the line for a member that the status does not list. The member is ready, unless the list is full and may be truncated.
+    fn unlisted(status: &ObjectSetStatus, object: &'a str, entry: &'a str) -> Self {
+        let is_full = status.members.len() >= MAX_LISTED_MEMBERS;
         Self {
             object,
             entry,
-            state: "Ready",
+            state: if is_full { "Unknown" } else { "Ready" },
             reason: "",
-        }
-    }
-
-    const fn unknown(object: &'a str, entry: &'a str) -> Self {
-        Self {
-            state: "Unknown",
-            ..Self::ready(object, entry)
         }
     }
 
@@ -323,5 +315,16 @@ mod tests {
                 r#"the set of Shop shop/books has no entry "nothing"; `configurator sets tree` lists them"#
             ]],
         );
+    }
+
+    #[test]
+    fn an_unlisted_entry_is_unknown_if_the_status_may_be_truncated() {
+        let mut set = set();
+        let status = set.status.as_mut().unwrap();
+        status.members = vec![status.members[0].clone(); MAX_LISTED_MEMBERS];
+        for text in [tree(&set), blockers(&set, Some("account")).unwrap()] {
+            let text = anstream::adapter::strip_str(&text).to_string();
+            assert!(text.contains("? ConfigMap shop/account"), "{text}");
+        }
     }
 }
