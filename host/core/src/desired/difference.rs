@@ -50,8 +50,9 @@ fn differs(desired: &Value, live: &Value, path: &mut String) -> bool {
             }
             false
         }
-        (Value::Number(desired), Value::Number(live)) => {
-            desired != live && desired.as_f64() != live.as_f64()
+        // `2` equals `2.0`. Two integers use the exact comparison below, because `f64` rounds integers above 2^53.
+        (Value::Number(desired), Value::Number(live)) if desired.is_f64() || live.is_f64() => {
+            desired.as_f64() != live.as_f64()
         }
         (desired, live) => desired != live,
     }
@@ -114,5 +115,12 @@ mod tests {
             json!({"rules": [{"verbs": ["list"]}]}),
             expect![".rules[0].verbs[0]"],
         );
+    }
+
+    #[test]
+    fn large_integers_are_compared_exactly() {
+        let id = 1_u64 << 53;
+        check(json!({"id": id}), json!({"id": id + 1}), expect![".id"]);
+        check(json!({"id": id}), json!({"id": id}), expect!["none"]);
     }
 }
