@@ -119,6 +119,15 @@ pub struct HttpRule {
     pub methods: Vec<String>,
 }
 
+impl HttpRule {
+    /// Returns whether the rule allows the method on the host. Host names are case-insensitive.
+    fn covers(&self, host: &str, method: &str) -> bool {
+        let host = host.to_ascii_lowercase();
+        let covers_host = |pattern: &String| glob::matches(&pattern.to_ascii_lowercase(), &host);
+        matches_any(&self.methods, method) && self.hosts.iter().any(covers_host)
+    }
+}
+
 /// Allows verbs on targets of extensions. In each list, `*` matches any number of characters, and an empty list matches nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExtensionRule {
@@ -435,14 +444,8 @@ impl Capabilities {
                 "the URL must use http or https and have a host",
             )
         })?;
-        let allowed = self.http.iter().any(|rule| {
-            matches_any(&rule.methods, &request.method)
-                && rule
-                    .hosts
-                    .iter()
-                    .any(|pattern| glob::matches(&pattern.to_ascii_lowercase(), &host))
-        });
-        if allowed {
+        let covers = |rule: &HttpRule| rule.covers(&host, &request.method);
+        if self.http.iter().any(covers) {
             return Ok(());
         }
         Err(missing_rule(&format!(

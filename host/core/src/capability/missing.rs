@@ -134,12 +134,8 @@ impl Capabilities {
     }
 
     fn missing_http(&self, required: &Self) -> Option<String> {
-        let is_missing = |host: &str, method: &str| {
-            !self
-                .http
-                .iter()
-                .any(|rule| matches_any(&rule.hosts, host) && matches_any(&rule.methods, method))
-        };
+        let is_missing =
+            |host: &str, method: &str| !self.http.iter().any(|rule| rule.covers(host, method));
         required.http.iter().find_map(|rule| {
             rule.hosts.iter().find_map(|host| {
                 let method = rule
@@ -420,5 +416,18 @@ mod tests {
             rule,
             expect!["kubernetes: a rule with 10201 combinations (the limit is 10000)"],
         );
+    }
+
+    #[test]
+    fn http_hosts_are_case_insensitive() {
+        let http = |host: &str| Capabilities {
+            http: vec![HttpRule {
+                hosts: texts(&[host]),
+                methods: texts(&["POST"]),
+            }],
+            ..Capabilities::default()
+        };
+        let required = http("hooks.example.COM");
+        assert_eq!(http("*.Example.com").first_missing(&required), None);
     }
 }
