@@ -83,7 +83,8 @@ pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
     let runner = Runner::start(options, &suite, options.allow_faults).await?;
     let outcomes = runner.run_all(&suite.cases, options).await;
     anstream::print!("{counts}, ");
-    Ok(report::finish(&outcomes, options)?)
+    let is_canceled = runner.cancel.is_cancelled();
+    Ok(report::finish(&outcomes, options, is_canceled)?)
 }
 
 /// Writes the converted tests. Returns the number of tests found and the files written.

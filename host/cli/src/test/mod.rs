@@ -112,11 +112,10 @@ async fn run(args: &TestArgs) -> Result<u8, Exit> {
     Ok(match args.mutate {
         Some(count) => mutate::run(&runner, &suite, count, args.min_score).await,
         None if args.explore => explore::run(&runner, &suite, args).await?,
-        None => match report::finish(&runner.run_all(&suite.cases, options).await, options)? {
-            // Some tests may not have run.
-            0 if runner.cancel.is_cancelled() => Verdict::Inconclusive.exit_code(),
-            code => code,
-        },
+        None => {
+            let outcomes = runner.run_all(&suite.cases, options).await;
+            report::finish(&outcomes, options, runner.cancel.is_cancelled())?
+        }
     })
 }
 

@@ -194,7 +194,7 @@ fn diffs(status: &Value, lines: &mut Vec<String>) {
 }
 
 /// Writes the reports, prints the summary, and returns the exit code.
-pub fn finish(outcomes: &[Outcome], options: &Options) -> anyhow::Result<u8> {
+pub fn finish(outcomes: &[Outcome], options: &Options, is_canceled: bool) -> anyhow::Result<u8> {
     type Encode = fn(&[Outcome]) -> anyhow::Result<String>;
     let reports: [(_, Encode); 3] = [
         (&options.junit, junit),
@@ -211,7 +211,15 @@ pub fn finish(outcomes: &[Outcome], options: &Options) -> anyhow::Result<u8> {
     }
     anstream::println!("{}", summary(outcomes));
     let worst = outcomes.iter().map(Outcome::severity).max();
-    Ok(worst.unwrap_or(Verdict::Inconclusive).exit_code())
+    Ok(overall_verdict(worst, is_canceled).exit_code())
+}
+
+/// Returns the verdict of a suite. A canceled suite cannot pass, because some tests may not have run.
+fn overall_verdict(worst: Option<Verdict>, is_canceled: bool) -> Verdict {
+    match worst {
+        Some(Verdict::Passed | Verdict::Skipped) if is_canceled => Verdict::Inconclusive,
+        worst => worst.unwrap_or(Verdict::Inconclusive),
+    }
 }
 
 /// Returns the number of tests with each verdict, as in `3 passed, 1 failed`.
@@ -237,4 +245,18 @@ fn junit(outcomes: &[Outcome]) -> anyhow::Result<String> {
     let mut report = Report::new("configurator test");
     report.add_test_suites(suites.into_values());
     report.to_string().context("cannot encode the JUnit report")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_canceled_suite_cannot_pass() {
+        let code = |worst, is_canceled| overall_verdict(Some(worst), is_canceled).exit_code();
+        assert_eq!(code(Verdict::Passed, false), 0);
+        assert_eq!(code(Verdict::Passed, true), 4);
+        assert_eq!(code(Verdict::Skipped, true), 4);
+        assert_eq!(code(Verdict::Failed, true), 1);
+    }
 }
