@@ -35,7 +35,6 @@ struct JournalState {
     last_succeeded: BTreeMap<String, (u64, String)>,
     /// The number of object versions that were processed successfully, by host.
     loads: BTreeMap<String, usize>,
-    hand_overs: usize,
     violations: Vec<String>,
 }
 
@@ -76,9 +75,10 @@ impl Journal {
         self.state().loads.clone()
     }
 
-    /// Returns the number of shard hand-overs visible in the requests. The first acquisition of a shard also counts.
+    /// Returns the number of shard hand-overs visible in the requests. The first acquisition of a shard does not count.
     pub fn hand_overs(&self) -> usize {
-        self.state().hand_overs
+        let state = self.state();
+        state.tenures.values().map(|fences| fences.len() - 1).sum()
     }
 
     /// Panics if a violation was recorded.
@@ -134,10 +134,7 @@ impl Sink for JournaledSink {
             };
             let tenures = state.tenures.entry(fence.key().to_owned()).or_default();
             match tenures.iter().position(|tenure| tenure == fence) {
-                None => {
-                    tenures.push(fence.clone());
-                    state.hand_overs += 1;
-                }
+                None => tenures.push(fence.clone()),
                 Some(position) if position + 1 == tenures.len() => {}
                 Some(_) => {
                     let late =
