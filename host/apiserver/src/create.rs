@@ -13,7 +13,7 @@ use crate::resource::{EVENTS_GROUP, Resource};
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::WriteAction;
-use crate::{admission, conversion, crd, json_body, object, quota, strict};
+use crate::{admission, conversion, crd, event, json_body, object, quota, strict};
 
 /// The number of generated names to try.
 const MAX_NAME_ATTEMPTS: usize = 8;
@@ -221,7 +221,11 @@ pub(crate) fn validate(
         if old.is_none() && object.get("eventTime").is_none_or(Value::is_null) {
             return vec![FieldError::required("eventTime", "")];
         }
-        builtin_validate("", "v1", "Event", object, old)
+        let mut errors = builtin_validate("", "v1", "Event", object, old);
+        if old.is_none() {
+            errors.extend(event::reporting_errors(object));
+        }
+        errors
     } else {
         let (group, version) = conversion::stored_version(resource);
         let mut errors = builtin_validate(group, version, &resource.kind, object, old);

@@ -4,11 +4,12 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::{Mutex, PoisonError};
 
+use configurator_schema::FieldError;
 use configurator_store::{Store, StoreError};
 use serde_json::Value;
 
 use crate::object;
-use crate::{keys, object::stored_revision};
+use crate::{keys, names, object::stored_revision};
 
 /// The storage name of events. They are stored with the field names of the core group.
 pub(crate) const STORAGE: &str = "/events";
@@ -56,6 +57,27 @@ fn rename(
     }
     object::set_field(&mut event, "apiVersion", Some(Value::from(api_version)));
     event
+}
+
+/// Validates the controller, instance and action of a new event in `events.k8s.io`. `event` has the field names of the core group.
+pub(crate) fn reporting_errors(event: &Value) -> Vec<FieldError> {
+    let controller = object::text(event, "/reportingComponent");
+    let instance = object::text(event, "/reportingInstance");
+    let mut errors = Vec::new();
+    for (path, value) in [
+        ("reportingController", controller),
+        ("reportingInstance", instance),
+        ("action", object::text(event, "/action")),
+    ] {
+        if value.is_empty() {
+            errors.push(FieldError::required(path, ""));
+        }
+    }
+    for reason in names::qualified_name_errors(controller) {
+        let value = Value::from(controller);
+        errors.push(FieldError::invalid("reportingController", &value, reason));
+    }
+    errors
 }
 
 /// The stored events in order of creation, and the limit on their number.

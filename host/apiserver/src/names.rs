@@ -61,6 +61,12 @@ pub(crate) fn label_key_error(key: &str) -> Option<String> {
     (!is_qualified(name)).then(|| QUALIFIED.to_owned())
 }
 
+/// Returns the reasons why a qualified name, such as `example.com/name`, is invalid. Kubernetes gives two reasons for an empty name.
+pub(crate) fn qualified_name_errors(name: &str) -> Vec<String> {
+    let mismatch = name.is_empty().then(|| QUALIFIED.to_owned());
+    label_key_error(name).into_iter().chain(mismatch).collect()
+}
+
 /// Returns the reason why a label value is invalid, if any.
 pub(crate) fn label_value_error(value: &str) -> Option<String> {
     if value.len() > 63 {
