@@ -414,14 +414,14 @@ impl Plan {
     fn all_tasks(&self, tx: &Transaction<'_>) -> Result<Vec<String>, StoreError> {
         let mut tasks = self.tasks.clone();
         if !self.owner_keys.is_empty() {
-            let mut has_owner = false;
+            let mut has_absent_owner = false;
             for (key, uid) in self.owner_keys.iter().flatten() {
-                has_owner |= tx
+                has_absent_owner |= !tx
                     .get(key.as_bytes())?
                     .is_some_and(|owner| stored_metadata::has_uid(&owner, uid));
             }
-            // An owner's kind may be served later. Collect the object only if all its owners are certainly absent.
-            if !has_owner && self.owner_keys.iter().all(Option::is_some) {
+            // An owner's kind may be served later. Queue the task only if the kinds of all added owners are served.
+            if has_absent_owner && self.owner_keys.iter().all(Option::is_some) {
                 tasks.push(cleanup::absent_owner_task(&self.key));
             }
         }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use configurator_schema::managed::{self, Writer};
 use serde_json::Value;
 
 use super::{BATCH_SIZE, drop_finalizer, ignore_not_found};
@@ -99,6 +100,17 @@ async fn remove_owner(
                 if references.is_empty() {
                     object::set_meta(&mut released, "ownerReferences", Value::Null);
                 }
+            }
+            // The managers of the removed reference no longer own it.
+            if let Some(schema) = target.resource.schema() {
+                let api_version = target.resource.api_version();
+                let writer = Writer {
+                    manager: "kube-controller-manager",
+                    api_version: &api_version,
+                    subresource: "",
+                    now,
+                };
+                managed::record_update(&schema, Some(&live.value), &mut released, writer);
             }
             Ok(WriteAction::Put(released))
         })
