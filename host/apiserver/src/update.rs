@@ -144,6 +144,9 @@ pub(crate) fn change(
     let cleared = write_kind == WriteKind::Update
         && sent_entries.is_some_and(|entries| entries.is_empty() || entries == [json!({})]);
     desired = keep_other_parts(resource, old, desired, part);
+    if !object::is_terminating(old) {
+        refuse_deletion_fields(resource, name, &desired)?;
+    }
     // Only the server sets these fields.
     for field in [
         "uid",
@@ -294,6 +297,24 @@ fn restore_except(object: &mut Value, old: &Value, kept: &[&str]) {
             fields.insert(name.clone(), value.clone());
         }
     }
+}
+
+/// Rejects an update that sets the fields that only a deletion may set.
+fn refuse_deletion_fields(resource: &Resource, name: &str, desired: &Value) -> Result<()> {
+    let metadata = desired.get("metadata").unwrap_or(&Value::Null);
+    let mut errors = Vec::new();
+    for field in ["deletionTimestamp", "deletionGracePeriodSeconds"] {
+        if let Some(value) = metadata.get(field).filter(|value| !value.is_null()) {
+            let path = format!("metadata.{field}");
+            let error = FieldError::invalid(path, value, "field is immutable");
+            // A Kubernetes server detects this error twice and lists it twice in the causes.
+            errors.extend([error.clone(), error]);
+        }
+    }
+    if errors.is_empty() {
+        return Ok(());
+    }
+    Err(Status::invalid(resource, name, &errors))
 }
 
 fn refuse_new_finalizers(resource: &Resource, old: &Value, desired: &Value) -> Result<()> {
