@@ -439,14 +439,14 @@ fn free_port(server: &Inner, protocol: &str, taken: &[u64]) -> Result<u64> {
 
 fn random(server: &Inner) -> u32 {
     let mut bytes = [0; 4];
-    (server.options.random)(&mut bytes);
+    server.options.fill_non_secret(&mut bytes);
     u32::from_le_bytes(bytes)
 }
 
 /// Generates a uid: a random version 4 UUID.
 pub(crate) fn new_uid(server: &Inner) -> String {
     let mut bytes = [0u8; 16];
-    (server.options.random)(&mut bytes);
+    server.options.fill_non_secret(&mut bytes);
     let number =
         u128::from_be_bytes(bytes) & !(0xf << 76) & !(0x3 << 62) | (0x4 << 76) | (0x2 << 62);
     let hex = format!("{number:032x}");
@@ -465,7 +465,7 @@ pub(crate) fn new_uid(server: &Inner) -> String {
 pub(crate) fn generated_name(server: &Inner, prefix: &str) -> String {
     const LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
     let mut bytes = [0u8; 5];
-    (server.options.random)(&mut bytes);
+    server.options.fill_non_secret(&mut bytes);
     let suffix = bytes
         .iter()
         .filter_map(|byte| LETTERS.get(usize::from(*byte) % LETTERS.len()));

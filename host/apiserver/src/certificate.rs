@@ -54,7 +54,7 @@ impl Identity {
         let key = KeyPair::generate()?;
         let certificate = ca_params()?.self_signed(&key)?;
         let mut secret = [0u8; 32];
-        (options.random)(&mut secret);
+        (options.random)(&mut secret).map_err(|error| ServeError::Token(error.to_string()))?;
         let token = secret.iter().map(|byte| format!("{byte:02x}")).collect();
         Ok(Self {
             ca_pem: certificate.pem(),
@@ -112,4 +112,21 @@ fn ca_params() -> Result<CertificateParams, rcgen::Error> {
         KeyUsagePurpose::CrlSign,
     ];
     Ok(params)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn no_identity_is_stored_if_the_source_of_randomness_fails() {
+        let mut options = ApiServerOptions::new(jiff::Timestamp::default);
+        options.random = Arc::new(|_: &mut [u8]| Err(getrandom::Error::UNSUPPORTED));
+        let store = Store::memory();
+        let result = Identity::load_or_create(&store, &options).await;
+        assert!(matches!(result, Err(ServeError::Token(_))));
+        assert!(store.get(keys::CERTIFICATES.as_bytes()).unwrap().is_none());
+    }
 }

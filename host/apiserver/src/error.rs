@@ -43,6 +43,9 @@ pub enum ServeError {
     /// The certificate could not be created or read.
     #[error("the certificate of the API cannot be used: {0}")]
     Certificate(String),
+    /// The bearer token could not be generated.
+    #[error("cannot generate the bearer token, because the source of randomness failed: {0}")]
+    Token(String),
     /// The store could not be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
 /// The server's source of randomness: a function that fills the buffer.
-pub(crate) type Random = Arc<dyn Fn(&mut [u8]) + Send + Sync>;
+pub(crate) type Random = Arc<dyn Fn(&mut [u8]) -> Result<(), getrandom::Error> + Send + Sync>;
 
 /// The clock, source of randomness and limits of a server.
 #[derive(Clone)]
@@ -50,10 +50,7 @@ impl ApiServerOptions {
     pub fn new(clock: impl Fn() -> Timestamp + Send + Sync + 'static) -> Self {
         Self {
             clock: Arc::new(clock),
-            random: Arc::new(|buffer| {
-                // The operating system's random source does not fail on any supported platform.
-                let _ = getrandom::fill(buffer);
-            }),
+            random: Arc::new(getrandom::fill),
             body_bytes: 3 << 20,
             document_depth: 100,
             uri_bytes: 16 << 10,
@@ -72,8 +69,18 @@ impl ApiServerOptions {
     /// Generates uids, names, Service addresses and ports, and the bearer token from `random`, which fills the buffer. Use this for
     /// reproducible runs.
     pub fn with_random(mut self, random: impl Fn(&mut [u8]) + Send + Sync + 'static) -> Self {
-        self.random = Arc::new(random);
+        self.random = Arc::new(move |buffer: &mut [u8]| {
+            random(buffer);
+            Ok(())
+        });
         self
+    }
+
+    /// Fills the buffer with random bytes, and only logs a failure. Never use this for credentials.
+    pub(crate) fn fill_non_secret(&self, buffer: &mut [u8]) {
+        if let Err(error) = (self.random)(buffer) {
+            tracing::warn!("the source of randomness failed: {error}");
+        }
     }
 }
 
