@@ -182,6 +182,11 @@ fn push_without_kind(chunks: &mut Chunks, item: Bytes) -> Result<()> {
             head.windows(METADATA_MARKER.len())
                 .position(|window| window == METADATA_MARKER)
         })
+        // A converted object has sorted keys, so more than these two fields may precede its metadata.
+        .filter(|&offset| {
+            item.get(..offset)
+                .is_some_and(|head| head.split(|&byte| byte == b',').count() == 2)
+        })
         .map(|offset| item.slice(offset + 1..));
     if item.starts_with(br#"{"apiVersion":""#)
         && let Some(rest) = metadata

@@ -107,6 +107,19 @@ async fn both_groups_serve_the_same_events() {
 }
 
 #[tokio::test]
+async fn a_list_of_converted_events_keeps_the_fields_that_sort_before_metadata() {
+    let api = Api::new().await;
+    let pod = json!({"kind": "Pod", "name": "p", "namespace": "default"});
+    let event = json!({"metadata": {"name": "a"}, "involvedObject": pod, "count": 3});
+    let core = "/api/v1/namespaces/default/events";
+    api.post(core, event).await.ok();
+    let converted = "/apis/events.k8s.io/v1/namespaces/default/events";
+    let list = api.get(converted).await.ok();
+    assert_eq!(list["items"][0]["deprecatedCount"], 3);
+    assert!(list["items"][0].get("kind").is_none());
+}
+
+#[tokio::test]
 async fn only_the_newest_events_are_kept() {
     let mut options = support::options();
     options.events = 3;
