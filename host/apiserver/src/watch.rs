@@ -24,6 +24,9 @@ use crate::{query::Query, read};
 /// The number of changes to read from the ring buffer at a time.
 const BATCH_SIZE: usize = 64;
 
+/// The longest timeout of a watch: one year. The limit keeps the deadline from overflowing.
+const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
 /// A placeholder for the newest revision.
 const NEWEST: u64 = u64::MAX;
 
@@ -66,7 +69,7 @@ pub(crate) fn start(
         pending: VecDeque::new(),
         columns_sent: false,
         bookmarks,
-        deadline: Instant::now() + timeout,
+        deadline: Instant::now() + timeout.min(MAX_TIMEOUT),
         ended: false,
         _permit: permit,
     };

@@ -263,6 +263,13 @@ async fn a_watch_sends_bookmarks_and_ends_at_its_timeout() {
 }
 
 #[tokio::test]
+async fn a_watch_accepts_the_largest_timeout() {
+    let api = Api::new().await;
+    let path = format!("/api/v1/namespaces?watch=1&timeoutSeconds={}", u64::MAX);
+    assert_eq!(api.watch(&path, 1).await[0]["type"], "ADDED");
+}
+
+#[tokio::test]
 async fn watches_are_bounded() {
     let mut options = support::options();
     options.watches = 1;
