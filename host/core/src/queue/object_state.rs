@@ -92,11 +92,19 @@ pub(super) enum Work {
 }
 
 impl LiveObject {
+    /// Requests another run. An object that waits for the finalizer runs only its deletion phases, until they succeed.
+    pub(super) fn request_run(&mut self) {
+        self.pending = match self.is_deleting {
+            true => (!self.deletion_done).then_some(WatchEvent::Deleted),
+            false => self.pending.or(Some(WatchEvent::Resync)),
+        };
+    }
+
     /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules that run. Otherwise
     /// the ended run used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if std::mem::take(&mut self.needs_rerun) {
-            self.pending.get_or_insert(WatchEvent::Resync);
+            self.request_run();
         } else {
             self.awaits_canary_run = false;
         }

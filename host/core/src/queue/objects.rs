@@ -56,6 +56,7 @@ impl<R> Queue<R> {
             .collect();
         for (key, uid) in missing {
             self.remove(&key, &uid, now);
+            self.forget_empty(&key);
         }
         for (key, uid) in recorded {
             let state = self
@@ -66,6 +67,7 @@ impl<R> Queue<R> {
                 || state.deleted.iter().any(|deleted| deleted.uid == uid);
             if !is_known {
                 self.record_deletion(&key, uid, None, now);
+                self.forget_empty(&key);
             }
         }
         if is_last && !self.is_listed {
@@ -114,7 +116,7 @@ impl<R> Queue<R> {
         let starts = self.configurator.watch.starts_run(event);
         if let Some(live) = self.live_mut(&key) {
             if live.is_deleting {
-                live.pending = (!live.deletion_done).then_some(WatchEvent::Deleted);
+                live.request_run();
             } else if !starts {
                 live.completed.get_or_insert(live.content);
             } else if live.completed != Some(live.content) {
@@ -129,6 +131,7 @@ impl<R> Queue<R> {
     /// Records that an object was deleted.
     pub fn gone(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
         self.remove(key, uid, now);
+        self.forget_empty(key);
         self.finish_call(now)
     }
 
@@ -181,15 +184,7 @@ impl<R> Queue<R> {
                 self.abandon(&key, now);
             }
             if let Some(live) = live {
-                if live.guard.is_looping() {
-                    self.actions.push(Action::Loop {
-                        key: key.clone(),
-                        is_looping: false,
-                    });
-                }
-                for timer in live.resync.iter().chain(&live.requeue) {
-                    self.timers.remove(timer);
-                }
+                self.stop_tracking(&key, &live);
             }
             self.settle(&key, false);
             self.wake(&key, now);
@@ -279,10 +274,8 @@ impl<R> Queue<R> {
         if std::mem::take(&mut state.is_failed) {
             self.actions.push(Action::Recover { key: key.clone() });
         }
-        for timer in live.resync.iter().chain(&live.requeue) {
-            self.timers.remove(timer);
-        }
         let was_running = matches!(state.work, Work::Running(_));
+        self.stop_tracking(key, &live);
         if !was_running {
             self.abandon(key, now);
         }
@@ -295,6 +288,19 @@ impl<R> Queue<R> {
             self.record_deletion(key, live.uid, Some((live.object, live.content)), now);
         }
         self.settle(key, false);
+    }
+
+    /// Cancels the timers of an object that has left the queue, and ends its hot loop.
+    fn stop_tracking(&mut self, key: &ObjectRef, live: &LiveObject) {
+        if live.guard.is_looping() {
+            self.actions.push(Action::Loop {
+                key: key.clone(),
+                is_looping: false,
+            });
+        }
+        for timer in live.resync.iter().chain(&live.requeue) {
+            self.timers.remove(timer);
+        }
     }
 
     /// Remembers a deleted object until its deletion has been handled.

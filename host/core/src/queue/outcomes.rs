@@ -137,7 +137,7 @@ impl<R> Queue<R> {
                 if let Some(live) = self.live_mut(&member.key)
                     && std::mem::take(&mut live.needs_rerun)
                 {
-                    live.pending.get_or_insert(WatchEvent::Resync);
+                    live.request_run();
                 }
                 self.wake(&member.key, now);
             }

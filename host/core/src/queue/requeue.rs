@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::object_state::Work;
 use super::timers::Timer;
 use super::{Action, AwaitedObjects, PausedRun, Queue};
-use crate::handler::WatchEvent;
 use crate::related::AffectedObjects;
 use crate::request::ObjectRef;
 use crate::run::{Chain, RunMember};
@@ -75,7 +74,7 @@ impl<R> Queue<R> {
             .get(key)
             .is_some_and(|state| state.work == Work::Idle);
         if is_idle && let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
-            live.pending.get_or_insert(WatchEvent::Resync);
+            live.request_run();
             self.wake(key, now);
         }
     }

@@ -2,7 +2,6 @@
 
 use super::object_state::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue};
-use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
@@ -15,7 +14,7 @@ impl<R> Queue<R> {
             && let Some(live) = self.live_mut(key)
             && !live.is_deleting
         {
-            live.pending.get_or_insert(WatchEvent::Resync);
+            live.request_run();
             if work != Some(Work::Idle) {
                 self.abandon(key, now);
             }
@@ -57,7 +56,7 @@ impl<R> Queue<R> {
                     Work::Running(_) | Work::Paused(_) => live.needs_rerun = true,
                     Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
                         live.retry_state = RetryState::default();
-                        live.pending.get_or_insert(WatchEvent::Resync);
+                        live.request_run();
                         self.wake(&key, now);
                     }
                 }
@@ -84,7 +83,7 @@ impl<R> Queue<R> {
         let keys: Vec<ObjectRef> = selected.map(|member| member.key.clone()).collect();
         for key in keys {
             if let Some(live) = self.live_mut(&key).filter(|live| !live.is_deleting) {
-                live.pending.get_or_insert(WatchEvent::Resync);
+                live.request_run();
                 self.abandon(&key, now);
                 self.wake(&key, now);
             }
@@ -96,7 +95,8 @@ impl<R> Queue<R> {
         if let Some(live) = self.live_mut(key) {
             live.retry_state = RetryState::default();
             live.completed = None;
-            live.pending = Some(WatchEvent::Resync);
+            live.pending = None;
+            live.request_run();
         }
         if let Some(state) = self.objects.get_mut(key) {
             state.not_before = None;

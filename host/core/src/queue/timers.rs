@@ -3,7 +3,6 @@
 use super::batches::Lane;
 use super::object_state::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue, Ticket};
-use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
@@ -73,7 +72,7 @@ impl<R> Queue<R> {
                     if is_idle {
                         live.scheduled_at = Some(timer_key.0);
                         live.retry_state = RetryState::default();
-                        live.pending.get_or_insert(WatchEvent::Resync);
+                        live.request_run();
                         self.wake(&key, now);
                     }
                 }

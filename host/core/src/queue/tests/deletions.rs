@@ -101,33 +101,35 @@ fn a_deletion_runs_the_phases_if_deleted_is_a_watched_event() {
     "#]]);
 }
 
+/// Observes the object `a` while it waits for the finalizer.
+fn observe_deleting(harness: &mut Harness, uid: &str) {
+    let observed = ObjectObservation {
+        key: key("a"),
+        uid: uid.into(),
+        version: Some(2),
+        content: content(2),
+        object: Document::empty_object(),
+        deleting_since: Some(harness.now),
+        appeared_at: None,
+    };
+    let actions = harness.queue.observe(observed, harness.now);
+    harness.record(actions);
+}
+
 #[test]
 fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
     let mut with_finalizer = configurator();
     with_finalizer.deletion.detection = DeletionDetection::Finalizer;
     with_finalizer.suspend = true;
-    let deleting = |harness: &mut Harness| {
-        let observed = ObjectObservation {
-            key: key("a"),
-            uid: "a-uid".into(),
-            version: Some(2),
-            content: content(2),
-            object: Document::empty_object(),
-            deleting_since: Some(harness.now),
-            appeared_at: None,
-        };
-        let actions = harness.queue.observe(observed, harness.now);
-        harness.record(actions);
-    };
     let mut harness = Harness::listed(with_finalizer.clone());
-    deleting(harness.observe("a", 1));
+    observe_deleting(harness.observe("a", 1), "a-uid");
     harness.succeed("a").gone("a").check(expect![[r#"
         start Deletion a:Deleted after 0 failures
         forget a-uid
         forget a-uid
     "#]]);
     let mut harness = Harness::listed(with_finalizer.clone());
-    deleting(harness.observe("a", 1));
+    observe_deleting(harness.observe("a", 1), "a-uid");
     harness
         .end("a", restart(1))
         .wait(600_000)
@@ -138,7 +140,7 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
     // With sets, the object waits for its members, however long they take.
     with_finalizer.sets = Some(Box::new(set_options()));
     let mut harness = Harness::listed(with_finalizer);
-    deleting(harness.observe("a", 1));
+    observe_deleting(harness.observe("a", 1), "a-uid");
     harness
         .end("a", restart(1))
         .wait(600_000)
@@ -152,26 +154,66 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
 fn the_timeout_of_a_deletion_does_not_release_a_later_object_with_the_same_name() {
     let mut with_finalizer = configurator();
     with_finalizer.deletion.detection = DeletionDetection::Finalizer;
-    let deleting = |harness: &mut Harness, uid: &str| {
-        let observed = ObjectObservation {
-            key: key("a"),
-            uid: uid.into(),
-            version: Some(2),
-            content: content(2),
-            object: Document::empty_object(),
-            deleting_since: Some(harness.now),
-            appeared_at: None,
-        };
-        let actions = harness.queue.observe(observed, harness.now);
-        harness.record(actions);
-    };
     let mut harness = Harness::listed(with_finalizer);
-    deleting(&mut harness, "a-uid");
+    observe_deleting(&mut harness, "a-uid");
     harness.succeed("a").gone("a").wait(599_000);
-    deleting(&mut harness, "later-uid");
+    observe_deleting(&mut harness, "later-uid");
     harness.text.clear();
     harness.wait(1_000).check(expect![""]);
     harness.wait(599_000).check(expect![[r#"
         release later-uid
+    "#]]);
+}
+
+#[test]
+fn a_retry_or_resync_after_a_failed_deletion_runs_the_deletion_again() {
+    let mut with_finalizer = configurator();
+    with_finalizer.deletion.detection = DeletionDetection::Finalizer;
+    with_finalizer.watch.resync_period = Some(Duration::from_secs(10));
+    let failed = || Finish::Failed {
+        failure: failure(FaultKind::ResourceGeneric),
+        failures: 1,
+    };
+    let mut harness = Harness::listed(with_finalizer);
+    observe_deleting(&mut harness, "a-uid");
+    harness.end("a", failed()).text.clear();
+    harness.wait(20_000).check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+    "#]]);
+    harness.end("a", failed()).text.clear();
+    let actions = harness.queue.retry_failed(harness.now);
+    harness.record(actions).check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+    "#]]);
+}
+
+#[test]
+fn a_deletion_that_needs_no_run_leaves_no_state() {
+    let mut plain = configurator();
+    plain.deletion.phases.clear();
+    let mut harness = Harness::listed(plain);
+    harness.observe("a", 1).succeed("a").gone("a");
+    harness.queue.list("");
+    let recorded = vec![(key("b"), "b-uid".into())];
+    harness.queue.listed("", recorded, true, harness.now);
+    assert_eq!(harness.queue.objects.len(), 0);
+}
+
+#[test]
+fn a_deletion_ends_a_hot_loop() {
+    let mut harness = Harness::listed(configurator());
+    harness.observe("a", 1);
+    for echo in 0..=u64::from(crate::loop_guard::ALLOWED_ECHOES) {
+        let ticket = harness.ticket_of("a");
+        let mut outcome = harness.finished(ticket, Finish::Succeeded);
+        outcome.has_written = true;
+        let actions = harness.queue.end(ticket, outcome, harness.now);
+        harness.record(actions).text.clear();
+        harness.observe("a", echo + 2);
+    }
+    harness.gone("a").check(expect![[r#"
+        loop ns/a: true
+        loop ns/a: false
+        start Deletion a:Deleted after 0 failures
     "#]]);
 }
