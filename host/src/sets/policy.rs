@@ -45,10 +45,29 @@ pub(super) fn policy_of(text: &str, owner: &Value) -> TerminationPolicy {
     if !text.starts_with(['$', '.', '[']) {
         return by_name(text).unwrap_or_default();
     }
-    let found = Projection::parse(&[text]).ok();
-    let found = found.and_then(|path| path.first(owner).and_then(Value::as_str).map(str::to_owned));
-    match found {
-        None => TerminationPolicy::default(),
-        Some(name) => by_name(&name).unwrap_or(TerminationPolicy::DoNotTerminate),
+    let path = Projection::parse(&[text]).ok();
+    match path.and_then(|path| path.first(owner)) {
+        None | Some(Value::Null) => TerminationPolicy::default(),
+        Some(value) => value
+            .as_str()
+            .and_then(by_name)
+            .unwrap_or(TerminationPolicy::DoNotTerminate),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_unknown_value_of_any_type_deletes_nothing() {
+        let policy = |value| policy_of(".spec.policy", &json!({"spec": {"policy": value}}));
+        for value in [json!("Keep"), json!(true), json!({"type": "Delete"})] {
+            assert_eq!(policy(value), TerminationPolicy::DoNotTerminate);
+        }
+        assert_eq!(policy(json!("WipeOut")), TerminationPolicy::WipeOut);
+        assert_eq!(policy(Value::Null), TerminationPolicy::default());
     }
 }
