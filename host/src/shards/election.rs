@@ -478,10 +478,8 @@ impl Election {
                     let current = match previous_fence.take() {
                         Some(current) => current,
                         None => {
-                            let read_at = Instant::now();
-                            let read = CurrentFence::read(store.as_ref(), &name).await?;
-                            shards.renewed_after(shard, read_at).await;
-                            read
+                            let read = CurrentFence::read(store.as_ref(), &name);
+                            shards.read_while_held(shard, read).await?
                         }
                     };
                     let fence = current.next(shards.identity(), transitions);

@@ -317,18 +317,26 @@ impl Shards {
         self.renewed.send_replace(());
     }
 
-    /// Waits until a renewal of the shard's Lease that was sent after `after` has succeeded.
-    async fn renewed_after(&self, number: u16, after: Instant) {
+    /// Awaits `read`, and then a renewal of the shard's Lease that is sent later. The renewal proves that the host held the Lease
+    /// when the read ended.
+    async fn read_while_held<T, E>(
+        &self,
+        number: u16,
+        read: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let value = read.await?;
+        let read_at = Instant::now();
         let mut renewed = self.renewed.subscribe();
         let is_renewed = || {
             let shards = self.shards();
             let shard = shards.get(usize::from(number));
-            shard.is_some_and(|shard| shard.renewed.0 > after)
+            shard.is_some_and(|shard| shard.renewed.0 > read_at)
         };
         while !is_renewed() {
             // The sender lives as long as `self`.
             let _ = renewed.changed().await;
         }
+        Ok(value)
     }
 
     /// Marks the shard as held, so that runs may start.
@@ -399,7 +407,27 @@ pub(crate) async fn changed(changes: Option<&mut watch::Receiver<()>>) {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
+
     use super::*;
+    use crate::clock::SystemClock;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_renewal_sent_during_a_read_does_not_confirm_the_read() {
+        let shards = Shards::new(Sharding::new("default", "a"), Arc::new(SystemClock), 0).unwrap();
+        let renew = async || {
+            tokio::time::advance(Duration::from_secs(1)).await;
+            shards.record_renewal(0, (Instant::now(), shards.clock.now()));
+        };
+        let (respond, response) = tokio::sync::oneshot::channel();
+        let mut read = std::pin::pin!(shards.read_while_held(0, response));
+        assert_eq!(read.as_mut().now_or_never(), None);
+        renew().await;
+        respond.send("fence").unwrap();
+        assert_eq!(read.as_mut().now_or_never(), None);
+        renew().await;
+        assert_eq!(read.await, Ok("fence"));
+    }
 
     #[test]
     fn invalid_settings_are_refused() {
