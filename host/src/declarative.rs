@@ -13,7 +13,7 @@ use configurator_core::count::counted;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers;
 use configurator_core::plan::Failure;
-use configurator_core::request::Operation;
+use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
 use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
@@ -50,6 +50,13 @@ pub struct DeclarativeJob {
     pub redactor: Arc<Redactor>,
     /// The shards that the host must hold to send the request, if sharding is enabled.
     pub(crate) required_shards: Option<RequiredShards>,
+}
+
+impl DeclarativeJob {
+    fn owner_key(&self) -> Option<(ObjectRef, String)> {
+        let owner = self.owner.as_ref()?;
+        Some((self.scope.configurator.clone(), owner.uid.clone()))
+    }
 }
 
 /// Sends declarative requests.
@@ -102,14 +109,14 @@ impl DeclarativeRequests {
         let mut targets = self.targets();
         if let Some(target) = targets.get_mut(&name) {
             target.is_canceled = false;
-            target.owner = job.owner.as_ref().map(|owner| owner.uid.clone());
+            target.owner = job.owner_key();
             target.next = Some(job);
             target.changed.notify_one();
             return Ok(());
         }
         let target = Target {
             namespace: job.scope.configurator.namespace.clone(),
-            owner: job.owner.as_ref().map(|owner| owner.uid.clone()),
+            owner: job.owner_key(),
             ..Target::default()
         };
         targets.insert(name.clone(), target).map_err(|limit| {
@@ -128,15 +135,9 @@ impl DeclarativeRequests {
         Ok(())
     }
 
-    /// Cancels the pending requests of a deleted object.
-    pub fn cancel(&self, uid: &str) {
-        for target in self.targets().iter_mut() {
-            if target.owner.as_deref() == Some(uid) {
-                target.is_canceled = true;
-                target.next = None;
-                target.changed.notify_one();
-            }
-        }
+    /// Cancels a Configurator's pending requests for an object that was deleted or no longer matches.
+    pub fn cancel(&self, configurator: &ObjectRef, uid: &str) {
+        self.targets().cancel(configurator, uid);
     }
 
     /// Returns the number of targets with a request in progress.
@@ -281,7 +282,7 @@ impl DeclarativeRequests {
     }
 }
 
-/// Returns a key for the resource that a request changes. The key includes the partition, ServiceAccount, object or Configurator, depending
+/// Returns a key for the resource that a request changes. The key includes the partition, ServiceAccount or Configurator, depending
 /// on the sink, so one team's request never supersedes another team's.
 fn target_of(job: &DeclarativeJob) -> String {
     let operation = job.operation.operation();
@@ -317,8 +318,8 @@ fn target_of(job: &DeclarativeJob) -> String {
                 .map(|owner| owner.uid.as_str())
                 .unwrap_or_default();
             format!(
-                "http {} {} {owner} {}",
-                request.method, request.url, job.request_name
+                "http {} {} {} {owner} {}",
+                job.scope.configurator, request.method, request.url, job.request_name
             )
         }
         Operation::Extension(request) => format!(
@@ -337,8 +338,8 @@ mod tests {
     use configurator_core::ceiling::Ceiling;
     use configurator_core::partition::Partition;
     use configurator_core::request::{
-        ConfigBasic, ConfigOperation, ConfigRequest, ConfigVerb, KubernetesRequest, KubernetesVerb,
-        SecretRequest, SecretVerb,
+        ConfigBasic, ConfigOperation, ConfigRequest, ConfigVerb, HttpRequest, KubernetesRequest,
+        KubernetesVerb, SecretRequest, SecretVerb,
     };
 
     use super::*;
@@ -354,6 +355,10 @@ mod tests {
         DeclarativeJob {
             operation: operation.unwrap(),
             scope: Scope {
+                configurator: ObjectRef {
+                    namespace: namespace.unwrap_or_default().into(),
+                    name: "name".into(),
+                },
                 partition: partition.unwrap_or_default(),
                 service_account: account,
                 ..Scope::default()
@@ -375,6 +380,12 @@ mod tests {
             value: Some("1".into()),
         });
         let operations = [
+            Operation::Http(HttpRequest {
+                method: "POST".into(),
+                url: "https://example.com/".into(),
+                headers: Vec::new(),
+                body: None,
+            }),
             Operation::Config(ConfigRequest {
                 is_transaction: false,
                 operations: vec![put],

@@ -53,12 +53,13 @@ pub(super) struct Cleanups {
 impl Cleanups {
     /// Spawns the task.
     pub(super) fn start(
+        configurator: ObjectRef,
         context: Arc<RunContext>,
         declarative: DeclarativeRequests,
         tasks: &Tasks,
     ) -> Self {
         let (queue, queued) = mpsc::channel(MAX_CLEANUPS);
-        let cleaning = clean_up(context, declarative, queued);
+        let cleaning = clean_up(configurator, context, declarative, queued);
         let task = tasks.spawn(TaskKind::Publisher, cleaning);
         Self { queue, task }
     }
@@ -78,6 +79,7 @@ impl Cleanups {
 
 /// Executes cleanups until the queue is closed. A failed cleanup is retried at the next start.
 async fn clean_up(
+    configurator: ObjectRef,
     context: Arc<RunContext>,
     declarative: DeclarativeRequests,
     mut cleanups: mpsc::Receiver<Box<Cleanup>>,
@@ -90,7 +92,7 @@ async fn clean_up(
             cleanup = cleanups.recv(), if in_flight.len() < MAX_CLEANUPS => match cleanup {
                 Some(cleanup) => {
                     if let Records::All(_) = cleanup.records {
-                        declarative.cancel(&cleanup.uid);
+                        declarative.cancel(&configurator, &cleanup.uid);
                     }
                     in_flight.push(execute(&context, *cleanup).boxed());
                 }

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use configurator_core::request::ObjectRef;
 use tokio::sync::Notify;
 
 use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_PER_NAMESPACE};
@@ -14,7 +15,8 @@ pub(super) struct Target {
     pub(super) namespace: String,
     /// The request to send after the attempt in flight.
     pub(super) next: Option<DeclarativeJob>,
-    pub(super) owner: Option<String>,
+    /// The Configurator of the newest request, and the uid of that request's object.
+    pub(super) owner: Option<(ObjectRef, String)>,
     pub(super) is_canceled: bool,
     pub(super) changed: Arc<Notify>,
 }
@@ -64,8 +66,15 @@ impl Targets {
         self.by_name.get_mut(name)
     }
 
-    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Target> {
-        self.by_name.values_mut()
+    pub(super) fn cancel(&mut self, configurator: &ObjectRef, uid: &str) {
+        let owner = Some((configurator.clone(), uid.to_owned()));
+        for target in self.by_name.values_mut() {
+            if target.owner == owner {
+                target.is_canceled = true;
+                target.next = None;
+                target.changed.notify_one();
+            }
+        }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -76,6 +85,25 @@ impl Targets {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_configurator_cancels_only_its_own_requests_for_an_object() {
+        let configurator = |name: &str| ObjectRef {
+            namespace: "shop".into(),
+            name: name.into(),
+        };
+        let mut targets = Targets::default();
+        for name in ["a", "b"] {
+            let target = Target {
+                owner: Some((configurator(name), "uid".into())),
+                ..Target::default()
+            };
+            targets.insert(name.into(), target).unwrap();
+        }
+        targets.cancel(&configurator("a"), "uid");
+        let canceled = ["a", "b"].map(|name| targets.by_name[name].is_canceled);
+        assert_eq!(canceled, [true, false]);
+    }
 
     #[test]
     fn one_namespace_cannot_use_up_all_targets() {

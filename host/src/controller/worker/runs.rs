@@ -376,14 +376,20 @@ impl Worker {
     /// Returns the cleanup queue. Most workers never need it, so it starts on first use.
     pub(super) fn cleanups(&mut self) -> mpsc::Sender<Box<Cleanup>> {
         let WorkerParts {
+            configurator,
             context,
             declarative,
             tasks,
             ..
         } = &self.parts;
-        let cleanups = self
-            .cleanups
-            .get_or_insert_with(|| Cleanups::start(context.clone(), declarative.clone(), tasks));
+        let cleanups = self.cleanups.get_or_insert_with(|| {
+            Cleanups::start(
+                configurator.key.clone(),
+                context.clone(),
+                declarative.clone(),
+                tasks,
+            )
+        });
         cleanups.queue()
     }
 
