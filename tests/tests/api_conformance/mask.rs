@@ -1,17 +1,21 @@
 //! Masks values that differ between runs: times, uids, versions and server-generated names.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 use serde_json::{Map, Value, json};
 
 use crate::play::Entry;
 
+static UID: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new("[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}").unwrap());
+static TIME: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(\d{4})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z").unwrap());
+static VERSION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\d+").unwrap());
+
 /// Masks the responses of one case. Equal values get the same mask, so changes remain traceable.
 pub struct Mask {
-    uid: Regex,
-    time: Regex,
-    version: Regex,
     uids: BTreeMap<String, usize>,
     versions: BTreeMap<String, usize>,
     names: BTreeMap<String, String>,
@@ -22,10 +26,6 @@ impl Mask {
     pub fn new() -> Self {
         let today = jiff::Timestamp::now().to_string();
         Self {
-            uid: Regex::new("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")
-                .unwrap(),
-            time: Regex::new(r"(\d{4})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z").unwrap(),
-            version: Regex::new(r"\d+").unwrap(),
             uids: BTreeMap::new(),
             versions: BTreeMap::new(),
             names: BTreeMap::new(),
@@ -110,7 +110,7 @@ impl Mask {
         sort_causes(fields);
         let keys: Vec<String> = fields
             .keys()
-            .filter(|key| self.uid.is_match(key))
+            .filter(|key| UID.is_match(key))
             .cloned()
             .collect();
         for key in keys {
@@ -137,8 +137,7 @@ impl Mask {
 
     fn text(&mut self, text: &str) -> String {
         let uids = &mut self.uids;
-        let mut text = self
-            .uid
+        let mut text = UID
             .replace_all(text, |found: &Captures<'_>| {
                 let next = uids.len() + 1;
                 let number = *uids.entry(found[0].to_owned()).or_insert(next);
@@ -151,8 +150,7 @@ impl Mask {
             })
             .into_owned();
         let year = &self.year;
-        text = self
-            .time
+        text = TIME
             .replace_all(&text, |found: &Captures<'_>| {
                 let fraction = found.get(2).map_or(0, |digits| digits.len() - 1);
                 match fraction {
@@ -173,8 +171,7 @@ impl Mask {
         let lower = text.to_lowercase();
         if lower.contains("resourceversion") || lower.contains("resource version") {
             let versions = &self.versions;
-            text = self
-                .version
+            text = VERSION
                 .replace_all(&text, |found: &Captures<'_>| {
                     match versions.get(&found[0]) {
                         Some(number) => format!("<version {number}>"),

@@ -1,6 +1,7 @@
 //! The end state of a scene, and its comparison with a fault-free baseline.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use anyhow::Result;
 use configurator_host::sinks::secretstore::SecretStore as _;
@@ -10,6 +11,7 @@ use configurator_tests::world::WAIT_TIMEOUT;
 use etcd_client::GetOptions;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
+use regex::Regex;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
@@ -193,7 +195,12 @@ impl Scene {
 
     /// Waits until `pods` Pods have a ConfigMap, an entry and a secret, `changed` ConfigMaps have the new value, and no work is in
     /// progress.
-    pub async fn until(&self, description: &str, pods: usize, changed: Option<usize>) -> Result<()> {
+    pub async fn until(
+        &self,
+        description: &str,
+        pods: usize,
+        changed: Option<usize>,
+    ) -> Result<()> {
         self.world
             .until(description, || async {
                 let outcome = self.outcome().await?;
@@ -241,14 +248,9 @@ fn difference(expected: &Outcome, found: &Outcome) -> Vec<String> {
 
 /// Masks the parts of a text that differ between runs: uids, and the `nonce` field of ledger records.
 fn mask_random_ids(text: &str) -> String {
-    const UID: &str = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
-    let replaced = |pattern: &str, text: &str, mask: &str| {
-        let pattern = regex::Regex::new(pattern).unwrap();
-        pattern.replace_all(text, mask).into_owned()
-    };
-    replaced(
-        "\"nonce\":[0-9]+",
-        &replaced(UID, text, "UID"),
-        "\"nonce\":NONCE",
-    )
+    static UID: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new("[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}").unwrap());
+    static NONCE: LazyLock<Regex> = LazyLock::new(|| Regex::new("\"nonce\":[0-9]+").unwrap());
+    let text = UID.replace_all(text, "UID");
+    NONCE.replace_all(&text, "\"nonce\":NONCE").into_owned()
 }
