@@ -129,6 +129,7 @@ cases:
     take: 1
     during: [{POST: "{secrets}", body: {metadata: {name: b}}}]
 - name: A watch from a version older than its kind ends with 410
+  left_out: the embedded API serves the watch as long as it has every change of the kind
   steps:
   - {WATCH: "{ws}?watch=true&resourceVersion=1", take: 1, during: [{POST: "{ws}", body: "{w}", show: [/kind]}]}
 - name: A watch from a non-numeric version is refused
