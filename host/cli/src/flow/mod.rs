@@ -327,7 +327,7 @@ async fn command(
         anstream::println!("{GOOD}✓{GOOD:#} {verb:?} {key}");
         return Ok(ExitCode::SUCCESS);
     }
-    anstream::println!("{BAD}✗{BAD:#} {verb:?} {key}: {}", status.message);
+    anstream::println!("{BAD}✗{BAD:#} {verb:?} {key}: {}", Escaped(&status.message));
     Ok(ExitCode::FAILURE)
 }
 
