@@ -60,7 +60,7 @@ pub struct RelatedSpec {
     /// Selects the watched objects that a change affects.
     #[serde(default)]
     pub relation: RelationSpec,
-    /// The time for which the host collects further changes after a change starts runs. At least `10ms`.
+    /// The debounce interval. The first change starts runs at once. The host then collects further changes for this long. At least `10ms`.
     #[serde(default = "default_related_interval")]
     pub interval: Duration,
 }

@@ -32,7 +32,7 @@ pub struct LogsArgs {
     /// Only lines that are newer than this, such as 30s or 2h.
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
     since: Option<i64>,
-    /// Keep printing new lines, until the current Pods end.
+    /// Keep printing new lines until the current Pods terminate.
     #[arg(short, long)]
     follow: bool,
     /// Print each line as a JSON object.
