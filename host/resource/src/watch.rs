@@ -73,7 +73,7 @@ pub enum RelationSpec {
     Owned,
     /// Like `Owned` if the related object has a controller, otherwise like `Any`.
     Adoptable,
-    /// The object with the same name. If the related kind is the watched kind, every write starts a run, including the handler's own writes.
+    /// The object with the same name. If the related kind is the watched kind, every write starts a run, even a write by the handler.
     SameName,
     /// All objects in the related object's namespace, or all objects if either kind is cluster-scoped.
     Any,
