@@ -183,7 +183,12 @@ impl PendingCommands {
         };
         self.expiries.insert((at.after(ttl), uid), key);
         if self.expiries.len() > MAX_FINISHED.saturating_add(self.limits.max_pending) {
-            self.expiries.pop_last();
+            // A later listing restores the expiry of a finished Command, but not the expiry of a pending Command.
+            let mut keys = self.expiries.keys();
+            let last_finished = keys.rfind(|(_, uid)| !self.commands.contains_key(uid));
+            if let Some(expiry) = last_finished.cloned() {
+                self.expiries.remove(&expiry);
+            }
             self.has_more = true;
         }
     }
@@ -333,6 +338,19 @@ mod tests {
         let soon = ExpiredCommand::Finished(key("soon"), "soon".into());
         assert_eq!(pending.expire(at(5)), [soon]);
         assert_eq!(pending.next_deadline(), None);
+    }
+
+    #[test]
+    fn a_pending_command_expires_despite_too_many_finished_commands() {
+        let mut pending = PendingCommands::new(limits(1, 60));
+        pending.enqueue(command("waits", "one"), at(1));
+        for number in 0..=MAX_FINISHED {
+            let uid = number.to_string();
+            pending.record_finished(key(&uid), uid, at(0), None);
+        }
+        assert_eq!(pending.expire(at(60)).len(), MAX_FINISHED);
+        let waits = ExpiredCommand::Pending(command("waits", "one"));
+        assert_eq!(pending.expire(at(61)), [waits]);
     }
 
     #[test]
