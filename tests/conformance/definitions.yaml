@@ -152,3 +152,10 @@ cases:
   - {POST: "/apis/{group}/v1/namespaces/{ns}/things", body: {apiVersion: "{group}/v1", kind: Thing, metadata: {name: a}, spec: {}}, show: [/spec]}
   - {JSON: "{crds}/things.{group}", body: [{op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/size/default, value: 3}], show: [/kind]}
   - {GET: "/apis/{group}/v1/namespaces/{ns}/things/a", until: {spec: {size: 3}}, show: [/spec]}
+- name: A status update removes a migrated version from the stored versions
+  steps:
+  - {POST: "{crds}", body: "{crd}", show: [/kind]}
+  - {GET: "{crds}/things.{group}", until: {status: {storedVersions: [v1], conditions: [{type: Established}]}}, show: [/kind]}
+  - {JSON: "{crds}/things.{group}", body: [{op: replace, path: /spec/versions, value: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}], show: [/status/storedVersions]}
+  - {JSON: "{crds}/things.{group}/status", body: [{op: replace, path: /status/storedVersions, value: [v2]}], show: [/status/storedVersions]}
+  - {JSON: "{crds}/things.{group}", body: [{op: remove, path: /spec/versions/0}], show: [/status/storedVersions]}

@@ -115,8 +115,9 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
     let storage_versions = storage_versions
         .filter(|version| version.get("storage") == Some(&Value::Bool(true)))
         .filter_map(|version| version.get("name"));
-    let mut stored: Vec<Value> = old
-        .and_then(|old| old.pointer("/status/storedVersions"))
+    // After a storage migration, a client removes the old version through the status subresource.
+    let mut stored: Vec<Value> = definition
+        .pointer("/status/storedVersions")
         .and_then(Value::as_array)
         .cloned()
         .unwrap_or_default();
